@@ -36,6 +36,7 @@ import dev.mpp.node.wiring.TraitsBoard;
 import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -204,12 +205,14 @@ record PeerWiring(
 
     @Override
     public void overlap(PairOutput.Overlap o) {
-      Instant now = node.time().instant();
+      Instant now = node.time().instant().truncatedTo(ChronoUnit.MILLIS);
       long from = o.fromAgo() / 1_000_000;
       long until = o.untilAgo() / 1_000_000;
       String when =
-          "from %s to %s, %d ms"
-              .formatted(now.minusMillis(from), now.minusMillis(until), from - until);
+          o.fromAgo() == PairOutput.Overlap.UNKNOWN
+              ? "while they were disconnected, before " + now
+              : "from %s to %s, %d ms"
+                  .formatted(now.minusMillis(from), now.minusMillis(until), from - until);
       String forced = o.forced().map(f -> f.by() + ": " + f.reason()).orElse("");
       node.post(new SiteEvent.PairOverlap(o.service(), o.ownEpoch(), o.peerEpoch(), when, forced));
     }

@@ -111,8 +111,12 @@ abstract class LoopbackSites {
   final String pair(int a, int b) {
     return common("pair")
         + "sites:\n"
-        + site("a", "127.0.1.1", ", priority: " + a)
-        + site("b", "127.0.2.1", ", priority: " + b);
+        + site("a", "127.0.1.1", ", priority: " + a + independentPath("127.0.1.254"))
+        + site("b", "127.0.2.1", ", priority: " + b + independentPath("127.0.2.254"));
+  }
+
+  private static String independentPath(String address) {
+    return ", independent-paths: [\"simple:%s:7\"]".formatted(address);
   }
 
   /** The end of a configuration: these sites probe the world. */

@@ -146,7 +146,7 @@ public record Production(
     values.putAll(Map.of("site", site.label(), "zone", zone(), "dns", ports.dns()));
     values.putAll(Map.of("exchange", ports.exchange(), "ledger", ports.ledger()));
     values.putAll(Map.of("operator", ports.operator(), "http", ports.http()));
-    values.put("sites", lines(sites, Production::member));
+    values.put("sites", lines(sites, this::member));
     values.put("checkpoints", "\n" + lines(data(), this::checkpoints));
     values.put("name.servers", lines(data(), this::nameServer));
     values.putAll(settings);
@@ -163,8 +163,11 @@ public record Production(
     return "    - {name: ns%d.%s, address: %s}".formatted(site.number(), zone(), site.address());
   }
 
-  private static String member(Site site) {
+  private String member(Site site) {
     String role = site.witness() ? "witness: true" : "priority: " + 100 / site.number();
+    if (sites.size() == 2) {
+      role += ", independent-paths: [\"simple:%s:%d\"]".formatted(site.inside(), ports.worldTcp());
+    }
     return "  - {name: %s, address: %s, %s}".formatted(site, site.address(), role);
   }
 

@@ -108,8 +108,17 @@ public final class LeaseSimulation {
     Break bug = plan.broken().bug();
     boolean siblings = plan.siblings() || (bug != null && bug.ofSiblings());
     Shape shape = Shape.of(plan.sites(), siblings, chance, own, plan.broken());
+    boolean independentPath =
+        bug == null ? seed % 8 != 0 && seed % 8 != 2 : bug != Break.PAIR_TRUSTS_LINK;
     SimWorld world =
-        new SimWorld(shape, chance, plan.broken(), telling ? story : null, skipping, decided);
+        new SimWorld(
+            shape,
+            chance,
+            plan.broken(),
+            telling ? story : null,
+            skipping,
+            decided,
+            independentPath);
     return new LeaseSimulation(world).play(seed, plan.minutes(), siblings, own, story);
   }
 
@@ -150,6 +159,10 @@ public final class LeaseSimulation {
         injuries.active(world.services.getFirst()).ifPresent(injuries::strangerInPartition);
       }
     }
+    boolean network = bug == null ? seed % 2 == 0 : bug.needsNetworkScenario();
+    if (network && shape.data() > 1 && unhealed.isEmpty() && safe() && !world.keptDown()) {
+      unhealed = runNetworkFaults();
+    }
     if (world.ledger instanceof SimLedger ledger && shape.observing() && shape.members() > 2) {
       for (int i = 0; i < 4 && unhealed.isEmpty() && safe() && world.injuries == null; i++) {
         unhealed = forGood(ledger, i == 0);
@@ -164,6 +177,20 @@ public final class LeaseSimulation {
         world.time.scheduled(),
         (world.time.now() - begin) / 1e9,
         story);
+  }
+
+  /** Fails uplinks and private links, either in one scenario or at random among other faults. */
+  private List<String> runNetworkFaults() {
+    world.outlook.enableDetailedModel();
+    if (chance.oneIn(3)) {
+      world.calm = false;
+      faults.addSiteNetworkFaults();
+      long quietSince = storms(MINUTE, false);
+      return safe() ? settle(quietSince) : List.of();
+    }
+    new SimNetworkScenarios(world, orders).run().forEach(world.checker::clientViolation);
+    world.pass(2 * STAYS);
+    return List.of();
   }
 
   private boolean safe() {

@@ -8,6 +8,10 @@ import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.lease.Origin;
+import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.CheckpointView;
+import dev.mpp.core.model.SiteView.PoolView;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +52,54 @@ final class SimBugs {
     if (broken.is(Break.COUNT_FROM_APPLY) && command instanceof LedgerCommand.Renew) {
       lastProposed.put(site.index, command.origin());
     }
+  }
+
+  /** What a site takes a peer's view to say. */
+  SiteView received(SiteView view) {
+    if (broken.is(Break.STALE_CHECKPOINTS)) {
+      List<CheckpointView> checkpoints =
+          view.checkpoints().stream()
+              .map(
+                  c ->
+                      new CheckpointView(
+                          c.spec(),
+                          c.kind(),
+                          c.req(),
+                          c.status(),
+                          c.lastWallMillis(),
+                          c.message(),
+                          c.req() == 0 ? view.sequence() : 0))
+              .toList();
+      return SimSite.with(view, checkpoints, view.pools(), view.links());
+    }
+    if (broken.is(Break.ISOLATED_TARGET)) {
+      return withoutAlert(view, NetworkAlert.Kind.ISOLATED);
+    }
+    return broken.is(Break.NO_ISOLATION_HOLD_DOWN)
+        ? withoutAlert(view, NetworkAlert.Kind.ISOLATION_HOLD_DOWN)
+        : view;
+  }
+
+  private static SiteView withoutAlert(SiteView view, NetworkAlert.Kind kind) {
+    List<PoolView> pools =
+        view.pools().stream()
+            .map(
+                p ->
+                    new PoolView(
+                        p.service(),
+                        p.name(),
+                        p.status(),
+                        p.eligible(),
+                        p.reason(),
+                        p.best(),
+                        p.advance(),
+                        p.nodes(),
+                        p.phase(),
+                        p.guards(),
+                        p.call(),
+                        p.alerts().stream().filter(alert -> alert.kind() != kind).toList()))
+            .toList();
+    return SimSite.with(view, view.checkpoints(), pools, view.links());
   }
 
   /** What a process finds on its disk. */

@@ -110,6 +110,11 @@ final class SimChecker {
     }
   }
 
+  /** Records a finding of {@link SimOutsideClient}. */
+  void clientViolation(String finding) {
+    violation("%s", finding);
+  }
+
   /** The only other site that was said to have everything does not take over. */
   void leftAlone(SimService service, String said, long now) {
     violation(

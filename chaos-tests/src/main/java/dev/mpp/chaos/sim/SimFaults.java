@@ -358,6 +358,44 @@ final class SimFaults {
     world.ledger.changed();
   }
 
+  /** The uplink also carries the site's traffic to the witnesses. */
+  void setUplinkDown(SimSite site, boolean down) {
+    told(down ? "uplink lost at" : "uplink restored at", site.id);
+    links(
+        () -> {
+          world.outlook.lose(site.index, down);
+          for (int witness = world.shape.data(); witness < world.sites.length; witness++) {
+            world.net.sever(site.index, witness, down);
+          }
+        });
+  }
+
+  /** The private link carries the site's traffic to the other sites with servers. */
+  void setPrivateLinkDown(SimSite site, boolean down) {
+    told(down ? "private link lost at" : "private link restored at", site.id);
+    links(
+        () -> {
+          for (int other = 0; other < world.shape.data(); other++) {
+            world.net.sever(site.index, other, down);
+          }
+        });
+  }
+
+  /** Makes about half of all further faults failures of an uplink or a private link. */
+  void addSiteNetworkFaults() {
+    for (int i = kinds.size() / 3; i > 0; i--) {
+      kinds.add(() -> failTemporarily(this::setUplinkDown));
+      kinds.add(() -> failTemporarily(this::setUplinkDown));
+      kinds.add(() -> failTemporarily(this::setPrivateLinkDown));
+    }
+  }
+
+  private void failTemporarily(BiConsumer<SimSite, Boolean> setDown) {
+    SimSite site = world.sites[chance.below(world.shape.data())];
+    setDown.accept(site, true);
+    world.time.after(chance.ms(2_000, 30_000), () -> setDown.accept(site, false));
+  }
+
   private void isolate() {
     SimSite s = site();
     told("isolate", s.id);

@@ -136,7 +136,7 @@ final class SimOrders {
     world.tell("ORDER " + what);
   }
 
-  private void switchover(SimSite site, SimService service, SimSite target) {
+  void switchover(SimSite site, SimService service, SimSite target) {
     told("switchover of " + service.name + " to " + target.id + " at " + site.id);
     site.event(
         new SiteEvent.OperatorSwitchover(
@@ -154,12 +154,12 @@ final class SimOrders {
     site.event(new SiteEvent.OperatorSite(about, mode, "ann", ""));
   }
 
-  private void prefer(SimSite site, SimService service, Optional<SiteId> preferred) {
+  void prefer(SimSite site, SimService service, Optional<SiteId> preferred) {
     told("prefer " + preferred + " for " + service.name + " at " + site.id);
     site.event(new SiteEvent.OperatorPrefer(service.name, preferred, "ann", ""));
   }
 
-  private void pause(SimSite site, SimService service, boolean on) {
+  void pause(SimSite site, SimService service, boolean on) {
     told((on ? "pause " : "resume ") + service.name + " at " + site.id);
     site.event(new SiteEvent.OperatorPause(service.name, on, "ann", ""));
   }

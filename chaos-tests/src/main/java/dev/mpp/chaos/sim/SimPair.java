@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimPair implements SimAgreement {
   private final SimWorld world;
-  final SimOutlook outlook;
+
   private final SimPairSide[] sides = new SimPairSide[2];
   private final Map<ServiceName, LeaseEntry> newest = new HashMap<>();
   private final Set<Origin> told = new HashSet<>();
 
   SimPair(SimWorld world) {
     this.world = world;
-    this.outlook = new SimOutlook(world, this);
+
     sides[0] = new SimPairSide(world, this, 0);
     sides[1] = new SimPairSide(world, this, 1);
   }
@@ -63,7 +63,6 @@ final class SimPair implements SimAgreement {
   @Override
   public void booted(SimSite site) {
     side(site).booted();
-    outlook.boot(site);
   }
 
   @Override
@@ -74,7 +73,7 @@ final class SimPair implements SimAgreement {
   @Override
   public void thawed(SimSite site) {
     side(site).thawed();
-    outlook.look(site);
+    world.outlook.look(site);
   }
 
   // ---- what the judges are told -------------------------------------------------------------

@@ -89,14 +89,14 @@ final class SimPairFaults {
         duration,
         on -> {
           world.net.isolate(0, on);
-          pair.outlook.rejecting += on ? rejects : -rejects;
+          world.outlook.rejecting += on ? rejects : -rejects;
         });
   }
 
   private void loseWorld() {
     SimSite s = faults.site();
     faults.told("uplink lost at", s.id);
-    during(duration(), on -> pair.outlook.lose(s.index, on));
+    during(duration(), on -> world.outlook.lose(s.index, on));
   }
 
   private void isolate() {
@@ -105,7 +105,7 @@ final class SimPairFaults {
     long wayFirst = chance.oneIn(2) ? chance.ms(0, 8_000) : 0;
     long duration = duration();
     during(duration + wayFirst, on -> world.net.isolate(0, on));
-    world.time.after(wayFirst, () -> during(duration, on -> pair.outlook.lose(s.index, on)));
+    world.time.after(wayFirst, () -> during(duration, on -> world.outlook.lose(s.index, on)));
   }
 
   private void divide() {
@@ -114,7 +114,7 @@ final class SimPairFaults {
         duration(),
         on -> {
           world.net.isolate(0, on);
-          pair.outlook.divide(on);
+          world.outlook.divide(on);
         });
   }
 
@@ -129,7 +129,7 @@ final class SimPairFaults {
 
   private void powerOff(SimSite s, long duration) {
     s.kill(true);
-    during(duration, on -> pair.outlook.darken(s.index, on));
+    during(duration, on -> world.outlook.darken(s.index, on));
     for (SimServer server : world.serversAt(s)) {
       faults.crashFor(server, () -> duration + chance.ms(0, 3_000));
     }
@@ -167,7 +167,7 @@ final class SimPairFaults {
         });
     world.time.after(
         60_000 * MS,
-        () -> during(IN_TURN - 76_000 * MS, on -> pair.outlook.lose(second.index, on)));
+        () -> during(IN_TURN - 76_000 * MS, on -> world.outlook.lose(second.index, on)));
     if (chance.oneIn(2)) { // a process that holds the role when they meet keeps it
       world.time.after(IN_TURN - 9_000 * MS, () -> first.kill(false));
       world.time.after(IN_TURN - 8_500 * MS, () -> faults.restart(first));

@@ -93,7 +93,7 @@ final class SimPairSide {
     targets = targets();
     Set<ServiceName> services = new HashSet<>(site().names);
     boolean zero = world.shape.rpoZero() && !world.broken.is(Break.PAIR_DESERTS);
-    long sight = pair.outlook.detection();
+    long sight = world.outlook.detection();
     long detection = world.broken.is(Break.PAIR_HASTY) ? 0 : sight;
     ledger =
         new PairLedger(
@@ -105,7 +105,7 @@ final class SimPairSide {
                 services,
                 zero ? services : Set.of(),
                 targets,
-                PairTiming.of(site().timing, detection, sight, pair.outlook.glance())),
+                PairTiming.of(site().timing, detection, sight, world.outlook.glance())),
             disk,
             site().now());
   }
@@ -119,6 +119,9 @@ final class SimPairSide {
     List<Target> all = new ArrayList<>();
     all.add(new Target(Target.Kind.MPP, Optional.empty(), "mpp"));
     all.add(new Target(Target.Kind.EDGE, Optional.empty(), "edge"));
+    if (world.outlook.hasIndependentPath() || world.broken.is(Break.PAIR_TRUSTS_LINK)) {
+      all.add(new Target(Target.Kind.INDEPENDENT_PATH, Optional.empty(), "public"));
+    }
     for (SimService s : world.services) {
       all.add(new Target(Target.Kind.SERVICE, Optional.of(s.name), "service" + s.index));
       for (SimServer server : s.servers) {
@@ -134,7 +137,7 @@ final class SimPairSide {
 
   /** The tick that was left out because it changes nothing, except that the process lived then. */
   void freezing() {
-    if (pair.outlook.sees(index)) {
+    if (world.outlook.sees(index)) {
       blinded();
     }
     long last = turn(site().now()) - TICK;
@@ -164,7 +167,7 @@ final class SimPairSide {
   /** Probes that say nothing new are not played: while the world is seen the last is recent. */
   private Map<ServiceName, Long> fresh(Map<ServiceName, Long> seenAt) {
     boolean blind = world.broken.is(Break.PAIR_NO_REACH);
-    if (!blind && (site().frozen || !pair.outlook.sees(index))) {
+    if (!blind && (world.outlook.isDetailed() || site().frozen || !world.outlook.sees(index))) {
       return seenAt;
     }
     Map<ServiceName, Long> fresh = new HashMap<>();
@@ -174,7 +177,7 @@ final class SimPairSide {
 
   /** The world is lost, or the process is about to be suspended: when the last probe began. */
   void blinded() {
-    if (world.broken.is(Break.PAIR_NO_REACH)) {
+    if (world.broken.is(Break.PAIR_NO_REACH) || world.outlook.isDetailed()) {
       return;
     }
     long last = site().now() - (long) (world.chance.unit() * world.shape.probeEvery());
@@ -347,15 +350,23 @@ final class SimPairSide {
     if (fence && world.broken.is(Break.PAIR_NO_EVIDENCE)) {
       return Target.Answer.SILENT;
     }
-    if (pair.outlook.rejecting > 0
+    if (world.outlook.rejecting > 0
         && t.kind() != Target.Kind.EDGE
-        && !pair.outlook.inside(index, 1 - index)) {
+        && t.kind() != Target.Kind.INDEPENDENT_PATH
+        && !world.outlook.inside(index, 1 - index)) {
       return Target.Answer.REFUSED;
     }
     return switch (t.kind()) {
-      case EDGE -> answer(pair.outlook.edge(index, 1 - index), true);
-      case MPP -> answer(pair.outlook.inside(index, 1 - index) && !peer().hostLost, peer().running);
-      case SERVICE -> answer(pair.outlook.edge(index, 1 - index), anyServer(t));
+      case INDEPENDENT_PATH ->
+          answer(
+              world.broken.is(Break.PAIR_TRUSTS_LINK)
+                  ? world.outlook.edge(index, 1 - index)
+                  : world.outlook.independentPathAnswers(index, 1 - index),
+              true);
+      case EDGE -> answer(world.outlook.edge(index, 1 - index), true);
+      case MPP ->
+          answer(world.outlook.inside(index, 1 - index) && !peer().hostLost, peer().running);
+      case SERVICE -> answer(world.outlook.edge(index, 1 - index), anyServer(t));
       case MYSQL -> server(Objects.requireNonNull(servers.get(t)));
     };
   }
@@ -372,7 +383,7 @@ final class SimPairSide {
   }
 
   private Target.Answer server(SimServer s) {
-    if (!pair.outlook.inside(index, 1 - index)) {
+    if (!world.outlook.inside(index, 1 - index)) {
       return Target.Answer.SILENT;
     }
     if (!s.up) {

@@ -406,7 +406,7 @@ final class SimServer {
     if (hasStranger() && semiSync && writable()) {
       long since = Math.max(strangerSince, openedAt);
       // Of a pair, a site that has lost the world can tell nobody before its lease ends.
-      boolean heard = world.pair == null || world.pair.outlook.sees(site);
+      boolean heard = world.pair == null || world.outlook.sees(site);
       if (heard && world.sites[site].knows(this, NOTICED) && world.time.now() - since >= NOTICED) {
         acknowledge(log.total());
       } else {

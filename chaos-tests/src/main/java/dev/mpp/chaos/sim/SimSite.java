@@ -225,7 +225,7 @@ final class SimSite {
   private void start(boolean first, Map<ServiceName, LeftRole> left) {
     controller =
         new SiteController(
-            settings(services), world.checkpoints(), first ? Map.of() : persisted, left, now());
+            settings(services), world.outlook.board(), first ? Map.of() : persisted, left, now());
     viewAt = now() + world.chance.ms(0, 500);
     pollers.forEach(SimPoller::restarted);
     for (SiteEvent.Remembered kept : List.copyOf(disk.values())) {
@@ -235,6 +235,7 @@ final class SimSite {
     event(new SiteEvent.LedgerRestored(world.ledger.view(this)));
     List.copyOf(leftOpen).forEach(this::event);
     world.ledger.booted(this);
+    world.outlook.boot(this);
     if (world.pair != null) {
       event(new SiteEvent.Tick()); // tells the ledger how far it reaches
     }
@@ -277,7 +278,7 @@ final class SimSite {
       List<SiteSettings.Service> next =
           services.stream().map(s -> s.name().equals(service) ? file.apply(s) : s).toList();
       poll(next);
-      handle(new SiteEvent.SettingsChanged(settings(next), List.of(), false));
+      handle(new SiteEvent.SettingsChanged(settings(next), List.of(SimOutlook.EXTERNAL), false));
       relaxedAt = file(service).rpoZero() ? relaxedAt : world.time.now();
       services = accepted ? next : services;
     }
@@ -529,7 +530,8 @@ final class SimSite {
     }
 
     SiteEvent heard =
-        new SiteEvent.PeerHeard(world.broken.is(Break.UNDATED_VIEWS) ? undated(view) : view);
+        new SiteEvent.PeerHeard(
+            world.broken.is(Break.UNDATED_VIEWS) ? undated(view) : world.bugs.received(view));
     peer.after(world.net.delay(index, peer.index), () -> peer.heard(this, heard));
     if (world.chance.oneIn(200)) {
       peer.after(world.chance.ms(0, 3000), () -> peer.heard(this, heard));
@@ -543,6 +545,14 @@ final class SimSite {
   }
 
   static SiteView withLinks(SiteView v, UnaryOperator<LinkView> change) {
+    return with(v, v.checkpoints(), v.pools(), v.links().stream().map(change).toList());
+  }
+
+  static SiteView with(
+      SiteView v,
+      List<SiteView.CheckpointView> checkpoints,
+      List<SiteView.PoolView> pools,
+      List<LinkView> links) {
     return new SiteView(
         v.site(),
         v.incarnation(),
@@ -551,9 +561,9 @@ final class SimSite {
         v.version(),
         v.configHash(),
         v.reach(),
-        v.checkpoints(),
-        v.pools(),
-        v.links().stream().map(change).toList(),
+        checkpoints,
+        pools,
+        links,
         v.roles(),
         v.replica(),
         v.journal(),

@@ -18,7 +18,6 @@ import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
-import dev.mpp.core.site.CheckpointBoard;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -39,6 +38,7 @@ final class SimWorld {
   final Broken broken;
   final SimBugs bugs;
   final SimNetwork net;
+  final SimOutlook outlook;
   final SimAgreement ledger;
 
   /** Two sites without a witness; else null. */
@@ -78,7 +78,7 @@ final class SimWorld {
    * @param story where every decision and fault is told; null for silence
    */
   SimWorld(Shape shape, Chance chance, Broken broken, @Nullable List<String> story) {
-    this(shape, chance, broken, story, true, Decided.BY_NOBODY);
+    this(shape, chance, broken, story, true, Decided.BY_NOBODY, true);
   }
 
   SimWorld(
@@ -87,7 +87,8 @@ final class SimWorld {
       Broken broken,
       @Nullable List<String> story,
       boolean skipping,
-      Decided decided) {
+      Decided decided,
+      boolean independentPath) {
     this.skipping = skipping;
     this.decided = decided;
     this.shape = shape;
@@ -96,6 +97,7 @@ final class SimWorld {
     this.story = story;
     bugs = new SimBugs(broken);
     net = new SimNetwork(shape.members(), shape.ways(), chance);
+    outlook = new SimOutlook(this, independentPath);
     pair = shape.pair() ? new SimPair(this) : null;
     ledger = pair == null ? new SimLedger(this) : pair;
     sites = new SimSite[shape.members()];
@@ -260,10 +262,6 @@ final class SimWorld {
     if (source != null) {
       replica.follow(source);
     }
-  }
-
-  CheckpointBoard checkpoints() {
-    return pair == null ? new CheckpointBoard(List.of(), true) : pair.outlook.board();
   }
 
   /** Whether an operator sees to it that a site does not start. */

@@ -197,7 +197,8 @@ final class FailoverForecastTest {
             3000 * MS,
             OptionalLong.empty(),
             Optional.empty(),
-            OptionalLong.empty());
+            OptionalLong.empty(),
+            Set.of());
     return FailoverPlan.of(
         setting, new FailoverPlan.Known(asked.id, views, lease, active, Optional.empty(), 0), lost);
   }

@@ -10,6 +10,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Links;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -116,6 +117,7 @@ public record FailoverPlan(
    * @param bound of what a failover may lose by itself
    * @param proof pair mode: how long nothing of the lost site may answer before the other one takes
    *     over, nanoseconds; empty where a majority agrees
+   * @param withoutIndependentPath pair mode: sites whose loss the other site cannot prove
    */
   public record Setting(
       ServiceName service,
@@ -126,7 +128,8 @@ public record FailoverPlan(
       long election,
       OptionalLong ttl,
       Optional<RpoBound> bound,
-      OptionalLong proof) {}
+      OptionalLong proof,
+      Set<SiteId> withoutIndependentPath) {}
 
   /**
    * What one node knows.
@@ -261,7 +264,10 @@ public record FailoverPlan(
         if (!lost.contains(site) && guards(site).isEmpty()) {
           int priority = Objects.requireNonNull(setting.members().get(site)).priority();
           long advance = pool(site).orElseThrow().advance();
-          able.add(new Candidate(site, advance, preferred.equals(Optional.of(site)), priority));
+          boolean reachable = pool(site).orElseThrow().reachProblem().isEmpty();
+          able.add(
+              new Candidate(
+                  site, advance, reachable, preferred.equals(Optional.of(site)), priority));
         }
       }
       List<SiteId> ranked = new ArrayList<>(Ranking.order(able));
@@ -319,6 +325,21 @@ public record FailoverPlan(
           left.add(new Guard(Guard.Kind.OTHER, pool.get().reason(), "mpp status"));
         }
       }
+      boolean pathDown =
+          pool.filter(p -> p.hasAlert(NetworkAlert.Kind.INDEPENDENT_PATH_DOWN)).isPresent();
+      known
+          .active()
+          .filter(lost::contains)
+          .filter(active -> pathDown || setting.withoutIndependentPath().contains(active))
+          .ifPresent(
+              active ->
+                  left.add(
+                      new Guard(
+                          Guard.Kind.PEER_NOT_PROVEN_DOWN,
+                          "without a working independent path to %s, the loss of that site looks like a cut link"
+                              .formatted(active),
+                          "add a witness or independent-paths (docs/topologies.md); after a loss: mpp takeover %s --force"
+                              .formatted(setting.service()))));
       // By the ledger as the asked node has it: the site may not have heard yet that it is off.
       Set<SiteId> inSync = entry.inSync();
       if (setting.rpoZero()

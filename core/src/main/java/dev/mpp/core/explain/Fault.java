@@ -5,6 +5,7 @@ import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Guard.Kind;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
@@ -64,13 +65,19 @@ public record Fault(
         "may have other rows than the ACTIVE server",
         "may have had other rows than the ACTIVE one"),
     CANNOT_WRITE("could not take writes", "could not have taken writes"),
+    SPLIT_BRAIN("had a split brain", "has had an unresolved split brain"),
+    ISOLATED("is isolated", "has been isolated"),
     UNPOLLED("cannot be polled, and serves", "could not be polled, and has served"),
     WAITS("waits for a replica with its commits", "has waited for a replica with its commits"),
     UNGUARDED(
         "would stay writable if MPP died there", "would have stayed writable if MPP had died"),
+    ISOLATION_HOLD_DOWN("is recovering from isolation", "has been recovering from isolation"),
     CATCHING_UP("is catching up", "has been catching up"),
     RETURNS("is coming back", "has been coming back"),
     NOT_READY("could not take over", "could not have taken over"),
+    INDEPENDENT_PATH_DOWN(
+        "has no working independent path to its peer",
+        "has had no working independent path to its peer"),
     NEEDS_CARE("needs attention", "has needed attention");
 
     private final String is;
@@ -104,11 +111,19 @@ public record Fault(
    * @param millis since when it is so; empty when that is not known
    */
   public String text(OptionalLong millis) {
+    if (isHeadline()) {
+      return (what == What.SPLIT_BRAIN ? "split brain" : who + " " + what.is) + ": " + detail;
+    }
     boolean lasts = millis.isPresent() && millis.getAsLong() >= 1_000;
     return who
         + " "
         + (lasts ? what.was + " for " + Elapsed.whole(millis.getAsLong()) : what.is)
         + (detail.isEmpty() ? "" : " (" + detail + ")");
+  }
+
+  /** Whether the status line starts with this fault, because other faults follow from it. */
+  public boolean isHeadline() {
+    return what == What.SPLIT_BRAIN || what == What.ISOLATED;
   }
 
   /** The remedy for somebody at that site. */
@@ -174,6 +189,34 @@ public record Fault(
           .ifPresent(g -> all.add(unable(site, pool, g)));
     }
     return all;
+  }
+
+  /** Returns the faults for a pool's network alerts. A few failed probes are not a fault yet. */
+  public static List<Fault> ofNetwork(SiteId site, PoolView pool) {
+    List<Fault> faults = new ArrayList<>();
+    for (NetworkAlert alert : pool.alerts()) {
+      What what =
+          switch (alert.kind()) {
+            case SPLIT_BRAIN -> What.SPLIT_BRAIN;
+            case ISOLATED -> What.ISOLATED;
+            case ISOLATION_HOLD_DOWN -> What.ISOLATION_HOLD_DOWN;
+            case INDEPENDENT_PATH_DOWN -> What.INDEPENDENT_PATH_DOWN;
+            case OTHER -> What.NEEDS_CARE;
+            case CHECKPOINTS_FAILING -> null;
+          };
+      if (what != null) {
+        faults.add(
+            new Fault(
+                site,
+                Optional.empty(),
+                what,
+                site.name(),
+                alert.detail(),
+                alert.remedy(),
+                what == What.SPLIT_BRAIN));
+      }
+    }
+    return faults;
   }
 
   /** What to do about one server; empty when nothing is the matter, or it passes by itself. */

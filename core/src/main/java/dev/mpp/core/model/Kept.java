@@ -21,6 +21,7 @@ import java.util.TreeMap;
  * @param wallMillis when it had that, by the clock of its site; for display
  * @param unfenced it may have been writable, is silent, and its dead-man has had its time: its
  *     fence and the operator's hooks are still owed
+ * @param splitBrain the period of a split brain whose commits on this server are not reconciled yet
  */
 public record Kept(
     Map<Doubt, String> doubts,
@@ -29,7 +30,8 @@ public record Kept(
     Optional<GtidSet> active,
     boolean onDisk,
     long wallMillis,
-    boolean unfenced) {
+    boolean unfenced,
+    Optional<String> splitBrain) {
   public static final Kept NOTHING = parse("");
 
   public Kept {
@@ -38,19 +40,24 @@ public record Kept(
   }
 
   public Kept with(Map<Doubt, String> others, String harmlessNow) {
-    return new Kept(others, harmlessNow, untold, active, onDisk, wallMillis, unfenced);
+    return new Kept(others, harmlessNow, untold, active, onDisk, wallMillis, unfenced, splitBrain);
   }
 
   public Kept untold(List<NodeAddress> servers) {
-    return new Kept(doubts, harmless, servers, active, onDisk, wallMillis, unfenced);
+    return new Kept(doubts, harmless, servers, active, onDisk, wallMillis, unfenced, splitBrain);
   }
 
   public Kept active(Optional<GtidSet> executed, boolean certain, long at) {
-    return new Kept(doubts, harmless, untold, executed, certain, at, unfenced);
+    return new Kept(doubts, harmless, untold, executed, certain, at, unfenced, splitBrain);
   }
 
   public Kept unfenced(boolean owed) {
-    return new Kept(doubts, harmless, untold, active, onDisk, wallMillis, owed);
+    return new Kept(doubts, harmless, untold, active, onDisk, wallMillis, owed, splitBrain);
+  }
+
+  /** Returns a copy with that split-brain period; empty clears the record. */
+  public Kept withSplitBrain(Optional<String> period) {
+    return new Kept(doubts, harmless, untold, active, onDisk, wallMillis, unfenced, period);
   }
 
   /** A line for each thing; empty for nothing. */
@@ -63,6 +70,7 @@ public record Kept(
     if (unfenced) {
       lines.add("unfenced");
     }
+    splitBrain.ifPresent(period -> lines.add("split-brain " + period));
     untold.forEach(server -> lines.add("untold " + server));
     active.ifPresent(a -> lines.add((onDisk ? "stored " : "active ") + wallMillis + " " + a));
     if (active.orElse(null) instanceof MariaDbGtidSet m) {
@@ -84,6 +92,7 @@ public record Kept(
     GtidSet active = null;
     boolean certain = false;
     boolean unfenced = false;
+    Optional<String> splitBrain = Optional.empty();
     long at = 0;
     for (String line : text.lines().toList()) {
       String[] part = line.split(" ", 3);
@@ -91,6 +100,7 @@ public record Kept(
       switch (part[0]) {
         case "harmless" -> harmless = rest;
         case "unfenced" -> unfenced = true;
+        case "split-brain" -> splitBrain = Optional.of(rest);
         case "untold" -> untold.add(NodeAddress.parse(rest));
         case "active", "stored" -> {
           certain = part[0].equals("stored");
@@ -102,6 +112,7 @@ public record Kept(
       }
     }
     GtidSet had = active instanceof MariaDbGtidSet m ? m.withGaps(gaps) : active;
-    return new Kept(doubts, harmless, untold, Optional.ofNullable(had), certain, at, unfenced);
+    return new Kept(
+        doubts, harmless, untold, Optional.ofNullable(had), certain, at, unfenced, splitBrain);
   }
 }

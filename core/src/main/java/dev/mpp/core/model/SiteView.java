@@ -114,6 +114,7 @@ public record SiteView(
    *
    * @param spec {@code class:method:target:profile} as configured
    * @param lastWallMillis wall clock of the last result, for display; 0 before the first
+   * @param successes consecutive successful probes; 0 after a failure and from older versions
    */
   public record CheckpointView(
       String spec,
@@ -121,7 +122,8 @@ public record SiteView(
       int req,
       Status status,
       long lastWallMillis,
-      String message) {}
+      String message,
+      long successes) {}
 
   /**
    * A service's pool at this site.
@@ -137,6 +139,7 @@ public record SiteView(
    *     {@link #GUARDS}; empty when nothing does, or it is; of the only site then, what keeps its
    *     other servers from it
    * @param call what the site with the role asks of a server
+   * @param alerts network problems that affect the service at this site
    */
   public record PoolView(
       ServiceName service,
@@ -149,13 +152,43 @@ public record SiteView(
       List<NodeView> nodes,
       String phase,
       List<Guard> guards,
-      Optional<Call> call) {
+      Optional<Call> call,
+      List<NetworkAlert> alerts) {
     /** More are counted, not told. */
     public static final int GUARDS = 16;
 
     public PoolView {
       nodes = List.copyOf(nodes);
       guards = List.copyOf(guards);
+      alerts = List.copyOf(alerts);
+    }
+
+    /** Creates a view without alerts. */
+    public PoolView(
+        ServiceName service,
+        String name,
+        Status status,
+        boolean eligible,
+        String reason,
+        Optional<GtidSet> best,
+        long advance,
+        List<NodeView> nodes,
+        String phase,
+        List<Guard> guards,
+        Optional<Call> call) {
+      this(
+          service, name, status, eligible, reason, best, advance, nodes, phase, guards, call,
+          List.of());
+    }
+
+    /** Whether the site reports an alert of that kind. */
+    public boolean hasAlert(NetworkAlert.Kind kind) {
+      return alerts.stream().anyMatch(alert -> alert.kind() == kind);
+    }
+
+    /** Why clients may be unable to reach the site. Such a site is not a switchover target. */
+    public Optional<NetworkAlert> reachProblem() {
+      return alerts.stream().filter(alert -> alert.kind().affectsClients()).findFirst();
     }
 
     /** For a free role. When a majority returns, the views still say that it is missing. */

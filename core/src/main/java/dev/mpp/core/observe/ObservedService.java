@@ -580,7 +580,8 @@ public final class ObservedService {
           continue;
         }
         able.put(site, next);
-        candidates.add(new Candidate(site, advance(next.known()), false, config.priority(site)));
+        candidates.add(
+            new Candidate(site, advance(next.known()), true, false, config.priority(site)));
       }
     }
     return able.containsKey(last.site())

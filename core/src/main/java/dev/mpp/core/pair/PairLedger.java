@@ -1033,7 +1033,32 @@ public final class PairLedger {
       out.add(
           new PairOutput.Overlap(
               service, mine.epoch(), next.epoch(), c.claimedAgo(), untilAgo, by));
+    } else if ((held == null || c.claimedAgo() < 0)
+        && bothServedAlone(mine, c.register(), held != null && now < until)) {
+      out.add(
+          new PairOutput.Overlap(
+              service,
+              mine.epoch(),
+              next.epoch(),
+              PairOutput.Overlap.UNKNOWN,
+              untilAgo,
+              Optional.empty()));
     }
+  }
+
+  /**
+   * Detects a split brain from the registers alone, after a restart has lost the times. The peer
+   * has served in an epoch that this site never agreed to, although this site kept its lease or had
+   * removed the peer from the in-sync set.
+   */
+  private boolean bothServedAlone(LeaseEntry mine, Register theirs, boolean leaseRuns) {
+    ServiceName service = mine.service();
+    boolean keptLease = leaseRuns && !tookAt.containsKey(service);
+    return mine.servedBy().equals(Optional.of(config.self()))
+        && owner(service).equals(config.self())
+        && theirs.entry().servedBy().equals(Optional.of(config.peer()))
+        && theirs.forced().isEmpty()
+        && (keptLease || (config.zero().contains(service) && !peerInSync(mine)));
   }
 
   /**
@@ -1219,7 +1244,15 @@ public final class PairLedger {
       }
     }
     boolean cut = now - Math.max(heardAt, provenAt) >= timing.cut();
-    PairSnapshot next = new PairSnapshot(heard, acknowledged(now), cut, held, heard || met, behind);
+    PairSnapshot next =
+        new PairSnapshot(
+            heard,
+            acknowledged(now),
+            cut,
+            held,
+            heard || met,
+            behind,
+            heard && evidence.areIndependentPathsDown());
     if (!next.equals(snapshot)) {
       snapshot = next;
       out.add(new PairOutput.Snapshot(next));

@@ -40,7 +40,8 @@ public sealed interface PairOutput {
   /**
    * This site held the role when the peer took it without this site.
    *
-   * @param fromAgo nanoseconds since the overlap began, at most
+   * @param fromAgo nanoseconds since the overlap began, at most; {@link #UNKNOWN} after a restart
+   *     of either node
    * @param untilAgo since it ended by this site's lease; 0 when it ends only now
    * @param forced by whom the peer's epoch was opened, if it was forced
    */
@@ -51,7 +52,9 @@ public sealed interface PairOutput {
       long fromAgo,
       long untilAgo,
       Optional<Register.Forced> forced)
-      implements PairOutput {}
+      implements PairOutput {
+    public static final long UNKNOWN = -1;
+  }
 
   /** What readers and the controller need to know changed. */
   record Snapshot(PairSnapshot snapshot) implements PairOutput {}

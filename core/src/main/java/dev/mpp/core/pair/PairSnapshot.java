@@ -16,6 +16,7 @@ import java.util.Set;
  * @param met this site's ledger knows what the peer's knew once, or is about to, as the peer is
  *     heard: else no order lets it claim alone
  * @param behind services that the peer may have served alone, whatever the list here says
+ * @param independentPathsDown the peer is heard, but all its independent paths are broken
  */
 public record PairSnapshot(
     boolean heard,
@@ -23,7 +24,8 @@ public record PairSnapshot(
     boolean cut,
     Map<ServiceName, String> held,
     boolean met,
-    Set<ServiceName> behind) {
+    Set<ServiceName> behind,
+    boolean independentPathsDown) {
   public PairSnapshot {
     held = Map.copyOf(held);
     behind = Set.copyOf(behind);
@@ -32,7 +34,7 @@ public record PairSnapshot(
   /** Of two that have met. */
   public PairSnapshot(
       boolean heard, boolean acknowledged, boolean cut, Map<ServiceName, String> held) {
-    this(heard, acknowledged, cut, held, true, Set.of());
+    this(heard, acknowledged, cut, held, true, Set.of(), false);
   }
 
   /** Why the agreement would not grant this site the service's role now; empty when it could. */

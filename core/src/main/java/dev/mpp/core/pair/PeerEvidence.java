@@ -15,17 +15,26 @@ import org.jspecify.annotations.Nullable;
  * to hold without a break for as long as a holder that lost the world needs to stand down:
  *
  * <pre>
- * DARK    no address of the peer answers, and an edge or service address is among those that did
+ * DARK    no address of the peer answers, and an independent path is among those that did
  *         while the peer was heard
  * FENCED  every server of its pool was fenced from here and read back
  * </pre>
  *
- * A refused connection proves neither: the host is up, or a firewall answers for a server that
+ * All other addresses may be routed over the inter-site link. Their answers prevent a takeover, but
+ * their silence proves nothing (rule P11 in docs/safety.md).
+ *
+ * <p>A refused connection proves neither: the host is up, or a firewall answers for a server that
  * takes writes. A server that is writable is a sign of life: its dead-man would have fenced it had
  * its MPP died.
  */
 final class PeerEvidence {
   private static final long NEVER = LeaseClock.NEVER;
+
+  /**
+   * An independent path is broken after this many unanswered probes while the peer is heard. Fewer
+   * would prevent the takeover from a site whose router loses power before its hosts do.
+   */
+  private static final int BROKEN_PATH_PROBES = 4;
 
   /** Verdict; the sentence says what is missing, or what proves it. */
   record Verdict(boolean gone, String sentence) {}
@@ -36,6 +45,7 @@ final class PeerEvidence {
     private long silentSince = NEVER;
     private long safeSince = NEVER;
     private long answeredAt = NEVER;
+    private int missesWhilePeerHeard;
 
     Seen(Target target) {
       this.target = target;
@@ -43,6 +53,7 @@ final class PeerEvidence {
   }
 
   private final List<Seen> seen;
+  private final List<Seen> independentPaths;
   private final Set<String> answered;
   private final long fresh;
   private long lookedAt = NEVER;
@@ -52,6 +63,8 @@ final class PeerEvidence {
    */
   PeerEvidence(List<Target> targets, Set<String> answeredBefore, long fresh) {
     this.seen = targets.stream().map(Seen::new).toList();
+    this.independentPaths =
+        seen.stream().filter(s -> s.target.kind() == Kind.INDEPENDENT_PATH).toList();
     this.answered = new HashSet<>(answeredBefore);
     this.fresh = fresh;
   }
@@ -63,12 +76,12 @@ final class PeerEvidence {
 
   /**
    * @param heard whether the peer is heard at the time: what answers then is what can fall silent
-   * @return whether a target answered for the first time
+   * @return whether {@link #answered} changed
    */
   boolean looked(long startedAt, Map<Target, Answer> answers, boolean heard) {
     // Nobody looked for a while: what was seen before says nothing about the time between.
     boolean anew = lookedAt == NEVER || startedAt - lookedAt > fresh;
-    int before = answered.size();
+    boolean changed = false;
     lookedAt = Math.max(lookedAt, startedAt);
     for (Seen s : seen) {
       Answer a = answers.get(s.target);
@@ -82,11 +95,23 @@ final class PeerEvidence {
         s.silentSince = LeaseClock.since(a == Answer.SILENT, s.silentSince, startedAt);
         s.safeSince = LeaseClock.since(a == Answer.FENCED, s.safeSince, startedAt);
         if (heard && a != Answer.SILENT) {
-          answered.add(key(s.target));
+          changed |= answered.add(key(s.target));
+          s.missesWhilePeerHeard = 0;
+        } else if (heard && s.target.kind() == Kind.INDEPENDENT_PATH) {
+          s.missesWhilePeerHeard++;
+          if (s.missesWhilePeerHeard >= BROKEN_PATH_PROBES) {
+            changed |= answered.remove(key(s.target));
+          }
         }
       }
     }
-    return answered.size() > before;
+    return changed;
+  }
+
+  /** Whether independent paths are configured and all of them are broken. */
+  boolean areIndependentPathsDown() {
+    return !independentPaths.isEmpty()
+        && independentPaths.stream().allMatch(s -> s.missesWhilePeerHeard >= BROKEN_PATH_PROBES);
   }
 
   static String key(Target t) {
@@ -147,14 +172,16 @@ final class PeerEvidence {
       // Servers are tried only while the peer is silent: their answers are signs of life, too.
       boolean known = answered.contains(key(t));
       if (s.silentSince != NEVER && (known || s.answeredAt >= silent)) {
-        any |= known && (t.kind() == Kind.EDGE || t.kind() == Kind.SERVICE);
+        any |= known && t.kind() == Kind.INDEPENDENT_PATH;
         since = Math.max(since, s.silentSince);
       }
     }
     return any
         ? lasting("none of its addresses answers", since, hold, now)
         : no(
-            "no edge or service address of it ever answered here, so their silence proves nothing");
+            independentPaths.isEmpty()
+                ? "no independent path to it is configured, so only the inter-site link may have failed"
+                : "its independent paths did not answer while it was up, so their silence proves nothing");
   }
 
   private static Verdict lasting(String what, long since, long hold, long now) {

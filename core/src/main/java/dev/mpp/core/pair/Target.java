@@ -13,6 +13,11 @@ public record Target(Kind kind, Optional<ServiceName> service, String address) {
 
   /** What the address is. */
   public enum Kind {
+    /**
+     * An address that the operator has declared reachable without the inter-site link. Only its
+     * silence can prove that the peer is down.
+     */
+    INDEPENDENT_PATH,
     /** A router or the like that the peer has as an edge checkpoint. */
     EDGE,
     /** A service address that DNS hands out. */
@@ -39,6 +44,7 @@ public record Target(Kind kind, Optional<ServiceName> service, String address) {
 
   String shown() {
     return switch (kind) {
+          case INDEPENDENT_PATH -> "its independent path ";
           case EDGE -> "its edge ";
           case SERVICE -> "its service address ";
           case MPP -> "its MPP port ";

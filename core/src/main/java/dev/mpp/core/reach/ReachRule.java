@@ -20,6 +20,9 @@ import java.util.Optional;
  *   classic  otherwise                                                                 OK
  * </pre>
  *
+ * <p>This table decides about fencing. A site that reaches its peers but lacks reach hands the role
+ * over by a switchover instead (ADR 29).
+ *
  * <p>Classes without checkpoints are skipped, on both sides of the comparison. That is safe only
  * where votes decide ({@code votes}: quorum mode, or a single site): there a site that lost the
  * majority loses its lease whatever its checkpoints say, and a site without checkpoints must not be
@@ -75,9 +78,14 @@ public record ReachRule(List<Judged> checkpoints, boolean votes) {
    * that has a checkpoint at all; otherwise it stands as configured.
    */
   private Reach required(Reach configured) {
+    return votes ? provable(configured) : configured;
+  }
+
+  /** Returns {@code configured}, lowered to the farthest class that has a checkpoint. */
+  public Reach provable(Reach configured) {
     Reach possible =
         checkpoints.stream().map(c -> of(c.kind())).min(Reach::compareTo).orElse(configured);
-    return votes && configured.sufficientFor(possible) ? possible : configured;
+    return configured.sufficientFor(possible) ? possible : configured;
   }
 
   /** The reach that an answering checkpoint of this class proves. */

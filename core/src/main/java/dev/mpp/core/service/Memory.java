@@ -224,6 +224,12 @@ public final class Memory {
     all.put(node, of(node).with(doubts, shown.harmless()).untold(shown.untold()));
   }
 
+  /** Persists {@link Kept#splitBrain()}. */
+  void setSplitBrain(NodeAddress server, Optional<String> period, StepContext step) {
+    all.put(server, of(server).withSplitBrain(period));
+    boolean unused = write(server, step);
+  }
+
   /** See {@link Kept#unfenced()}. */
   public void unfenced(NodeAddress node, boolean owed, StepContext turn) {
     if (of(node).unfenced() != owed) {

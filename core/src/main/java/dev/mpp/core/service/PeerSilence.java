@@ -3,6 +3,7 @@ package dev.mpp.core.service;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.pair.PairSnapshot;
 import java.util.Optional;
 
@@ -101,5 +102,20 @@ public final class PeerSilence {
         "the other site took the role while this one held it (%s): both may have been writable %s. What was written here then is not there, confirmed writes too: mpp errant names it"
             .formatted(by, e.window());
     state.journal(turn, "overlap", state.self(), e.ownEpoch(), e.peerEpoch(), what);
+    state.splitBrain.record(e.window(), state.pool(), turn);
+  }
+
+  /** Returns an alert while this site could not prove the loss of its peer as configured. */
+  Optional<NetworkAlert> independentPathAlert() {
+    return state
+        .pair
+        .filter(PairSnapshot::independentPathsDown)
+        .flatMap(_ -> state.others().findFirst())
+        .map(
+            peer ->
+                new NetworkAlert(
+                    NetworkAlert.Kind.INDEPENDENT_PATH_DOWN,
+                    "it would not take over automatically if " + peer + " were lost",
+                    "repair the independent-paths of " + peer + ", or correct them in mpp.yml"));
   }
 }

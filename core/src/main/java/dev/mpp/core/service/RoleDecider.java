@@ -42,9 +42,10 @@ import java.util.function.Supplier;
  * <p>Deciding changes nothing: what is asked for is proposed, and remembered, by {@link #pursue}.
  * Fences and the permission to write belong to no role: they have to hold in each of them.
  *
- * <p>Sites that could claim a free role are ranked by how far their data has advanced, then the
- * preferred site, then priority, then name; the best claims at once, the k-th waits k staggers. A
- * wrong view costs time, never safety: the ledger grants one claim.
+ * <p>Sites that could claim a free role are ranked by how far their data has advanced, then whether
+ * clients can reach them, then the preferred site, then priority, then name; the best claims at
+ * once, the k-th waits k staggers. A wrong view costs time, never safety: the ledger grants one
+ * claim.
  */
 public final class RoleDecider {
   private static final long READY_WITHIN = 2_000_000_000L;
@@ -438,13 +439,16 @@ public final class RoleDecider {
     // site that is still starting gets its time.
     boolean first = entry.epoch() == 0;
     List<Candidate> eligible = new ArrayList<>();
-    eligible.add(candidate(state.self(), own.advance(), entry));
+    eligible.add(candidate(state.self(), own.advance(), !state.isolation.affectsClients(), entry));
     for (SiteId peer : state.others().toList()) {
       state
           .shown(peer, turn)
           .filter(p -> p.ranks() || (first && starting))
-          .map(p -> p.ranks() ? p.advance() : own.advance()) // it does not say yet
-          .ifPresent(advance -> eligible.add(candidate(peer, advance, entry)));
+          .ifPresent(
+              p -> {
+                long advance = p.ranks() ? p.advance() : own.advance(); // it does not say yet
+                eligible.add(candidate(peer, advance, p.reachProblem().isEmpty(), entry));
+              });
     }
     List<SiteId> ranked = Ranking.order(eligible);
     int rank = ranked.indexOf(state.self());
@@ -458,8 +462,8 @@ public final class RoleDecider {
     return new Turn(turn.now() - since >= rank * stagger, since, reason, Optional.of(waits));
   }
 
-  private Candidate candidate(SiteId site, long advance, LeaseEntry entry) {
+  private Candidate candidate(SiteId site, long advance, boolean reachable, LeaseEntry entry) {
     boolean preferred = entry.settings().preferred().equals(Optional.of(site));
-    return new Candidate(site, advance, preferred, state.config.priority(site));
+    return new Candidate(site, advance, reachable, preferred, state.config.priority(site));
   }
 }

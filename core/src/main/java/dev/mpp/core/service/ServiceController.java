@@ -33,6 +33,7 @@ import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.reach.ReachAssessment;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -140,6 +141,8 @@ public final class ServiceController {
   /** A site that is alone: its ACTIVE server goes on without this process. */
   final LeftOpen leftOpen;
 
+  final SiteIsolation isolation;
+  final SplitBrainTracker splitBrain;
   final HoldDown back = new HoldDown(this);
   final SwitchoverController moves = new SwitchoverController(this);
   final UnmanageKeeper unmanage = new UnmanageKeeper(this);
@@ -197,6 +200,8 @@ public final class ServiceController {
     this.memory = memory;
     this.overrides = memory.overrides;
     this.siteGuards = siteGuards;
+    this.isolation = new SiteIsolation(config.self(), lease);
+    this.splitBrain = new SplitBrainTracker(memory);
     this.evidence = new Evidence(this);
     this.candidates = new Candidates(this);
     this.leftOpen = new LeftOpen(this, restored.keepers());
@@ -654,6 +659,7 @@ public final class ServiceController {
     losses.watch(turn);
     verdict = back.judge(raw, turn);
     peer.watch(turn.now());
+    splitBrain.update(pool, server -> isReconciled(server, turn.now()), turn);
     letsGo = unmanage.pursue(turn);
     if (letsGo) {
       openings.hold(turn);
@@ -695,6 +701,19 @@ public final class ServiceController {
     }
     snapshot.changed();
     dueAt = due(turn.now());
+  }
+
+  /** Supplies the checkpoint results for the next {@link #evaluate}. */
+  public void updateReach(ReachAssessment reach, long nowNanos) {
+    isolation.update(reach, service, nowNanos);
+  }
+
+  /** Whether a server is the ACTIVE server, or a healthy replica without errant transactions. */
+  private boolean isReconciled(PoolState.Node server, long nowNanos) {
+    NodeTrack track = track(server);
+    return server.state() == State.ACTIVE
+        ? lease.mayAct(nowNanos)
+        : server.state() == State.STANDBY && !track.errant && (cluster || track.comparison.clean());
   }
 
   /** When the service has to be looked at again though nothing happens to it. */

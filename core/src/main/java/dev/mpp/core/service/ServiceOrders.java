@@ -121,9 +121,15 @@ public final class ServiceOrders {
     return answers;
   }
 
+  /** A site that lost its peers and its uplink has two hold-downs; one command ends both. */
+  private Optional<Answer> recoverPool(boolean dryRun) {
+    Optional<Answer> isolation = state.isolation.recover(state.service.pool().name(), dryRun);
+    return state.back.recover(dryRun).or(() -> isolation);
+  }
+
   private List<Answer> recover(SiteEvent.OperatorRecover e, boolean trial, StepContext turn) {
     Optional<NodeAddress> node = e.node();
-    Optional<Answer> returning = node.isEmpty() ? state.back.recover(trial) : Optional.empty();
+    Optional<Answer> returning = node.isEmpty() ? recoverPool(trial) : Optional.empty();
     // One that is ACTIVE would be fenced first, and the role might move, for nothing.
     Optional<Answer> vain =
         node.filter(n -> !e.force() && state.isActive(n))

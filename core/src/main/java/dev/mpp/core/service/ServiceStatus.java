@@ -7,6 +7,7 @@ import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.Restart;
 import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
@@ -89,18 +90,32 @@ final class ServiceStatus {
       Optional<OverrideView> override = state.overrides.of(n.address());
       nodes.add(state.track(n).view(n, skipped.getOrDefault(n.address(), 0L), override));
     }
+    boolean isolated = state.isolation.failsPool(now);
+    String reason =
+        isolated && e.ok()
+            ? state.isolation.describe() + "; it takes over only as a last resort"
+            : e.reason();
     return new PoolView(
         state.name(),
         pool.config().name(),
-        state.verdict.ok() ? Status.OK : Status.FAIL,
+        state.verdict.ok() && !isolated ? Status.OK : Status.FAIL,
         e.ok(),
-        pool.active().isPresent() ? sentence(decided) : e.reason(),
+        pool.active().isPresent() ? sentence(decided) : reason,
         Optional.ofNullable(state.candidates.next()).map(t -> t.known().executed()),
         e.advance(),
         nodes,
         state.switchover == SwitchoverPhase.NONE ? "" : state.switchover.name(),
         guards(decided, site, now),
-        state.ownCall());
+        state.ownCall(),
+        alerts());
+  }
+
+  private List<NetworkAlert> alerts() {
+    List<NetworkAlert> alerts = new ArrayList<>();
+    state.splitBrain.alert(state.pool()).ifPresent(alerts::add);
+    state.isolation.alert(state.service, state.moves.whyStillActive()).ifPresent(alerts::add);
+    state.peer.independentPathAlert().ifPresent(alerts::add);
+    return alerts;
   }
 
   // ---- why it is not ACTIVE here (mpp why-not) -------------------------------------------------

@@ -13,16 +13,19 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.switchover.SwitchoverGate;
 import dev.mpp.core.text.PlainText;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,9 @@ public final class SwitchoverController {
 
   /** Between two orders by policy: one that failed would interrupt the service again. */
   private static final long ORDER_RETRY = 60_000_000_000L;
+
+  /** Before an isolated site repeats a proposal that the lease store has not committed. */
+  private static final long PROPOSAL_RETRY_NANOS = 5_000_000_000L;
 
   private static final GtidSet NOTHING = GtidSet.parse("");
   private static final String POLICY = "mpp";
@@ -90,6 +96,13 @@ public final class SwitchoverController {
   private long readySince = LeaseClock.NEVER;
   private long settledSince = LeaseClock.NEVER;
   private int ordered;
+
+  private long nextIsolationAttemptNanos = LeaseClock.NEVER;
+
+  /** The latest switchover that began during the current isolation; empty if there is none. */
+  private String isolationAttemptId = "";
+
+  private String whyStillActive = "";
 
   public SwitchoverController(ServiceController state) {
     this.state = state;
@@ -206,6 +219,10 @@ public final class SwitchoverController {
     markedAt = LeaseClock.NEVER;
     nextProposal = LeaseClock.NEVER;
     ended = "";
+    if (state.isolation.isIsolated()) {
+      isolationAttemptId = id;
+      nextIsolationAttemptNanos = turn.now() + ORDER_RETRY;
+    }
     if (!m.by().equals(POLICY)) {
       state.sync.calls.forgive();
     }
@@ -282,6 +299,10 @@ public final class SwitchoverController {
     Optional<PoolView> pool = state.shown(m.target(), turn).filter(PoolView::eligible);
     if (pool.isEmpty()) {
       return absent(m, turn);
+    }
+    Optional<NetworkAlert> unreachable = pool.get().reachProblem();
+    if (unreachable.isPresent()) {
+      return Optional.of(SwitchoverGate.describe(m.target(), unreachable.get()));
     }
     if (state.fences.hookRunsElsewhere()) {
       return Optional.of("a fence hook still runs for a server of another site");
@@ -400,14 +421,15 @@ public final class SwitchoverController {
   // ---- ordered by policy --------------------------------------------------------------------
 
   /*
-   * Orders the switchovers that policy wants, at the holder's site: away from a site that is drained,
+   * Orders the switchovers that policy wants, at the holder's site: away from a drained or isolated site,
    * and, where the configuration says so, back to the preferred site or the one of highest priority.
    *
    * <pre>
    *   drained          to the best site that is ready, at once; first to one that this site can follow
+   *   isolated         likewise, but only to a site whose checkpoints have kept succeeding (R21, R22)
    *   site-failback    once that site was ready, and the role here, for the whole hold-down; never to
    *                    one that this site could not follow
-   *   neither          nothing: ACTIVE stays where it is
+   *   otherwise        nothing: ACTIVE stays where it is
    * </pre>
    */
 
@@ -416,6 +438,14 @@ public final class SwitchoverController {
    */
   public void consider(boolean settled, StepContext turn) {
     LeaseEntry g = state.entry();
+    whyStillActive = settled && g.paused().isPresent() ? "the service is paused" : "";
+    if (state.heldByAnother() && g.serving()) {
+      // The role has moved, so there is no failed attempt to back off from.
+      nextIsolationAttemptNanos = LeaseClock.NEVER;
+    }
+    if (!state.isolation.isIsolated()) {
+      isolationAttemptId = "";
+    }
     if (!settled || g.switchover().isPresent() || g.paused().isPresent()) {
       readySince = LeaseClock.NEVER;
       settledSince = settled ? settledSince : LeaseClock.NEVER;
@@ -424,10 +454,42 @@ public final class SwitchoverController {
     settledSince = LeaseClock.since(true, settledSince, turn.now());
     Optional<SiteOrder> drained = state.siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
     if (drained.isPresent()) {
-      bestOther(turn).ifPresent(t -> order(t, SiteOrders.text(state.self(), drained.get()), turn));
+      bestOther(_ -> true, turn)
+          .ifPresent(t -> order(t, SiteOrders.text(state.self(), drained.get()), turn));
+    } else if (state.isolation.isIsolated()) {
+      readySince = LeaseClock.NEVER;
+      whyStillActive = leaveIsolatedSite(turn);
     } else if (state.service.siteFailback()) {
       failback(g, turn);
     }
+  }
+
+  /** Why the role stays at this site, if the site is isolated and ACTIVE; may be empty. */
+  String whyStillActive() {
+    return whyStillActive;
+  }
+
+  /** Starts a switchover to a connected site. Returns why that is not possible, or "". */
+  private String leaveIsolatedSite(StepContext turn) {
+    if (state.pool().active().filter(server -> server.override().pins()).isPresent()) {
+      return "an operator has pinned its ACTIVE server";
+    }
+    Optional<SiteId> target = bestOther(state.isolation::isConnected, turn);
+    if (target.isEmpty()) {
+      return "no site with working checkpoints is ready to take over";
+    }
+    if (turn.now() < nextIsolationAttemptNanos) {
+      return state
+          .entry()
+          .settings()
+          .lastSwitchover()
+          .filter(last -> !last.done() && last.id().equals(isolationAttemptId))
+          .map(last -> "the switchover was rolled back and will be retried (" + last.reason() + ")")
+          .orElse("");
+    }
+    nextIsolationAttemptNanos = turn.now() + PROPOSAL_RETRY_NANOS;
+    proposeSwitchover(target.get(), state.isolation.describe(), turn);
+    return "";
   }
 
   private void failback(LeaseEntry g, StepContext turn) {
@@ -455,15 +517,16 @@ public final class SwitchoverController {
     return state.siteOrders.of(site).isEmpty()
         && state
             .shown(site, turn)
+            .filter(p -> p.reachProblem().isEmpty())
             .filter(p -> p.nodes().stream().noneMatch(NodeView::notOpened))
             .filter(p -> p.eligible() || (p.readyIfCalled() && state.sync.calls.would(site, turn)))
             .isPresent();
   }
 
-  private Optional<SiteId> bestOther(StepContext turn) {
+  private Optional<SiteId> bestOther(Predicate<SiteId> allowed, StepContext turn) {
     return state
         .others()
-        .filter(s -> ready(s, turn))
+        .filter(s -> allowed.test(s) && ready(s, turn))
         .max(
             Comparator.<SiteId, Boolean>comparing(s -> !state.strands.containsKey(s))
                 .thenComparing(s -> state.shown(s, turn).orElseThrow().eligible())
@@ -477,6 +540,10 @@ public final class SwitchoverController {
       return;
     }
     nextOrder = turn.now() + ORDER_RETRY;
+    proposeSwitchover(target, why, turn);
+  }
+
+  private void proposeSwitchover(SiteId target, String why, StepContext turn) {
     String name = "%s-%s-%d".formatted(state.self(), state.config.incarnation(), ++ordered);
     SwitchoverEntry move = new SwitchoverEntry(name, target, BUDGET, POLICY, why, Optional.empty());
     long epoch = state.entry().epoch();

@@ -170,6 +170,7 @@ public final class SiteController {
             .or(() -> s.belowMinimum().or(s.peer::fenced).map(why -> new PoolVerdict(false, why)))
             .or(() -> apart(s, turn.now()).map(g -> new PoolVerdict(false, g.what())))
             .orElseGet(() -> checkpoints.verdict(s.service, s.pool(), cut));
+    s.updateReach(checkpoints.assess(s.service), turn.now());
     s.evaluate(verdict, turn);
   }
 
@@ -206,6 +207,7 @@ public final class SiteController {
         PeerTrack peer = services.peers.get(p.view().site());
         if (peer != null) {
           peer.heard(p.view(), turn.now()).ifPresent(had -> wentBack(p.view(), had, turn));
+          peer.view().ifPresent(newest -> checkpoints.recordPeerView(newest, turn.now()));
         }
         return true;
       }

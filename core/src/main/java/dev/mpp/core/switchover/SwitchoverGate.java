@@ -3,6 +3,7 @@ package dev.mpp.core.switchover;
 import dev.mpp.core.event.SiteOrders;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteOrder;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.TreeSet;
  *   answers   every member is heard (unless the operator goes on without the silent ones)
  *   ready     the target could take over by its own word: pool OK, a node that follows, dead-man,
  *             every acknowledged write under rpo: zero, once it was called to acknowledge
+ *   reach     listed only if it fails: the target's checkpoints show the required reach
  *   waits     no obstacle: for which large write the holder waits before it stops the others
  * </pre>
  *
@@ -60,6 +62,10 @@ public record SwitchoverGate(String name, boolean ok, String text) {
     gates.add(target(sight, target));
     gates.add(answers(sight, target, ignoreSilent));
     gates.add(ready(sight, target));
+    Optional.ofNullable(sight.pools().get(target))
+        .flatMap(PoolView::reachProblem)
+        .map(alert -> describe(target, alert) + "; " + alert.remedy())
+        .ifPresent(why -> gates.add(new SwitchoverGate("reach", false, why)));
     sight.entry().holder().map(sight.pools()::get).stream()
         .flatMap(pool -> pool.nodes().stream())
         .flatMap(node -> node.facts().map(f -> f.vitals().largeWrite()).stream())
@@ -72,6 +78,17 @@ public record SwitchoverGate(String name, boolean ok, String text) {
   public static Optional<String> obstacle(List<SwitchoverGate> gates) {
     List<String> failed = gates.stream().filter(g -> !g.ok()).map(SwitchoverGate::text).toList();
     return failed.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", failed));
+  }
+
+  /** Explains why a site with that {@link PoolView#reachProblem} is not a switchover target. */
+  public static String describe(SiteId target, NetworkAlert problem) {
+    String state =
+        switch (problem.kind()) {
+          case ISOLATED -> " is isolated: ";
+          case ISOLATION_HOLD_DOWN -> " is recovering from isolation: ";
+          default -> " may be isolated: ";
+        };
+    return target + state + problem.detail();
   }
 
   private static SwitchoverGate role(LeaseEntry g) {

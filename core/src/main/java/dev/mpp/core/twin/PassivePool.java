@@ -310,7 +310,8 @@ public final class PassivePool {
         nodes,
         "",
         m == null ? List.of() : m.guards(),
-        Optional.empty());
+        Optional.empty(),
+        m == null || outdated ? List.of() : m.alerts());
   }
 
   private NodeView node(PoolState.Node n, Map<NodeAddress, Long> skipped) {

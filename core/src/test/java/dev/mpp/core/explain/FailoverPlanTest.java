@@ -66,7 +66,8 @@ final class FailoverPlanTest {
             2000 * MS,
             OptionalLong.of(1000 * MS),
             Optional.empty(),
-            OptionalLong.empty());
+            OptionalLong.empty(),
+            Set.of());
     Map<SiteId, SiteView> views = new HashMap<>();
     ALL.stream().filter(s -> !silent.contains(s)).forEach(s -> views.put(s, view(s)));
     LeaseEntry entry =

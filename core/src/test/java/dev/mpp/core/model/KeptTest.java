@@ -30,7 +30,8 @@ final class KeptTest {
                 Optional.of(GtidSet.parse("3e11fa47-71ca-11e1-9e33-c80aa9429562:1-900")),
                 true,
                 7,
-                true))) {
+                true,
+                Optional.of("from 12:00:00 to 12:00:09")))) {
       assertEquals(kept, Kept.parse(kept.text()), kept.text());
     }
   }

@@ -286,7 +286,16 @@ final class ObservedServiceTest {
     lab.primary.readOnly = true;
     var had = Optional.of(GtidSet.parse("0-1-5000"));
     lab.disk.put(
-        PRIMARY, new Kept(Map.of(Doubt.OLDER_COPY, "some"), "", List.of(), had, true, 1, false));
+        PRIMARY,
+        new Kept(
+            Map.of(Doubt.OLDER_COPY, "some"),
+            "",
+            List.of(),
+            had,
+            true,
+            1,
+            false,
+            Optional.empty()));
     lab.a.event(new SiteEvent.Remembered(S, PRIMARY, lab.disk.get(PRIMARY)));
     lab.run(5_000);
     assertEquals(Set.of(Doubt.OLDER_COPY), lab.doubts(PRIMARY));

@@ -577,4 +577,24 @@ class PairTakeoverTest {
     pass(1);
     assertEquals(order, w.node(B).ledger().view().order(B));
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void reportsSplitBrainAfterEitherNodeWasRestarted(boolean formerHolder) {
+    holder.propose(origin -> new LedgerCommand.ConfirmActive(origin, s, holder.epoch(s)));
+    pass(1);
+    w.lying = true;
+    assertThrows(AssertionError.class, () -> cutFor(60));
+    other.propose(origin -> new LedgerCommand.ConfirmActive(origin, s, other.epoch(s)));
+    long peerMayBeRemovedAt = w.now + 20 * SECOND;
+    whileBothMayAct(25, () -> w.now > peerMayBeRemovedAt);
+    holder.lists(s, holder);
+    whileBothMayAct(5, () -> holder.entry(s).inSync().equals(Set.of(holder.site)));
+
+    (formerHolder ? holder : other).restart();
+    w.linked = true;
+    w.lying = false;
+    whileBothMayAct(5, () -> !w.overlaps.isEmpty());
+    assertContains(only(w.overlaps), "fromAgo=" + PairOutput.Overlap.UNKNOWN);
+  }
 }

@@ -189,7 +189,7 @@ final class PairWorld {
 
     Node(SiteId site) {
       this.site = site;
-      edge = new Target(Target.Kind.EDGE, Optional.empty(), "edge of " + site);
+      edge = new Target(Target.Kind.INDEPENDENT_PATH, Optional.empty(), "edge of " + site);
       mpp = new Target(Target.Kind.MPP, Optional.empty(), "mpp of " + site);
     }
 

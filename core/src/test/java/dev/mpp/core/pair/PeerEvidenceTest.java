@@ -20,12 +20,14 @@ class PeerEvidenceTest {
   private static final ServiceName S = new ServiceName("s.example.com");
   private static final ServiceName T = new ServiceName("t.example.com");
   private static final Target EDGE = new Target(Kind.EDGE, Optional.empty(), "203.0.113.1");
+  private static final Target PATH =
+      new Target(Kind.INDEPENDENT_PATH, Optional.empty(), "198.51.100.1");
   private static final Target MPP = new Target(Kind.MPP, Optional.empty(), "203.0.113.2:7401");
   private static final Target VIP = new Target(Kind.SERVICE, Optional.of(S), "203.0.113.3:3306");
   private static final Target DB1 = new Target(Kind.MYSQL, Optional.of(S), "203.0.113.4:3306");
   private static final Target DB2 = new Target(Kind.MYSQL, Optional.of(S), "203.0.113.5:3306");
   private static final Target OTHER = new Target(Kind.MYSQL, Optional.of(T), "203.0.113.6:3306");
-  private static final List<Target> ALL = List.of(EDGE, MPP, VIP, DB1, DB2, OTHER);
+  private static final List<Target> ALL = List.of(PATH, EDGE, MPP, VIP, DB1, DB2, OTHER);
   private static final long HOLD = 10;
 
   private final PeerEvidence evidence = new PeerEvidence(ALL, Set.of(), 5);
@@ -59,7 +61,7 @@ class PeerEvidenceTest {
 
   /** It was well until second 10; since then everything is silent but these. */
   private void silentBut(Map<Target, Answer> others) {
-    heardLast(EDGE, MPP, VIP);
+    heardLast(PATH, EDGE, MPP, VIP);
     allSilent();
     sees.putAll(others);
   }
@@ -114,14 +116,14 @@ class PeerEvidenceTest {
 
   @Test
   void silenceOfWhatNeverAnsweredProvesNothing() {
-    heardLast(MPP);
+    heardLast(EDGE, MPP, VIP);
     allSilent();
-    neverGone("ever answered here");
+    neverGone("independent paths did not answer");
   }
 
   @Test
   void whatAnsweredBeforeARestartCounts() {
-    PeerEvidence second = new PeerEvidence(ALL, Set.of(PeerEvidence.key(EDGE)), 5);
+    PeerEvidence second = new PeerEvidence(ALL, Set.of(PeerEvidence.key(PATH)), 5);
     allSilent();
     for (long t = 1; t <= 1 + HOLD; t++) {
       assertFalse(second.looked(t, sees, false));
@@ -184,5 +186,42 @@ class PeerEvidenceTest {
     look(false);
     String said = evidence.judge(S, 10, HOLD, 11).sentence();
     assertEquals("its addresses were not tried since it fell silent", said);
+  }
+
+  @Test
+  void silenceProvesNothingWithoutAnIndependentPath() {
+    PeerEvidence withoutPath =
+        new PeerEvidence(
+            List.of(EDGE, MPP, VIP), Set.of(PeerEvidence.key(EDGE), PeerEvidence.key(VIP)), 5);
+    allSilent();
+    for (long second = 1; second <= 100; second++) {
+      assertFalse(withoutPath.looked(second, sees, false));
+    }
+    PeerEvidence.Verdict verdict = withoutPath.judge(S, 0, HOLD, 100);
+    assertFalse(verdict.gone());
+    assertContains(verdict.sentence(), "no independent path to it is configured");
+  }
+
+  @Test
+  void answerOnIndependentPathPreventsTakeover() {
+    silentBut(Map.of(PATH, Answer.ANSWERED));
+    neverGone("its independent path 198.51.100.1 answers");
+  }
+
+  @Test
+  void pathThatBrokeWhilePeerWasUpProvesNothingUntilItAnswersAgain() {
+    silentBut(Map.of());
+    for (int probe = 0; probe < 4; probe++) {
+      assertFalse(evidence.areIndependentPathsDown());
+      look(true);
+    }
+    assertTrue(evidence.areIndependentPathsDown());
+    neverGone("independent paths did not answer");
+
+    sees.put(PATH, Answer.ANSWERED);
+    look(true);
+    assertFalse(evidence.areIndependentPathsDown());
+    allSilent();
+    goneAfterTheHold();
   }
 }

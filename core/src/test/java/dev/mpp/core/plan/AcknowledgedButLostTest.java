@@ -203,7 +203,8 @@ final class AcknowledgedButLostTest extends HandPlay {
   void anOrderThatCanChangeNothingIsRefused() {
     lostItsActiveAndItsRelayLog();
     event(
-        new SiteEvent.PairChanged(new PairSnapshot(false, false, true, Map.of(), false, Set.of())));
+        new SiteEvent.PairChanged(
+            new PairSnapshot(false, false, true, Map.of(), false, Set.of(), false)));
     assertContains(takeover(), "has never met the other site's");
   }
 

@@ -16,9 +16,11 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pair.PairSnapshot;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -126,7 +128,7 @@ final class PairSeatTest extends HandPlay {
   @Test
   void whatThePeerMayHaveConfirmedAloneIsAtRiskThoughThisSiteIsListed() {
     standby(stopped());
-    var behind = new PairSnapshot(false, false, true, Map.of(S, WHY), true, Set.of(S));
+    var behind = new PairSnapshot(false, false, true, Map.of(S, WHY), true, Set.of(S), false);
     event(new SiteEvent.PairChanged(behind));
     peer(false, Map.of(S, WHY)); // as after its claim
     assertContains(takeover(), "not known: b may have confirmed writes alone");
@@ -145,7 +147,8 @@ final class PairSeatTest extends HandPlay {
     serves(b());
     viewOfB(false, State.ACTIVE, Facts.writable("0-1-10"));
     event(
-        new SiteEvent.PairChanged(new PairSnapshot(false, false, true, Map.of(), true, Set.of(S))));
+        new SiteEvent.PairChanged(
+            new PairSnapshot(false, false, true, Map.of(), true, Set.of(S), false)));
     pollAfter(50_000, Facts.replica("0-1-10"));
     pollAfter(4_000, Facts.replica("0-1-10"));
     assertTrue(claims(), this::sentence);
@@ -229,5 +232,31 @@ final class PairSeatTest extends HandPlay {
     }
     assertTrue(claims(), "the other site was heard and holds nothing");
     assertEquals(Optional.empty(), entry().holder());
+  }
+
+  @Test
+  void reportsSplitBrainUntilServerHasNoErrantTransactions() {
+    standby(stopped());
+    serves(b());
+    event(new SiteEvent.PairOverlap(S, 4, 7, "from 12:00:00 to 12:00:09", ""));
+    assertTrue(last(SiteCommand.Remember.class).what().splitBrain().isPresent(), "persisted");
+    pollWhilePeerIsActive(70, stopped("0-1-12"));
+    assertTrue(view().hasAlert(NetworkAlert.Kind.SPLIT_BRAIN));
+
+    recover(NODE, true);
+    pollWhilePeerIsActive(20, Facts.replica("0-1-10"));
+    assertEquals(List.of(), view().alerts());
+  }
+
+  private void pollWhilePeerIsActive(int seconds, Facts facts) {
+    repeat(
+        seconds,
+        () -> {
+          renewed(1_000);
+          bRenews();
+          viewOfB(false, State.ACTIVE, Facts.writable());
+          poll(facts);
+          fenced(true);
+        });
   }
 }

@@ -30,6 +30,10 @@ public record NotifyConfig(List<Target> targets, List<HookConfig> hooks) {
     SERVER_FAILED,
     /** A site hears no majority of sites, and does again. */
     NO_QUORUM,
+    /** A site's reach falls below {@code require-reach}, and recovers. */
+    ISOLATED,
+    /** Both sites of a pair were ACTIVE, and their data has been reconciled. */
+    SPLIT_BRAIN,
     /** A site's certificate ends soon. */
     CERTIFICATE,
     /** The disk with MPP's data is nearly full or hangs, and is in order again. */
@@ -56,7 +60,8 @@ public record NotifyConfig(List<Target> targets, List<HookConfig> hooks) {
       if (event == Event.NO_QUORUM && events.contains(Event.DOWN)) {
         return true;
       }
-      return events.contains(event)
+      // A target that is paged for an outage must also learn of lost commits.
+      return (events.contains(event) || (event == Event.SPLIT_BRAIN && events.contains(Event.DOWN)))
           && (services.isEmpty() || service.filter(services::contains).isPresent());
     }
   }

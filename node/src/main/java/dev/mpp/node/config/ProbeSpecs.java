@@ -41,6 +41,26 @@ public final class ProbeSpecs {
         .toList();
   }
 
+  /** Returns the probes that the other site of a pair sends to {@code site}'s independent paths. */
+  public static List<CheckpointSpec> independentPaths(MppConfig config, SiteConfig site) {
+    return site.independentPaths().stream()
+        .map(at(config, site.id())::parseIndependentPath)
+        .toList();
+  }
+
+  /**
+   * Parses {@code method:target:profile}, which is a checkpoint without its class.
+   *
+   * @throws IllegalArgumentException naming the part that is wrong
+   */
+  public CheckpointSpec parseIndependentPath(String text) {
+    int parts = text.replaceAll("\\[.*]", "host").split(":", -1).length;
+    if (parts != 3) {
+      throw new IllegalArgumentException("\"" + text + "\" is not method:target:profile");
+    }
+    return parse("edge:" + text);
+  }
+
   /** With the profiles and the interval of a site. */
   public static ProbeSpecs at(MppConfig config, SiteId site) {
     Optional<Duration> interval = config.checkpointsOf(site).map(CheckpointsConfig::interval);

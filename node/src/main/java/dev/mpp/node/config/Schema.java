@@ -63,6 +63,7 @@ public final class Schema {
       sites[].priority | 0..1000 | 100 | pair | the higher is preferred among equally advanced candidates
       sites[].witness | flag | false | yes | votes and has no MySQL server; only beside two sites or more
       sites[].paths | list of host | none | yes | further addresses of the site, over other networks: all are tried
+      sites[].independent-paths | list of text | none | yes | pair mode: addresses of this site, each `method:target:profile`, that the other site reaches without the inter-site link in either direction; without one, failover after the loss of this site is manual (docs/topologies.md)
       sites[].ports | as ports | (those of all sites) | yes | ports of this site that differ from `ports`
       ports.exchange | 1..65535 | 7400 | yes | views of the pools between sites, TCP
       ports.ledger | 1..65535 | 7401 | yes | agreement between sites, TCP
@@ -103,7 +104,7 @@ public final class Schema {
       services[].lag-limit | 1s..24h | 30s | no | more replication lag is a failure of replication
       services[].heartbeat.interval | 0ms..1m | 2s | no | between MPP's own commits on the ACTIVE server, 500ms or more; 0ms for none (docs/guarantees.md)
       services[].heartbeat.on-stall | one of warn, fail | warn | no | what commits that hang or are refused do to the ACTIVE server: OK_WARN, or failed polls; a full disk fails it either way if another server can take over
-      services[].require-reach | one of global, wan, lan, none | global | pair | what a site that is cut off from its peers must still see
+      services[].require-reach | one of global, wan, lan, none | global | pair | the reach that the ACTIVE site needs; with less it switches over to a connected site, or fences its server if it is also cut off from its peers
       services[].checkpoint-policy | one of reach, classic | reach | pair | when the checkpoints fail the pool
       services[].semi-sync | flag | (true; false with logic: cluster) | yes | commits wait for a replica (semi-synchronous replication)
       services[].observe | flag | false | yes | MPP only watches the service, until `mpp observe end` (docs/install.md)
@@ -201,7 +202,7 @@ public final class Schema {
       notify | list | none | no | who is told of events, and how (docs/monitoring.md)
       notify[].name | name | once | no | the same target has the same name at every site
       notify[].kind | one of command, webhook, slack, teams, pagerduty, email | required | no | how it is told
-      notify[].events | some of failover, switchover, down, no-failover-target, server-failed, no-quorum, certificate, disk | (all; pagerduty all but switchover) | no | which events it is told of
+      notify[].events | some of failover, switchover, down, no-failover-target, server-failed, no-quorum, isolated, split-brain, certificate, disk | (all; pagerduty all but switchover) | no | which events it is told of
       notify[].services | list of service | none | no | only of these, and with down of no-quorum; without it of all, and of what concerns no service
       notify[].deadline | 100ms..1m | 5s | no | of one attempt
       notify[].authority | PEM file | none | no | (webhook, slack, teams, pagerduty, email) who signs its server's certificate, if not one of those that Java trusts

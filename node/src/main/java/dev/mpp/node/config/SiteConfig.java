@@ -13,6 +13,8 @@ import java.util.stream.Stream;
  * @param witness votes and has no MySQL
  * @param paths further addresses of it, over other networks, for the ledger of a pair and the
  *     exchange of views; may be empty
+ * @param independentPaths pair mode: probes ({@code method:target:profile}) that reach this site
+ *     from the other site without the inter-site link; may be empty
  * @param instances empty, or the two processes of the site; the first one votes, and its address is
  *     the site's
  */
@@ -23,6 +25,7 @@ public record SiteConfig(
     boolean witness,
     Ports ports,
     List<String> paths,
+    List<String> independentPaths,
     List<Instance> instances) {
   /** Every address, the first one first. */
   public List<String> ways() {
@@ -43,7 +46,8 @@ public record SiteConfig(
 
   /** The site at the address of one of its instances. */
   public SiteConfig at(Instance instance) {
-    return new SiteConfig(id, instance.address(), priority, witness, ports, paths, instances);
+    return new SiteConfig(
+        id, instance.address(), priority, witness, ports, paths, independentPaths, instances);
   }
 
   /**

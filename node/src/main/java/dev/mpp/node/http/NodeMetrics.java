@@ -2,6 +2,7 @@ package dev.mpp.node.http;
 
 import static dev.mpp.node.http.Samples.ABSENT;
 
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerFacts;
@@ -128,7 +129,20 @@ public final class NodeMetrics {
           "1 for the site that is ACTIVE by this site's evidence, 0 for the others; all 0 when"
               + " the lease has lapsed",
           v.active(now).equals(Optional.of(site)));
+      s.pool(site, v.name(), now)
+          .ifPresent(
+              pool ->
+                  at.flag(
+                      "mpp_site_isolated",
+                      "1 while the site's reach is below require-reach; absent while the site is unreachable",
+                      pool.hasAlert(NetworkAlert.Kind.ISOLATED)));
     }
+    of.flag(
+        "mpp_service_split_brain",
+        "1 from the detection of a split brain until the data is reconciled",
+        s.sites().stream()
+            .flatMap(site -> s.lastPool(site, v.name()).stream())
+            .anyMatch(pool -> pool.hasAlert(NetworkAlert.Kind.SPLIT_BRAIN)));
     of.flag(
         "mpp_service_serving",
         "1 when the holder confirmed a writable server in this epoch",

@@ -155,8 +155,8 @@ final class Channels implements AutoCloseable {
 
     private static String severity(Event event) {
       return switch (event) {
-        case DOWN, NO_QUORUM -> "critical";
-        case FAILOVER, SERVER_FAILED, NO_FAILOVER_TARGET, DISK -> "error";
+        case DOWN, NO_QUORUM, SPLIT_BRAIN -> "critical";
+        case FAILOVER, SERVER_FAILED, NO_FAILOVER_TARGET, ISOLATED, DISK -> "error";
         case CERTIFICATE -> "warning";
         case SWITCHOVER -> "info";
       };

@@ -1,6 +1,7 @@
 package dev.mpp.node.notify;
 
 import dev.mpp.core.explain.Fault;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -21,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -225,6 +227,8 @@ final class Desk {
       return switch (topic.event()) {
         case NO_FAILOVER_TARGET -> Duration.ofMinutes(2); // a restart of the other MPP takes less
         case NO_QUORUM -> Duration.ofSeconds(20);
+        // The checkpoint ladder has already filtered out short failures.
+        case ISOLATED, SPLIT_BRAIN -> Duration.ofSeconds(wrong.isPresent() ? 0 : 10);
         case DISK -> Duration.ofSeconds(wrong.isPresent() ? 0 : 10); // MPP may end of it
         default -> Duration.ofSeconds(10); // a failover takes less, beyond the lease
       };
@@ -315,6 +319,7 @@ final class Desk {
       for (SiteView.PoolView pool : view.pools()) {
         boolean managed = !released.contains(pool.service());
         pool.nodes().forEach(n -> all.add(server(view.site(), pool, n, managed, now)));
+        all.addAll(networkConditions(view.site(), pool));
       }
     }
     all.addAll(removed(snapshot));
@@ -329,6 +334,46 @@ final class Desk {
             disk.get().map(what -> host + ": " + what),
             "the disk with MPP's data at " + host + " is in order again"));
     return all;
+  }
+
+  private List<Condition> networkConditions(SiteId site, SiteView.PoolView pool) {
+    ServiceName name = pool.service();
+    List<Fault> faults = Fault.ofNetwork(site, pool);
+    // An isolated site probably cannot deliver a notification, so the other sites go first.
+    List<SiteId> tellers = sites.stream().sorted(Comparator.comparing(site::equals)).toList();
+    List<Condition> conditions = new ArrayList<>();
+    conditions.add(
+        new Condition(
+            new Topic(
+                "split-brain/" + name + "/" + site,
+                Event.SPLIT_BRAIN,
+                Optional.of(name),
+                tellers,
+                "mpp journal --kind overlap"),
+            headline(name, faults, Fault.What.SPLIT_BRAIN),
+            name + ": the split brain is resolved at " + site));
+    // The incident stays open during the hold-down, so a flapping uplink is reported once.
+    if (pool.hasAlert(NetworkAlert.Kind.ISOLATED) || pool.reachProblem().isEmpty()) {
+      conditions.add(
+          new Condition(
+              new Topic(
+                  "isolated/" + name + "/" + site,
+                  Event.ISOLATED,
+                  Optional.of(name),
+                  tellers,
+                  "mpp list checkpoint"),
+              headline(name, faults, Fault.What.ISOLATED),
+              name + ": " + site + " is no longer isolated"));
+    }
+    return conditions;
+  }
+
+  private static Optional<String> headline(
+      ServiceName service, List<Fault> faults, Fault.What what) {
+    return faults.stream()
+        .filter(f -> f.what() == what)
+        .findFirst()
+        .map(f -> service + ": " + f.text(OptionalLong.empty()) + " -> " + f.remedyFromAfar());
   }
 
   /** Ends what was told of a service before it was released. */

@@ -166,10 +166,12 @@ record Notice(
     return topic.service().map(ServiceName::name);
   }
 
-  /** Whether writes have stopped, or may have. */
+  /** Whether writes may have stopped, or commits may be lost. */
   boolean grave() {
     return phase == Phase.BEGINS
-        && (topic.event() == Event.DOWN || topic.event() == Event.NO_QUORUM);
+        && (topic.event() == Event.DOWN
+            || topic.event() == Event.NO_QUORUM
+            || topic.event() == Event.SPLIT_BRAIN);
   }
 
   /** The event's name for programs. */

@@ -301,6 +301,7 @@ public final class Chronicle {
     boolean serves = service.active(now).filter(site::equals).isPresent();
     List<Fault> all = new ArrayList<>();
     s.pool(site, service.name(), now).ifPresent(p -> all.addAll(Fault.of(site, p, serves)));
+    s.pool(site, service.name(), now).ifPresent(p -> all.addAll(Fault.ofNetwork(site, p)));
     if (s.siteOrders().containsKey(site)) {
       all.removeIf(f -> f.what() == Fault.What.NOT_READY);
       all.add(Fault.ordered(site, s.siteOrders().get(site)));
@@ -312,6 +313,9 @@ public final class Chronicle {
     Map<Broken, Since> next = new LinkedHashMap<>();
     for (Service service : s.services()) {
       for (Fault f : faults(s, service, now)) {
+        if (f.what() == Fault.What.SPLIT_BRAIN) {
+          retractLossEstimate(service.name());
+        }
         Broken key = key(service.name(), f);
         Since before = next.getOrDefault(key, faults.get(key));
         boolean told = before != null && before.told();
@@ -331,12 +335,39 @@ public final class Chronicle {
       Since was = before.getValue();
       if (was.told() && !next.containsKey(before.getKey())) {
         long lasted = now - was.nanos();
-        String text = was.fault().who() + " works again after " + Elapsed.whole(lasted / 1_000_000);
+        String ended =
+            switch (was.fault().what()) {
+              case ISOLATED -> " no longer reports isolation after ";
+              case SPLIT_BRAIN -> " no longer reports a split brain after ";
+              default -> " works again after ";
+            };
+        String text = was.fault().who() + ended + Elapsed.whole(lasted / 1_000_000);
         s.find(before.getKey().service())
             .ifPresent(service -> news.add(trouble(service, was.fault(), "ENDS", text, lasted)));
       }
     }
     faults = next;
+  }
+
+  /** The latest failover was assessed on the false assumption that the other site was down. */
+  private void retractLossEstimate(ServiceName service) {
+    Deque<Outage> outages = track(service).outages;
+    Outage last = outages.peekLast();
+    if (last != null && !last.planned() && !last.within()) {
+      outages.removeLast();
+      outages.addLast(
+          new Outage(
+              service,
+              last.from(),
+              last.to(),
+              last.cause(),
+              last.by(),
+              last.seenBy(),
+              last.lasted(),
+              Optional.of(new Gap.Unknown("there was a split brain")),
+              last.at(),
+              last.wallMillis()));
+    }
   }
 
   private void lookAtStates(NodeSnapshot s, long now) {
@@ -374,7 +405,8 @@ public final class Chronicle {
   }
 
   private static Broken key(ServiceName service, Fault f) {
-    return new Broken(service, f.subject());
+    // A headline fault gets its own journal entries, even if the site was already unreachable.
+    return new Broken(service, f.isHeadline() ? f.subject() + " " + f.what() : f.subject());
   }
 
   private static long begins(NodeSnapshot s, Fault f, long now) {

@@ -10,6 +10,7 @@ import dev.mpp.core.model.ServerFacts.Access;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
+import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.core.text.Elapsed;
 import java.util.ArrayList;
@@ -45,6 +46,8 @@ import java.util.stream.Stream;
  *   none of these                                                OK
  * </pre>
  *
+ * <p>A split brain or an isolated site precedes all of these in the line, and is at least DEGRADED.
+ *
  * @param what is broken, and who serves meanwhile; or who serves, and who is ready to take over
  * @param lasts milliseconds for which it has been so; empty when that is not known
  * @param data what became of it, or would; may be empty
@@ -79,7 +82,8 @@ public record ServiceVerdict(
   /** Of one of them. */
   public static ServiceVerdict of(
       NodeSnapshot snapshot, NodeSnapshot.Service service, Chronicle chronicle, long now) {
-    return new Judge(snapshot, service, chronicle, now).verdict();
+    Judge judge = new Judge(snapshot, service, chronicle, now);
+    return judge.withHeadlines(judge.verdict());
   }
 
   private record Judge(
@@ -121,6 +125,52 @@ public record ServiceVerdict(
       }
       boolean broken = failing(active.get()) || opensAnother(active.get());
       return broken ? broken(active.get()) : writable(active.get());
+    }
+
+    private ServiceVerdict withHeadlines(ServiceVerdict rest) {
+      List<Fault> headlines =
+          networkFaults()
+              .filter(Fault::isHeadline)
+              .sorted(Comparator.comparing(Fault::what))
+              .toList();
+      if (headlines.isEmpty() || now - snapshot.takenAt() > NodeSnapshot.SILENT_NANOS) {
+        return rest;
+      }
+      Fault first = headlines.getFirst();
+      String what =
+          headlines.stream().map(this::text).collect(Collectors.joining("; ")) + "; " + rest.what();
+      boolean splitBrain = first.what() == Fault.What.SPLIT_BRAIN;
+      boolean down = rest.level() == Level.DOWN;
+      // The usual remedy for errant transactions is already part of the split-brain remedy.
+      boolean both = !rest.remedy().isEmpty() && (down || !splitBrain);
+      return new ServiceVerdict(
+          down ? Level.DOWN : Level.DEGRADED,
+          what,
+          down ? rest.lasts() : lasts(first),
+          splitBrain ? "" : rest.data(),
+          remedy(first) + (both ? "; " + rest.remedy() : ""));
+    }
+
+    private Stream<Fault> networkFaults() {
+      return service.addresses().stream()
+          .map(NodeSnapshot.SiteAddress::site)
+          .flatMap(
+              site ->
+                  snapshot.pool(site, service.name(), now).stream()
+                      .flatMap(pool -> Fault.ofNetwork(site, pool).stream()));
+    }
+
+    /** Whether a headline already states this fault, or its cause. */
+    private boolean isCoveredByHeadline(Fault fault) {
+      Stream<SiteId> isolated =
+          networkFaults().filter(f -> f.what() == Fault.What.ISOLATED).map(Fault::site);
+      return switch (fault.what()) {
+        case INDEPENDENT_PATH_DOWN -> isolated.findAny().isPresent();
+        case SITE_SILENT ->
+            service.find(fault.site()).isEmpty()
+                && isolated.anyMatch(snapshot.local().site()::equals);
+        default -> fault.isHeadline();
+      };
     }
 
     private ServiceVerdict down(String what, String remedy) {
@@ -222,7 +272,9 @@ public record ServiceVerdict(
 
     /** What is broken at the sites that have the data, each in a clause. */
     private List<Fault> faults() {
-      return Chronicle.faults(snapshot, service, now);
+      return Chronicle.faults(snapshot, service, now).stream()
+          .filter(f -> !isCoveredByHeadline(f))
+          .toList();
     }
 
     private String text(Fault f) {
@@ -376,7 +428,9 @@ public record ServiceVerdict(
     /** The site has the role, and no server there takes writes. */
     private ServiceVerdict broken(SiteId active) {
       Optional<Fault> fault =
-          writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
+          writerFirst(Chronicle.faults(snapshot, service, active, now)).stream()
+              .filter(f -> !isCoveredByHeadline(f))
+              .findFirst();
       String broken = fault.map(this::text).orElse(active + " opens a server");
       Optional<NodeView> sibling = standbys(active).findFirst();
       boolean paused = service.entry().settings().paused().isPresent();
@@ -429,7 +483,16 @@ public record ServiceVerdict(
           service.addresses().stream()
               .flatMap(at -> standbys(at.site()))
               .anyMatch(NodeView::notOpened);
-      String would = shut ? " would be tried in a failover" : " ready to take over";
+      List<SiteId> eligible = snapshot.eligible(service, Optional.of(active), now);
+      boolean lastResort =
+          !eligible.isEmpty()
+              && eligible.stream()
+                  .flatMap(site -> snapshot.pool(site, service.name(), now).stream())
+                  .allMatch(pool -> pool.status() == Status.FAIL);
+      String would =
+          shut
+              ? " would be tried in a failover"
+              : lastResort ? " would take over only as a last resort" : " ready to take over";
       String standby = nobody.isPresent() ? "without a standby" : ready + would;
       if (order.isPresent()) {
         return degraded(serves + "; " + order.get().text() + more(faults, 0), order.get().remedy());

@@ -8,6 +8,7 @@ import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.MariaDbGtidSet;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
@@ -37,6 +38,7 @@ import dev.mpp.core.ready.ServerTraits.Kind;
 import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.GuardKind;
 import dev.mpp.proto.v1.Health;
+import dev.mpp.proto.v1.NetworkAlertKind;
 import dev.mpp.proto.v1.Override;
 import dev.mpp.proto.v1.TraitList;
 import java.util.EnumMap;
@@ -65,6 +67,8 @@ public final class ViewCodec {
           CheckpointClass.INTERNAL, dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_UNSPECIFIED);
   private static final WireEnum<Guard.Kind, GuardKind> GUARD =
       new WireEnum<>(Guard.Kind.OTHER, GuardKind.GUARD_KIND_UNSPECIFIED);
+  private static final WireEnum<NetworkAlert.Kind, NetworkAlertKind> ALERT =
+      new WireEnum<>(NetworkAlert.Kind.OTHER, NetworkAlertKind.NETWORK_ALERT_KIND_UNSPECIFIED);
 
   private static final WireEnum<Cause.Kind, dev.mpp.proto.v1.Cause> CAUSE =
       new WireEnum<>(Cause.Kind.OTHER, dev.mpp.proto.v1.Cause.CAUSE_UNSPECIFIED);
@@ -91,6 +95,7 @@ public final class ViewCodec {
           .setSpec(c.spec())
           .setKind(CLASS.encode(c.kind()))
           .setReq(c.req())
+          .setSuccesses(c.successes())
           .setStatus(encode(c.status()))
           .setLastWallMillis(c.lastWallMillis())
           .setMessage(c.message());
@@ -184,7 +189,8 @@ public final class ViewCodec {
         c.getReq(),
         HEALTH.decode(c.getStatus()),
         c.getLastWallMillis(),
-        c.getMessage());
+        c.getMessage(),
+        c.getSuccesses());
   }
 
   private static dev.mpp.proto.v1.PoolView encode(PoolView p) {
@@ -200,6 +206,12 @@ public final class ViewCodec {
     p.best().ifPresent(g -> b.setBest(g.toString()));
     p.nodes().forEach(n -> b.addNodes(encode(n)));
     p.guards().forEach(g -> b.addGuards(encode(g)));
+    for (NetworkAlert alert : p.alerts()) {
+      b.addAlertsBuilder()
+          .setKind(ALERT.encode(alert.kind()))
+          .setDetail(alert.detail())
+          .setRemedy(alert.remedy());
+    }
 
     SiteView.Call c = p.call().orElse(null);
     if (c != null) {
@@ -225,7 +237,10 @@ public final class ViewCodec {
         p.getNodesList().stream().map(ViewCodec::decode).toList(),
         p.getPhase(),
         p.getGuardsList().stream().map(ViewCodec::decode).toList(),
-        p.hasCall() ? Optional.of(decode(p.getCall())) : Optional.empty());
+        p.hasCall() ? Optional.of(decode(p.getCall())) : Optional.empty(),
+        p.getAlertsList().stream()
+            .map(a -> new NetworkAlert(ALERT.decode(a.getKind()), a.getDetail(), a.getRemedy()))
+            .toList());
   }
 
   private static SiteView.Call decode(dev.mpp.proto.v1.Call c) {

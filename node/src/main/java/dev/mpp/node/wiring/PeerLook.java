@@ -64,7 +64,9 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
     }
     ProbeSpecs.of(config, peer.id()).stream()
         .filter(s -> s.kind() == dev.mpp.core.model.CheckpointClass.EDGE)
-        .forEach(this::edge);
+        .forEach(spec -> addProbe(Kind.EDGE, spec));
+    ProbeSpecs.independentPaths(config, peer)
+        .forEach(spec -> addProbe(Kind.INDEPENDENT_PATH, spec));
     config.services().forEach(s -> service(s, peer.id()));
   }
 
@@ -77,10 +79,10 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
     calm.put(new Target(kind, service, shown), () -> Knock.at(host, port));
   }
 
-  private void edge(CheckpointSpec spec) {
+  private void addProbe(Kind kind, CheckpointSpec spec) {
     boolean tcp = spec.method() != CheckpointMethod.DNS && spec.method() != CheckpointMethod.ICMP;
     String shown = tcp ? HostText.bracketed(spec.host()) + ":" + spec.port() : spec.host();
-    calm.put(new Target(Kind.EDGE, Optional.empty(), shown), () -> Knock.at(spec));
+    calm.put(new Target(kind, Optional.empty(), shown), () -> Knock.at(spec));
   }
 
   private void service(ServiceConfig service, SiteId peer) {

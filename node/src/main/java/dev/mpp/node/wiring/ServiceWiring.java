@@ -135,7 +135,11 @@ public final class ServiceWiring {
         service.bound(),
         config.mode() == MppConfig.Mode.PAIR
             ? config.sites().stream().mapToLong(s -> timing(config, s.id()).takeover()).max()
-            : OptionalLong.empty());
+            : OptionalLong.empty(),
+        config.sites().stream()
+            .filter(s -> config.mode() == MppConfig.Mode.PAIR && s.independentPaths().isEmpty())
+            .map(SiteConfig::id)
+            .collect(Collectors.toSet()));
   }
 
   private static SiteSettings.Service service(ServiceConfig s, PoolConfig pool) {

@@ -75,7 +75,9 @@ const sites = () => [{...status.local, self: true, stale: status.stale}, ...stat
 
 // A third site is ready once it was called to acknowledge.
 const ifCalled = guards => guards.some(g => /NOT_CALLED/.test(g.kind)) && guards.every(g => /NOT_CALLED|LEASE_HELD/.test(g.kind));
-const able = (site, service) => !site.stale && !site.aside && site.pools.some(p => p.service === service && (p.eligible || ifCalled(p.guards ?? [])));
+const hasAlert = (pool, kinds) => (pool.alerts ?? []).some(a => kinds.test(a.kind));
+const isolated = site => site.pools.some(p => hasAlert(p, /ISOLATED/));
+const able = (site, service) => !site.stale && !site.aside && site.pools.some(p => p.service === service && !hasAlert(p, /ISOLATED|ISOLATION_HOLD_DOWN|CHECKPOINTS_FAILING/) && (p.eligible || ifCalled(p.guards ?? [])));
 
 // Of every pool of a site.
 const serversOf = site => site.pools.flatMap(p => p.nodes.map(n => {
@@ -120,7 +122,7 @@ function render() {
   document.querySelectorAll("article").forEach((article, i) => views.say(article, services[i].words));
   show("notes", [...status.alarms, ...status.site_orders.filter(o => !services.some(s => s.words.what.includes(o.reason))).map(o => `${o.site}: ${o.mode}, ordered by ${o.by}: ${o.reason}`)], list => list.map(text => h("li", {}, text)));
   show("picture", {narrow: $("picture").clientWidth < 480, cuts: all.flatMap((a, i) => all.slice(i + 1).filter(b => views.cut(a, b)).map(b => [a.site, b.site])),
-    sites: all.map((s, i) => ({site: s.site, note: s.stale ? "silent" : s.aside || (s.witness ? "votes" : ""), level: s.stale ? "DOWN" : "", servers: brief(servers[i])}))}, views.picture);
+    sites: all.map((s, i) => ({site: s.site, note: s.stale ? "silent" : isolated(s) ? "isolated" : s.aside || (s.witness ? "votes" : ""), level: s.stale || isolated(s) ? "DOWN" : "", servers: brief(servers[i])}))}, views.picture);
   show("more", {services: one ? services.map(({words, ...s}) => s) : [], sites: all.filter(s => !s.witness && !s.stale).map(({site, aside}) => {
     const active = services.filter(s => s.active === site);
     return {site, aside, active: active.map(s => s.service), possible: active.length ? active.every(s => s.able.length) : services.some(s => s.able.includes(site))};
@@ -130,7 +132,7 @@ function render() {
     list: servers.flat().map(s => ({...s, past: history.servers.find(p => p.site === s.site && p.service === s.service && p.server === s.server)}))},
   list => views.servers(list, s => !s.own || s.trouble ? null : s.state.startsWith("FAILED") ? orders.ofServer(s.server)
     : s.state === "STANDBY" && !s.never && s.level === "OK" && services.some(v => v.service === s.service && v.active === here && !v.paused && !v.moving && !v.observed) ? orders.toServer(s) : null));
-  show("reach", all.filter(s => !s.witness).map(({site, stale, checkpoints, links}) => ({site, stale, checkpoints: checkpoints.map(({last_wall_millis, ...c}) => c),
+  show("reach", all.filter(s => !s.witness).map(({site, stale, checkpoints, links}) => ({site, stale, checkpoints: checkpoints.map(({last_wall_millis, successes, ...c}) => c),
     links: links.map(({peer, up, rtt_micros}) => ({peer, up, millis: Math.ceil(rtt_micros / 1000)}))})), views.reach);
   show("names", {list: names, services: status.services.map(({service, active, addresses}) => ({service, active, addresses}))}, views.names);
 }

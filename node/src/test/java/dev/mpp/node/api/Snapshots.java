@@ -115,14 +115,16 @@ public final class Snapshots {
                 0,
                 Status.OK,
                 WALL,
-                ""),
+                "",
+                12),
             new SiteView.CheckpointView(
                 "edge:simple:router." + name + ".eraser.com:default",
                 CheckpointClass.EDGE,
                 2,
                 Status.OK_WARN,
                 WALL,
-                "connection timed out after 4 s")),
+                "connection timed out after 4 s",
+                0)),
         List.of(
             new SiteView.PoolView(
                 SERVICE,
@@ -283,7 +285,8 @@ public final class Snapshots {
         2000 * ms,
         OptionalLong.of(1000 * ms),
         Optional.empty(),
-        OptionalLong.empty());
+        OptionalLong.empty(),
+        Set.of());
   }
 
   /** Two sites without a witness. */
@@ -300,7 +303,8 @@ public final class Snapshots {
         s.election(),
         s.ttl(),
         s.bound(),
-        OptionalLong.of(9_000_000_000L));
+        OptionalLong.of(9_000_000_000L),
+        Set.of());
   }
 
   /** Nobody here holds a lease; the evidence of anybody's ends then. */

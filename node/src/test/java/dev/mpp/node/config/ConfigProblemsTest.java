@@ -293,7 +293,8 @@ class ConfigProblemsTest {
     assertContains(
         warned,
         "has two voters, which is pair mode: if both can see",
-        "site b has no edge checkpoint");
+        "site b has no independent-paths",
+        "add a witness (recommended)");
     String accepted = ConfigFixtures.warnings(dir, witness + "]", "]\nmode: pair").toString();
     assertLacks(accepted, "has two voters");
   }
@@ -373,5 +374,20 @@ class ConfigProblemsTest {
     Path binary = Files.write(dir.resolve("b.yml"), new byte[] {(byte) 0xff, (byte) 0xfe, 0});
     assertFails(
         ConfigException.class, () -> ConfigFile.load(binary, Optional.empty()), "not UTF-8");
+  }
+
+  @Test
+  void validatesIndependentPaths() throws Exception {
+    String site = "address: 127.0.2.1";
+    String paths = site + ", independent-paths: ";
+    assertContains(
+        ConfigFixtures.problems(dir, site, paths + "['192.0.2.1', 'simple:127.0.2.1:80']")
+            .toString(),
+        "independent-paths[0] is not a probe",
+        "write method:target:profile",
+        "independent-paths[1] probes 127.0.2.1");
+    assertContains(
+        ConfigFixtures.warnings(dir, site, paths + "['icmp:[2001:db8::1]:default']").toString(),
+        "has no effect in quorum mode");
   }
 }

@@ -369,6 +369,8 @@ final class HttpEdgeTest {
         mpp_service_paused{service="mysql.eraser.com"} 0.0
         mpp_service_without_standby{service="mysql.eraser.com"} 1.0
         mpp_node_override{node="10.1.0.2:3306",part="weight",pool="mysql.eraser.com_pool",service="mysql.eraser.com"} 0.0
+        mpp_site_isolated{service="mysql.eraser.com",site="site2"} 0.0
+        mpp_service_split_brain{service="mysql.eraser.com"} 0.0
         mpp_peer_up{peer="site3"} 0.0
         mpp_peer_rtt_seconds{peer="site2"} 2.1E-4
         mpp_checkpoint_status{checkpoint="edge:simple:router.site1.eraser.com:default",class="EDGE"} 2.0

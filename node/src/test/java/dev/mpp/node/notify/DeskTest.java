@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
@@ -82,6 +83,7 @@ class DeskTest {
   private boolean passive;
   private boolean serving = true;
   private int host = 2;
+  private List<NetworkAlert> alertsOfA = List.of();
   private OperatorSettings settings = OperatorSettings.NONE;
 
   DeskTest() {
@@ -179,7 +181,13 @@ class DeskTest {
       node = with(node, "measured", Status.FAIL, "trouble", Optional.of(PollTrouble.REFUSED));
     }
     var replica = new SiteView.Replica("a", 1, blind.contains(site) ? -1 : 0, "");
-    var pool = with(Snapshots.pool(SERVICE, List.of(node)), "reason", "ready");
+    var pool =
+        with(
+            Snapshots.pool(SERVICE, List.of(node)),
+            "reason",
+            "ready",
+            "alerts",
+            site.equals(A) ? alertsOfA : List.of());
     var links =
         SITES.stream()
             .filter(s -> !s.equals(site))
@@ -436,5 +444,31 @@ class DeskTest {
     assertEquals(
         told.getFirst().notice().incident("demo"), told.getLast().notice().incident("demo"));
     assertEquals(Notice.Phase.ENDS, told.getLast().notice().phase());
+  }
+
+  private void reportAtA(NetworkAlert.Kind kind) {
+    alertsOfA = List.of(new NetworkAlert(kind, "detail", "remedy"));
+    pass(30);
+  }
+
+  @Test
+  void connectedSiteReportsFlappingUplinkAsOneIncident() {
+    reportAtA(NetworkAlert.Kind.CHECKPOINTS_FAILING);
+    assertEquals(List.of(), events());
+    reportAtA(NetworkAlert.Kind.ISOLATED);
+    reportAtA(NetworkAlert.Kind.ISOLATION_HOLD_DOWN);
+    reportAtA(NetworkAlert.Kind.ISOLATED);
+    assertEquals(List.of("b: " + SERVICE + ": a is isolated: detail -> remedy"), headlines());
+    alertsOfA = List.of();
+    pass(30);
+    assertEquals(List.of("b isolated BEGINS", "b isolated ENDS"), events());
+  }
+
+  @Test
+  void splitBrainIsReportedAndReachesTargetsOfDown() {
+    reportAtA(NetworkAlert.Kind.SPLIT_BRAIN);
+    assertEquals(List.of("b split-brain BEGINS"), events());
+    assertTrue(
+        with(PAGER, "events", Set.of(Event.DOWN)).wants(Event.SPLIT_BRAIN, Optional.of(SERVICE)));
   }
 }

@@ -9,6 +9,7 @@ import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
@@ -573,5 +574,44 @@ public class ServiceVerdictTest {
             + " mend that, wait until every other server runs and has caught up, then mpp recover"
             + " 10.1.0.2:3306",
         left);
+  }
+
+  private static List<NetworkAlert> alert(NetworkAlert.Kind kind, String detail) {
+    return List.of(new NetworkAlert(kind, detail, "repair it"));
+  }
+
+  @Test
+  void isolatedSiteNamesIsolationInsteadOfWitness() {
+    NodeSnapshot s = third(well(), with(well().peers().getLast(), "connected", false));
+    s =
+        with(
+            s,
+            "local",
+            Snapshots.inPools(
+                s.local(),
+                "alerts",
+                alert(NetworkAlert.Kind.ISOLATED, "3 of 3 external checkpoints failed")));
+    verdict(
+        "DEGRADED mysql.eraser.com site1 is isolated: 3 of 3 external checkpoints failed; writable at site1 (10.1.0.1); site2 ready to take over -> repair it",
+        s);
+  }
+
+  @Test
+  void isolatedStandbyIsOnlyALastResort() {
+    verdict(
+        "DEGRADED mysql.eraser.com site2 is isolated: probes failed; writable at site1 (10.1.0.1); site2 would take over only as a last resort -> repair it",
+        site2(
+            well(),
+            "status",
+            Status.FAIL,
+            "alerts",
+            alert(NetworkAlert.Kind.ISOLATED, "probes failed")));
+  }
+
+  @Test
+  void splitBrainReportedByPeerIsTheHeadline() {
+    verdict(
+        "DEGRADED mysql.eraser.com split brain: both were ACTIVE; writable at site1 (10.1.0.1); site2 ready to take over -> on the MPP host of site2: repair it",
+        site2(well(), "alerts", alert(NetworkAlert.Kind.SPLIT_BRAIN, "both were ACTIVE")));
   }
 }

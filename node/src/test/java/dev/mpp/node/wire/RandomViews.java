@@ -8,6 +8,7 @@ import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.MariaDbGtidSet;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
@@ -79,7 +80,8 @@ final class RandomViews {
         random.nextInt(),
         any(Status.values()),
         random.nextLong(),
-        text());
+        text(),
+        random.nextLong());
   }
 
   private SiteView.PoolView pool() {
@@ -100,7 +102,8 @@ final class RandomViews {
                     new NodeAddress("10.0.0." + random.nextInt(9), 3306),
                     random.nextBoolean(),
                     new SiteView.Name(text(), random.nextLong()),
-                    random.nextInt(20_000) * 1_000_000L)));
+                    random.nextInt(20_000) * 1_000_000L)),
+        some(() -> new NetworkAlert(any(NetworkAlert.Kind.values()), text(), text())));
   }
 
   private SiteView.NodeView node() {

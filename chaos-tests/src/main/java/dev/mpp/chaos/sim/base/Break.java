@@ -40,7 +40,8 @@ public enum Break {
   NO_INCARNATION("R5", "every process of a site has the same incarnation"),
   STALE_RENEWAL("R6", "a renewal of an epoch that is over is granted"),
   EARLY_RELEASE("R7", "the role is released before the fence"),
-  PAIR_FALSE_EVIDENCE("P1", "both sites of a pair reach the world, and not each other's edge"),
+  PAIR_FALSE_EVIDENCE(
+      "P1", "both sites of a pair reach the world, but not each other's independent path"),
   PAIR_FALSE_WORD("P2", "an operator forces a takeover while the other site serves"),
   PAIR_OLD_DISK("P3", "what a pair's ledger forced to disk is gone when it is read again"),
   PAIR_NO_EVIDENCE("P4", "a site of a pair takes its silent peer for gone without a proof"),
@@ -51,6 +52,12 @@ public enum Break {
       "P7", "a holder without a server gives the role up while it knows that the list is untrue"),
   PAIR_OVERLAPS(
       "P10", "a site of a pair agrees to the next epoch while a lease of its own may still run"),
+  PAIR_TRUSTS_LINK("P11", "an address behind the private link counts as an independent path"),
+  PAIR_BROKEN_PATH("P12", "an independent path that broke while the peer was up still counts"),
+  ISOLATION_IGNORED("R21", "an ACTIVE site that reaches its peers ignores its failed checkpoints"),
+  STALE_CHECKPOINTS("R22", "a peer's last successful probe counts as new in every view"),
+  ISOLATED_TARGET("R23", "a switchover to an isolated site is allowed"),
+  NO_ISOLATION_HOLD_DOWN("R24", "a site is a switchover target as soon as its uplink is back"),
   DENIED_IS_FENCED(
       "R12", "before the first ACTIVE a server that denies access is taken for a fenced one"),
   NO_GRACE("R13", "claimants do not wait for the grace of a planned restart"),
@@ -122,6 +129,20 @@ public enum Break {
           PENDING_FENCE_LEAKS ->
           sites == 2 || sites == 3;
       default -> name().startsWith("PAIR_") ? sites == 2 : sites > 1;
+    };
+  }
+
+  /** Whether finding the bug takes a lasting failure of an uplink or a private link. */
+  public boolean needsNetworkScenario() {
+    return switch (this) {
+      case PAIR_TRUSTS_LINK,
+          PAIR_BROKEN_PATH,
+          ISOLATION_IGNORED,
+          STALE_CHECKPOINTS,
+          ISOLATED_TARGET,
+          NO_ISOLATION_HOLD_DOWN ->
+          true;
+      default -> false;
     };
   }
 

@@ -111,7 +111,12 @@ final class Rules {
       site-name | address | @ is the host name "%s": a DNS failure would look like a dead site | prefer an IP literal
       no-pool | | site %s has no pool of any service | give it one, or "witness: true"
       no-external | checkpoints | site %s has no external checkpoint: cut off from its peers, it cannot tell whether they are gone or it is, and never shows reach GLOBAL | add an external probe of something outside your own networks
-      no-edge | | site %s has no edge checkpoint: when it is silent, the other site of the pair can look at its service addresses only | add an edge probe of its router, at an address that the other site reaches too
+      no-independent-path | | site %s has no independent-paths: the other site cannot tell its loss from a cut inter-site link, so it alerts and waits for mpp takeover --force | for automatic failover, add a witness (recommended), or list under independent-paths an address of this site that is reached without the inter-site link in both directions (docs/topologies.md)
+      independent-path-trust | independent-paths | @ allows automatic failover when site %s is silent: if these probes or their replies use the inter-site link, a cut link causes split brain | verify that they are answered while the link is down (docs/topologies.md), or add a witness (recommended)
+      independent-path-mode | independent-paths | @ has no effect in %s mode | remove it: only two sites without a witness use it
+      independent-path-syntax | independent-paths[%s] | @ is not a probe: %2$s | write method:target:profile, for example icmp:203.0.113.1:default or simple:203.0.113.1:443
+      independent-path-link | independent-paths[%s] | @ probes %2$s, the only address at which the other site reaches this MPP node, so it uses the inter-site link | name an address on another network, such as the public address of the site's router
+      independent-path-obstacle | independent-paths[%s] | @ cannot be probed from this host, which prevents automatic failover: %2$s | change that for the user MPP runs as, or use another method
       one-site | sites | @ lists one site: nothing can take over when it is lost | add a second site
       no-semi-sync | semi-sync | @ is off, so "rpo: zero" cannot be kept when a site is lost at once | set "semi-sync: true" or "rpo: availability"
       bounded-servers | rpo | @ bounds the loss of a service with a pool of several servers, of which the first by priority counts, whatever data the others have | set "replication: managed", and the one that has most counts; or list one server for each site
@@ -297,6 +302,7 @@ final class Rules {
       if (at.has("instances")) {
         twins(site, at);
       }
+      validateIndependentPaths(site, at);
       for (String address : addresses(site)) {
         SiteConfig other = owners.putIfAbsent(address, site);
         when(other == site && !at.has("instances"), at, "address-twice", site.id(), address);
@@ -317,6 +323,20 @@ final class Rules {
     if (!config.insecure() && !top.has("tls") && !exposed.isEmpty()) {
       Stream<String> all = exposed.stream().flatMap(s -> addresses(s).stream());
       when(true, block(exposed.getFirst()), "plaintext", all.collect(Collectors.joining(", ")));
+    }
+  }
+
+  private void validateIndependentPaths(SiteConfig site, Block at) {
+    for (int i = 0; i < site.independentPaths().size(); i++) {
+      try {
+        String host =
+            ProbeSpecs.at(config, site.id())
+                .parseIndependentPath(site.independentPaths().get(i))
+                .host();
+        when(site.ways().equals(List.of(host)), at, "independent-path-link", i, host);
+      } catch (IllegalArgumentException e) {
+        when(true, at, "independent-path-syntax", i, String.valueOf(e.getMessage()));
+      }
     }
   }
 
@@ -493,6 +513,7 @@ final class Rules {
     config.tls().ifPresent(tls -> key(top.block("tls"), tls.key()));
     config.https().filter(h -> block(h).has("key")).ifPresent(h -> key(block(h), h.key()));
     config.sites().forEach(this::doubt);
+    config.sites().forEach(site -> warnAboutIndependentPaths(site, obstacle));
     config.services().forEach(this::doubt);
     config.checkpoints().forEach(c -> doubt(c, obstacle));
     List<String> witnesses =
@@ -529,8 +550,23 @@ final class Rules {
     // Without an external checkpoint a site cannot tell "the others are gone" from "I am".
     boolean looks = config.mode() == Mode.PAIR || (config.sites().size() > 1 && probes(id, ""));
     when(pools && looks && !probes(id, "external:"), top, "no-external", id);
-    // In a pair checkpoints are the only evidence.
-    when(config.mode() == Mode.PAIR && !probes(id, "edge:"), at, "no-edge", id);
+  }
+
+  private void warnAboutIndependentPaths(
+      SiteConfig site, Function<CheckpointSpec, Optional<String>> obstacle) {
+    Block at = block(site);
+    List<CheckpointSpec> paths = ProbeSpecs.independentPaths(config, site);
+    if (config.mode() != Mode.PAIR) {
+      when(!paths.isEmpty(), at, "independent-path-mode", word(config.mode()));
+      return;
+    }
+    when(paths.isEmpty(), at, "no-independent-path", site.id());
+    when(!paths.isEmpty(), at, "independent-path-trust", site.id());
+    // This node probes only the other site's paths.
+    for (int i = 0; i < paths.size() && !site.id().equals(config.site()); i++) {
+      String why = obstacle.apply(paths.get(i)).orElse("");
+      when(!why.isEmpty(), at, "independent-path-obstacle", i, why);
+    }
   }
 
   private void doubt(ServiceConfig s) {

@@ -41,7 +41,8 @@ public final class PairSite implements PairAgreement.Events, AutoCloseable {
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
   private static final AtomicLong RUNS = new AtomicLong();
-  private static final Target EDGE = new Target(Target.Kind.EDGE, Optional.empty(), "edge");
+  private static final Target EDGE =
+      new Target(Target.Kind.INDEPENDENT_PATH, Optional.empty(), "edge");
 
   public final PairAgreement agreement;
   public final SiteId site;

@@ -1,0 +1,40 @@
+package dev.mpp.core.model;
+
+import dev.mpp.core.text.PlainText;
+
+/**
+ * A network problem that a site reports for one service. Unlike a {@link Guard}, an alert never
+ * prevents a failover to the site, and the ACTIVE site reports alerts too.
+ *
+ * @param detail what the site observed, as a clause; cut to 400 characters
+ * @param remedy what the operator should do; cut to 400 characters
+ */
+public record NetworkAlert(Kind kind, String detail, String remedy) {
+  private static final int MAX_LENGTH = 400;
+
+  public NetworkAlert {
+    detail = PlainText.cut(detail, MAX_LENGTH);
+    remedy = PlainText.cut(remedy, MAX_LENGTH);
+  }
+
+  /** The type of problem. The API shows these names. */
+  public enum Kind {
+    /** Reported by a newer version of MPP. */
+    OTHER,
+    /** No checkpoint passed its latest probe at the required reach, but not all are FAIL yet. */
+    CHECKPOINTS_FAILING,
+    /** The site's reach is below {@code require-reach}. */
+    ISOLATED,
+    /** The site was isolated, and its pool has not returned to service yet. */
+    ISOLATION_HOLD_DOWN,
+    /** Pair mode: the peer is reachable, but none of its independent paths answers. */
+    INDEPENDENT_PATH_DOWN,
+    /** Pair mode: the peer became ACTIVE while this site was ACTIVE. */
+    SPLIT_BRAIN;
+
+    /** Whether clients may be unable to reach a site that reports this alert. */
+    public boolean affectsClients() {
+      return this == CHECKPOINTS_FAILING || this == ISOLATED || this == ISOLATION_HOLD_DOWN;
+    }
+  }
+}

@@ -60,12 +60,12 @@ public final class KnownSeeds {
       case PAIR_DESERTS -> LongStream.of(82);
       case PAIR_LETS_GO -> LongStream.of(5);
       case PAIR_OVERLAPS -> LongStream.of(50);
-      case PAIR_TRUSTS_LINK -> LongStream.of(1);
-      case PAIR_BROKEN_PATH -> LongStream.of(1);
-      case ISOLATION_IGNORED -> LongStream.of(1);
-      case STALE_CHECKPOINTS -> LongStream.of(1);
-      case ISOLATED_TARGET -> LongStream.of(1);
-      case NO_ISOLATION_HOLD_DOWN -> LongStream.of(1);
+      case PAIR_TRUSTS_LINK -> LongStream.of(2);
+      case PAIR_BROKEN_PATH -> LongStream.of(6);
+      case ISOLATION_IGNORED -> LongStream.of(4);
+      case STALE_CHECKPOINTS -> LongStream.of(10);
+      case ISOLATED_TARGET -> LongStream.of(4);
+      case NO_ISOLATION_HOLD_DOWN -> LongStream.of(39);
       case DENIED_IS_FENCED -> LongStream.of(11);
       case NO_GRACE -> LongStream.of(2);
       case LONG_TOLERANCE -> LongStream.of(394);

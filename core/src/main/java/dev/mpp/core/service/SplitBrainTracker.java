@@ -7,7 +7,6 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SplitBrainTracker {
   /** Long enough for notifications and metric scrapes, even if no transaction diverged. */
-  private static final long MIN_REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MIN_REPORT_NANOS = 60_000_000_000L;
 
   private final Memory memory;
   private @Nullable NodeAddress lastActive;

@@ -71,6 +71,12 @@ public final class LabMain implements Callable<Integer> {
   private int sites = 3;
 
   @Option(
+      names = "--no-independent-paths",
+      description =
+          "with --sites 2: use MPP's default, in which a pair never takes over from a silent site")
+  private boolean noIndependentPaths;
+
+  @Option(
       names = "--servers",
       description = "at each site, 1 to 9, in cases with several servers (default: 2)")
   private int servers = 2;
@@ -120,6 +126,9 @@ public final class LabMain implements Callable<Integer> {
           "it needs a CASE, 2 to 7 --sites and one of the --writers", "./mpp chaos list has them");
     }
     Production usual = Production.network(sites);
+    if (noIndependentPaths) {
+      usual = usual.withoutIndependentPaths();
+    }
     if (names.equals(List.of("by-hand"))) {
       Program node =
           forgetful ? Program.of(ForgetfulNode.class.getName(), Mpp.SMALL) : Program.small();

@@ -35,6 +35,8 @@ public record Production(
   /** Seconds; the default, which all have that name no other profile. */
   public static final int LEASE = 6;
 
+  private static final String NO_INDEPENDENT_PATHS = "no-independent-paths";
+
   /** That of the lab; for each server's data a small one, or one that can hang; one a site. */
   public enum Disks {
     SHARED,
@@ -76,6 +78,11 @@ public record Production(
     Map<String, String> all = new HashMap<>(settings);
     all.put(key, value);
     return new Production(sites, ports, service, services, servers, disks, all);
+  }
+
+  /** Returns a deployment in which a pair does not probe the other site's public address. */
+  public Production withoutIndependentPaths() {
+    return with(NO_INDEPENDENT_PATHS, "true");
   }
 
   public Production withServices(int count) {
@@ -165,8 +172,10 @@ public record Production(
 
   private String member(Site site) {
     String role = site.witness() ? "witness: true" : "priority: " + 100 / site.number();
-    if (sites.size() == 2) {
-      role += ", independent-paths: [\"simple:%s:%d\"]".formatted(site.inside(), ports.worldTcp());
+    if (sites.size() == 2 && !settings.containsKey(NO_INDEPENDENT_PATHS)) {
+      role +=
+          ", independent-paths: [\"simple:%s:%d\"]"
+              .formatted(site.publicAddress(), ports.worldTcp());
     }
     return "  - {name: %s, address: %s, %s}".formatted(site, site.address(), role);
   }

@@ -60,6 +60,8 @@ public final class LabOptions {
   /** One that ends with this status when it cannot go on; a {@link Trouble} is a sentence then. */
   public static CommandLine commandLine(Object command, int troubled) {
     CommandLine line = new CommandLine(command).setCaseInsensitiveEnumValuesAllowed(true);
+    // The demo has scripts and subcommands of the same name, such as "isolate".
+    line.setAllowSubcommandsAsOptionParameters(true);
     line.setOut(new PrintWriter(ANSWER, true, StandardCharsets.UTF_8));
     return line.setExecutionExceptionHandler(
         (e, _, _) -> {

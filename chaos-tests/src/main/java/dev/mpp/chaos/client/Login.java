@@ -14,6 +14,9 @@ public record Login(int port, String user, String password, int connectMillis, i
   /** The source address by which the demo's relays recognize a client outside both sites. */
   public static final String OUTSIDE_ADDRESS = "127.0.8.1";
 
+  /** The source address of the checker's connections, which the demo's relays never block. */
+  public static final String MONITOR_ADDRESS = "127.0.8.2";
+
   /** The unprivileged account of the application. */
   public static Login app(int port, String password) {
     return new Login(port, "app", password, 500, 900);
@@ -25,23 +28,21 @@ public record Login(int port, String user, String password, int connectMillis, i
   }
 
   public Connection open(String address) throws SQLException {
-    return open(address, "");
+    return open(address, MONITOR_ADDRESS);
   }
 
   /** Connects as an application, which the demo's network faults affect, unlike the checker. */
   Connection openAsApplication(String address) throws SQLException {
-    return open(
-        address, address.startsWith("127.0.") ? "&localSocketAddress=" + OUTSIDE_ADDRESS : "");
+    return open(address, OUTSIDE_ADDRESS);
   }
 
-  private Connection open(String address, String extraOptions) throws SQLException {
+  private Connection open(String address, String loopbackSource) throws SQLException {
+    String source = address.startsWith("127.0.") ? "&localSocketAddress=" + loopbackSource : "";
     String options =
         "sslMode=DISABLED&allowPublicKeyRetrieval=true&connectTimeout=%d&socketTimeout=%d"
             .formatted(connectMillis, socketMillis);
     return DriverManager.getConnection(
-        "jdbc:mysql://%s:%d/demo?%s".formatted(address, port, options + extraOptions),
-        user,
-        password);
+        "jdbc:mysql://%s:%d/demo?%s".formatted(address, port, options + source), user, password);
   }
 
   /** Gives a connection up without talking to the server, which may be frozen. */

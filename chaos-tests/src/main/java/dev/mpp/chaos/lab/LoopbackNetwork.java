@@ -5,12 +5,11 @@ import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Forwarder;
 import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Reachable;
-import dev.mpp.chaos.process.SocketOwner;
+import dev.mpp.chaos.process.SocketOwners;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -39,6 +38,8 @@ final class LoopbackNetwork implements AutoCloseable {
   private final Map<Long, Site> sitesByPid = new ConcurrentHashMap<>();
   private final Map<InetSocketAddress, Forwarder> relays = new ConcurrentHashMap<>();
 
+  private volatile SocketOwners owners = new SocketOwners(Set.of());
+
   /** Returns the address at which the process behind a relay listens. */
   static String backendAddress(String address) {
     return address.replace("127.0.", "127.1.");
@@ -64,11 +65,13 @@ final class LoopbackNetwork implements AutoCloseable {
 
   /** Blocks every connection that enters or leaves the site. */
   void isolate(Site site) {
+    refreshOwners(owners);
     isolated.add(site);
   }
 
   /** Blocks the site's connections with clients and the witness, but not with other data sites. */
   void cutUplink(Site site) {
+    refreshOwners(owners);
     withoutUplink.add(site);
   }
 
@@ -81,6 +84,25 @@ final class LoopbackNetwork implements AutoCloseable {
   @Override
   public void close() {
     relays.values().forEach(Forwarder::close);
+  }
+
+  /** Replaces an outdated snapshot. Concurrent callers share one read of the kernel's table. */
+  private synchronized SocketOwners refreshOwners(SocketOwners outdated) {
+    if (owners == outdated) {
+      owners = new SocketOwners(sitesByPid.keySet());
+    }
+    return owners;
+  }
+
+  private Optional<Site> findSourceSite(Socket client) {
+    SocketOwners snapshot = owners;
+    // The first refresh may have been under way before the connection was opened.
+    for (int refreshes = 0;
+        refreshes < 2 && snapshot.findClientPid(client).isEmpty();
+        refreshes++) {
+      snapshot = refreshOwners(snapshot);
+    }
+    return snapshot.findClientPid(client).map(sitesByPid::get);
   }
 
   /** The path of one connection. Finding its origin is slow, so that waits for the first fault. */
@@ -116,15 +138,11 @@ final class LoopbackNetwork implements AutoCloseable {
     }
 
     private Origin findOrigin() {
-      if (client.getInetAddress().getHostAddress().equals(Login.OUTSIDE_ADDRESS)) {
-        return new OutsideClient();
-      }
-      Map<Long, Origin> origins = new HashMap<>();
-      sitesByPid.forEach((pid, site) -> origins.put(pid, new AtSite(site)));
-      origins.put(ProcessHandle.current().pid(), new Monitor());
-      return SocketOwner.findClientPid(client, origins.keySet())
-          .map(origins::get)
-          .orElseGet(OutsideClient::new);
+      return switch (client.getInetAddress().getHostAddress()) {
+        case Login.OUTSIDE_ADDRESS -> new OutsideClient();
+        case Login.MONITOR_ADDRESS -> new Monitor();
+        default -> findSourceSite(client).<Origin>map(AtSite::new).orElseGet(OutsideClient::new);
+      };
     }
   }
 }

@@ -61,8 +61,9 @@ class ForwarderTest {
     try (ServerSocket listener = listen();
         Socket _ = connect(listener);
         Socket accepted = listener.accept()) {
-      assertEquals(Optional.of(self), SocketOwner.findClientPid(accepted, Set.of(absent, self)));
-      assertEquals(Optional.empty(), SocketOwner.findClientPid(accepted, Set.of(absent)));
+      assertEquals(
+          Optional.of(self), new SocketOwners(Set.of(absent, self)).findClientPid(accepted));
+      assertEquals(Optional.empty(), new SocketOwners(Set.of(absent)).findClientPid(accepted));
     }
   }
 

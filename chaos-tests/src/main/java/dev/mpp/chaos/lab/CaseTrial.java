@@ -147,7 +147,10 @@ final class CaseTrial extends Trial {
     Predicate<Gauges> failed = g -> g.haveCheckpointsFailed("external") && g.isPoolFailed();
     if (Deadline.await(TAKEOVER_LIMIT, LOOK, () -> lab.says(scene.active(), failed))) {
       note("the external checkpoints and the pool of " + scene.active() + " are FAIL");
-      note("status: " + scene.own().verdict(scene.active()));
+      String status = scene.own().verdict(scene.active());
+      if (!status.isEmpty()) { // empty if the request timed out
+        note("status: " + status);
+      }
     } else {
       trouble("the external checkpoints or the pool of " + scene.active() + " did not become FAIL");
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-class StandbyServerTest {
+class StandbyServerIT {
   @TempDir private Path folder;
 
   @Command

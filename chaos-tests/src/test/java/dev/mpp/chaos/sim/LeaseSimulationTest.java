@@ -135,4 +135,10 @@ final class LeaseSimulationTest {
   void theJudgesAskNoMoreThanIsPromised(long seed) {
     areSafe(new LeaseSimulation.Plan(2, 1, Broken.NOTHING), seed, 1);
   }
+
+  @ParameterizedTest
+  @ValueSource(longs = {210, 732})
+  void isolatedSiteSwitchesOverToSiteWhoseLastPromotionFailed(long seed) {
+    areSafe(new LeaseSimulation.Plan(3, 1, Broken.NOTHING), seed, 1);
+  }
 }

@@ -454,7 +454,7 @@ public final class SwitchoverController {
     settledSince = LeaseClock.since(true, settledSince, turn.now());
     Optional<SiteOrder> drained = state.siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
     if (drained.isPresent()) {
-      bestOther(_ -> true, turn)
+      bestOther(site -> ready(site, turn), turn)
           .ifPresent(t -> order(t, SiteOrders.text(state.self(), drained.get()), turn));
     } else if (state.isolation.isIsolated()) {
       readySince = LeaseClock.NEVER;
@@ -474,7 +474,12 @@ public final class SwitchoverController {
     if (state.pool().active().filter(server -> server.override().pins()).isPresent()) {
       return "an operator has pinned its ACTIVE server";
     }
-    Optional<SiteId> target = bestOther(state.isolation::isConnected, turn);
+    // Clients already have an outage, so a site whose last promotion failed is tried too.
+    Predicate<SiteId> connected =
+        site -> state.isolation.isConnected(site) && isEligibleTarget(site, turn);
+    Optional<SiteId> target =
+        bestOther(connected.and(site -> !hasFailedPromotion(site, turn)), turn)
+            .or(() -> bestOther(connected, turn));
     if (target.isEmpty()) {
       return "no site with working checkpoints is ready to take over";
     }
@@ -514,11 +519,20 @@ public final class SwitchoverController {
   }
 
   private boolean ready(SiteId site, StepContext turn) {
+    return isEligibleTarget(site, turn) && !hasFailedPromotion(site, turn);
+  }
+
+  private boolean hasFailedPromotion(SiteId site, StepContext turn) {
+    return state.shown(site, turn).stream()
+        .flatMap(pool -> pool.nodes().stream())
+        .anyMatch(NodeView::notOpened);
+  }
+
+  private boolean isEligibleTarget(SiteId site, StepContext turn) {
     return state.siteOrders.of(site).isEmpty()
         && state
             .shown(site, turn)
             .filter(p -> p.reachProblem().isEmpty())
-            .filter(p -> p.nodes().stream().noneMatch(NodeView::notOpened))
             .filter(p -> p.eligible() || (p.readyIfCalled() && state.sync.calls.would(site, turn)))
             .isPresent();
   }
@@ -526,7 +540,7 @@ public final class SwitchoverController {
   private Optional<SiteId> bestOther(Predicate<SiteId> allowed, StepContext turn) {
     return state
         .others()
-        .filter(s -> allowed.test(s) && ready(s, turn))
+        .filter(allowed)
         .max(
             Comparator.<SiteId, Boolean>comparing(s -> !state.strands.containsKey(s))
                 .thenComparing(s -> state.shown(s, turn).orElseThrow().eligible())

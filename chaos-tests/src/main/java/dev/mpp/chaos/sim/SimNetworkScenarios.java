@@ -114,6 +114,11 @@ final class SimNetworkScenarios {
   private void cutPrivateLink(SimSite active, SimOutsideClient client) {
     world.faults.setPrivateLinkDown(active, true);
     client.observe(40 * SECOND_NANOS);
+    boolean lostQuorum =
+        world.pair == null && 1 + world.shape.witnesses() <= world.sites.length / 2;
+    if (lostQuorum && world.shape.bound().isPresent() && service.writer().isEmpty()) {
+      acceptLossBeyondBound(active);
+    }
     // In quorum mode, two services may need the Raft leader on different sides of the cut.
     if (world.pair != null || world.services.size() == 1) {
       client.expectCommit(60, "after the private link was cut");
@@ -122,6 +127,18 @@ final class SimNetworkScenarios {
       client.expectMovesAtMost(0, "although a pair lost only its private link");
     }
     world.faults.setPrivateLinkDown(active, false);
+  }
+
+  /** Rule R17: a failover that may exceed {@code rpo: bounded} needs an operator. */
+  private void acceptLossBeyondBound(SimSite formerActive) {
+    operator.recoverAll();
+    world.pass(3 * SECOND_NANOS);
+    for (SimSite site : world.sitesWith(service)) {
+      if (site != formerActive && site.takesOver(service.name, "the private link is down")) {
+        world.checker.givenUp(service.index, site.index);
+        return;
+      }
+    }
   }
 
   private void breakIndependentPathThenLink(SimSite active, SimOutsideClient client) {

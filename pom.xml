@@ -38,7 +38,7 @@
     <test.tags>!nightly &amp; !benchmark</test.tags>
     <!-- Number of test JVMs per module. Integration tests mostly wait for servers, so more of them can share the CPUs. -->
     <unit.forks>2</unit.forks>
-    <integration.forks>4</integration.forks>
+    <integration.forks>3</integration.forks>
     <!-- Random searches play so many times their seeds. -->
     <seeds.times>1</seeds.times>
     <!-- With -Dtest and -am the modules before have none of that name. -->

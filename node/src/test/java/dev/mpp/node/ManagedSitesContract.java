@@ -14,12 +14,14 @@ import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Two sites with two servers each: four servers that nobody configured to replicate, a switchover
  * between the sites, and a failover inside one.
  */
+@Tag("safety-deadline")
 abstract class ManagedSitesContract extends LoopbackSites {
   private static final Duration START = Duration.ofSeconds(180);
   private static final Duration CHANGE = Duration.ofSeconds(90);

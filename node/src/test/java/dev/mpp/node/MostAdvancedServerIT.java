@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three real servers of one site whose replication MPP manages: the second in the order has lost
  * its connection to the ACTIVE when that dies, the third has everything.
  */
+@Tag("safety-deadline")
 class MostAdvancedServerIT {
   private static final Duration POLL = Duration.ofMillis(2000);
 

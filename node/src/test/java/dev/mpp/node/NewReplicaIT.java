@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A service gets its second server while clients write to the first; then the first one dies. */
+@Tag("safety-deadline")
 final class NewReplicaIT extends LoopbackSites {
   private static final Duration LIMIT = Duration.ofSeconds(90);
 

@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three servers at the only site: {@code rpo: zero} without a word about it in mpp.yml. */
+@Tag("safety-deadline")
 final class OneSiteIT extends LoopbackSites {
   private static final Duration LIMIT = Duration.ofSeconds(90);
 

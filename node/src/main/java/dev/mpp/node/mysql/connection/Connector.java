@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes sessions on one server, every one with a connect and a read time-out. */
 public final class Connector {
+  private static final int ER_PLUGIN_IS_NOT_LOADED = 1524;
+
   private static final long TURN_MILLIS = 200;
 
   /** Of a login, each of which may take the poll time-out, and some to spare. */
@@ -178,7 +180,9 @@ public final class Connector {
     try {
       connect(GuardedLogin.NOBODY, "", new Attempt(1000, dialect -> "", progress)).abort();
     } catch (LinkException e) {
-      if (!e.passwordRefused()) {
+      // MySQL picks a random authentication plugin for an unknown account. Since 8.4 that plugin
+      // may be disabled, which is a refusal too and says nothing about MPP's own account.
+      if (!e.passwordRefused() && e.errorCode() != ER_PLUGIN_IS_NOT_LOADED) {
         return e;
       }
     }

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -217,10 +218,13 @@ abstract class ServerContract extends RealServers {
     TcpProxy line = behindAProxy();
     db.run("SET GLOBAL log_output = 'TABLE'; SET GLOBAL general_log = ON");
     server.fence();
-    db.run("SET GLOBAL general_log = OFF; SET GLOBAL log_output = 'FILE'");
+    // The server is read-only already, so the fence can return before its statement arrives.
+    String findSetter =
+        "SELECT MAX(thread_id) FROM mysql.general_log WHERE argument LIKE '%CALL mpp.close_server(1)'";
     String setter =
-        db.ask(
-            "SELECT MAX(thread_id) FROM mysql.general_log WHERE argument LIKE '%CALL mpp.close_server(1)'");
+        Awaitility.await("the fence's statement is logged")
+            .until(() -> db.ask(findSetter), id -> !id.isEmpty());
+    db.run("SET GLOBAL general_log = OFF; SET GLOBAL log_output = 'FILE'");
     server.hold();
     server.open(1);
     line.stopListening();

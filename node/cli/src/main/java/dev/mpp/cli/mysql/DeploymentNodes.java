@@ -133,11 +133,12 @@ ReloadReply reply = validated.getLast().reply();
   }
 
   /**
-   * Reloads the reachable nodes in turn, with the files that {@link #validateReload} accepted.
+   * Validates the files of all reachable nodes, and then reloads those nodes in turn.
    *
    * @throws CliFailure at the first node that rejects its file; earlier nodes remain reloaded
    */
   void reload(AuditOptions audit, Consumer<String> progress) {
+var _ = validateReload();
 List<String> reloaded = new ArrayList<>();
 for (ClusterReload.ValidatedNode node : validated) {
 var _ = ClusterReload.apply(node, audit.user(), audit.reason(), reloaded);

@@ -225,7 +225,6 @@ final class PoolChange {
   /** Reloads the nodes if necessary, and returns only if all of them run with the changed pool. */
   void reloadNodes() {
     if (!findOutdatedNodes().isEmpty()) {
-      var _ = nodes.validateReload();
       nodes.reload(audit, line -> cli.terminal().print(line + "\n"));
     }
     List<String> outdated = findOutdatedNodes();

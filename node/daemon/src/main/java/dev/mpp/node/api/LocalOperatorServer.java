@@ -1,5 +1,7 @@
 package dev.mpp.node.api;
 
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.HashSet;
 import dev.mpp.access.OperatorSocket;
 import dev.mpp.node.api.control.NodeControl;
 import io.grpc.netty.NettyServerBuilder;
@@ -35,14 +37,16 @@ public final class LocalOperatorServer implements AutoCloseable {
           1,
           Thread.ofPlatform().daemon().name("operator-socket").factory(),
           NioIoHandler.newFactory());
-  private final Path directory;
+  private final Path dataDir;
+private final Path directory;
   private final Path socket;
   private final OperatorServer server;
 
   /** Creates the server without starting it. No other node may be using the data directory. */
   public LocalOperatorServer(
       Path dataDir, NodeControl control, LongSupplier nanoClock, LongSupplier wallMillis) {
-    this.directory = OperatorSocket.directory(dataDir);
+    this.dataDir = dataDir;
+this.directory = OperatorSocket.directory(dataDir);
     this.socket = OperatorSocket.path(dataDir);
     var builder =
         NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket))
@@ -67,6 +71,9 @@ public final class LocalOperatorServer implements AutoCloseable {
       Files.deleteIfExists(socket); // A killed process leaves its socket behind.
       server.start();
       Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));
+// Under the systemd unit's umask, the group cannot enter the data directory.
+var permissions = new HashSet<>(Files.getPosixFilePermissions(dataDir));
+if (group.equals(OPERATOR_GROUP) && permissions.add(PosixFilePermission.GROUP_EXECUTE)) { Files.setPosixFilePermissions(dataDir, permissions); }
     } catch (IOException e) {
       LOG.warn(
           "cannot listen on {}, so local commands must use the operator port: {}",

@@ -1,6 +1,5 @@
 package dev.mpp.cli.client;
 
-import java.util.Collection;
 import dev.mpp.proto.v1.ConfigFileSummary;
 import dev.mpp.proto.v1.OperatorNode;
 import dev.mpp.proto.v1.ReloadReply;
@@ -10,6 +9,7 @@ import dev.mpp.proto.v1.Setting;
 import dev.mpp.proto.v1.StatusReply;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -31,10 +31,11 @@ public final class ClusterReload {
   private static final int MAX_LISTED_DIFFERENCES = 10;
 
   /** A node and its reply to a dry run, which lists any problems in its file. */
-public record ValidatedNode(String name, OperatorClient client, ReloadReply reply) {}
+  public record ValidatedNode(String name, OperatorClient client, ReloadReply reply) {}
 
   private final OperatorClient client;
-  private final String user; private final String reason;
+  private final String user;
+  private final String reason;
   private final Set<String> skippedSites;
 
   /**
@@ -45,7 +46,8 @@ public record ValidatedNode(String name, OperatorClient client, ReloadReply repl
   public ClusterReload(
       OperatorClient client, String user, String reason, Set<String> skippedSites) {
     this.client = client;
-    this.user = user; this.reason = reason;
+    this.user = user;
+    this.reason = reason;
     this.skippedSites = Set.copyOf(skippedSites);
   }
 
@@ -65,7 +67,8 @@ public record ValidatedNode(String name, OperatorClient client, ReloadReply repl
     List<String> obstacles = new ArrayList<>();
     for (String name : selectNodes(directory, progress)) {
       try {
-        ValidatedNode node = validate(name, directory.connect(name)); ReloadReply reply = node.reply();
+        ValidatedNode node = validate(name, directory.connect(name));
+        ReloadReply reply = node.reply();
         if (reply.getProblemsCount() > 0) {
           report(name + ": mpp.yml was rejected", reply, true, progress);
           obstacles.add("correct mpp.yml at " + name);
@@ -75,7 +78,7 @@ public record ValidatedNode(String name, OperatorClient client, ReloadReply repl
         }
       } catch (CliFailure e) {
         client.requireCredentials();
-progress.accept(name + ": " + e.getMessage());
+        progress.accept(name + ": " + e.getMessage());
         obstacles.add(
             "restore access to %s, or use mpp reload --all --skip %s".formatted(name, name));
       }
@@ -121,23 +124,30 @@ progress.accept(name + ": " + e.getMessage());
   }
 
   /** Has one node validate its file without applying it. */
-public static ValidatedNode validate(String name, OperatorClient node) {
-var request = ReloadRequest.newBuilder().setDryRun(true).setIncludeFile(true).build();
-return new ValidatedNode(name, node, send(node, request));
-}
+  public static ValidatedNode validate(String name, OperatorClient node) {
+    var request = ReloadRequest.newBuilder().setDryRun(true).setIncludeFile(true).build();
+    return new ValidatedNode(name, node, send(node, request));
+  }
 
-/**
- * Has one node apply the file that it validated.
- *
- * @param reloaded the nodes that are already done, for the error message
- * @throws CliFailure if the file has changed, or the node refuses or does not reply
- */
-public static ReloadReply apply(ValidatedNode node, String user, String reason, Collection<String> reloaded) {
+  /**
+   * Has one node apply the file that it validated.
+   *
+   * @param reloaded the nodes that are already done, for the error message
+   * @throws CliFailure if the file has changed, or the node refuses or does not reply
+   */
+  public static ReloadReply apply(
+      ValidatedNode node, String user, String reason, Collection<String> reloaded) {
     String fingerprint = node.reply().getFile().getFingerprint();
     String problem;
     try {
       ReloadReply reply =
-          send(node.client(), ReloadRequest.newBuilder().setUser(user).setReason(reason).setExpectedFingerprint(fingerprint).build());
+          send(
+              node.client(),
+              ReloadRequest.newBuilder()
+                  .setUser(user)
+                  .setReason(reason)
+                  .setExpectedFingerprint(fingerprint)
+                  .build());
       if (reply.getProblemsCount() == 0) {
         return reply;
       }
@@ -169,8 +179,7 @@ public static ReloadReply apply(ValidatedNode node, String user, String reason, 
     if (comparable.isEmpty()) {
       return List.of();
     }
-    List<String> hashes =
-        comparable.stream().map(n -> n.reply().getFileConfigHash()).toList();
+    List<String> hashes = comparable.stream().map(n -> n.reply().getFileConfigHash()).toList();
     ValidatedNode reference =
         Collections.max(
             comparable,

@@ -212,9 +212,11 @@ public final class OperatorClient {
   }
 
   /** Throws {@link CliFailure} if other nodes require a certificate that is missing or invalid. */
-public void requireCredentials() { var _ = credentials.get(); }
+  public void requireCredentials() {
+    var _ = credentials.get();
+  }
 
-/** Fetches the full status from the first available node; see {@link #query}. */
+  /** Fetches the full status from the first available node; see {@link #query}. */
   public StatusReply status() {
     return query(stub -> stub.getStatus(STATUS_REQUEST));
   }

@@ -1,15 +1,14 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.cli.client.AuditOptions;
+import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.ClusterReload;
 import dev.mpp.cli.client.OperatorClient;
-import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.AuditOptions;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.proto.v1.ConfigChange;
 import dev.mpp.proto.v1.ReloadReply;
-import dev.mpp.proto.v1.ReloadRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +23,7 @@ final class DeploymentNodes {
   private final MppConfig config;
   private final List<Node> reachable = new ArrayList<>();
   private final List<ClusterReload.ValidatedNode> validated = new ArrayList<>();
-private final List<String> unreachable = new ArrayList<>();
+  private final List<String> unreachable = new ArrayList<>();
 
   /**
    * A node whose operator API responded.
@@ -80,7 +79,10 @@ private final List<String> unreachable = new ArrayList<>();
         .findFirst()
         .ifPresentOrElse(
             client -> reachable.add(new Node(siteName, name, voter, client.pinToLastResponder())),
-            () -> { selected.requireCredentials(); unreachable.add(name); });
+            () -> {
+              selected.requireCredentials();
+              unreachable.add(name);
+            });
   }
 
   /**
@@ -116,9 +118,9 @@ private final List<String> unreachable = new ArrayList<>();
     Map<Node, List<ConfigChange>> changes = new LinkedHashMap<>();
     List<String> problems = new ArrayList<>();
     validated.clear();
-for (Node node : reachable) {
-validated.add(ClusterReload.validate(node.name(), node.client()));
-ReloadReply reply = validated.getLast().reply();
+    for (Node node : reachable) {
+      validated.add(ClusterReload.validate(node.name(), node.client()));
+      ReloadReply reply = validated.getLast().reply();
       if (reply.getProblemsCount() > 0) {
         problems.add(describeProblems(node, reply));
       } else if (!reply.getFileConfigHash().equals(config.configHash())) {
@@ -138,14 +140,14 @@ ReloadReply reply = validated.getLast().reply();
    * @throws CliFailure at the first node that rejects its file; earlier nodes remain reloaded
    */
   void reload(AuditOptions audit, Consumer<String> progress) {
-var _ = validateReload();
-List<String> reloaded = new ArrayList<>();
-for (ClusterReload.ValidatedNode node : validated) {
-var _ = ClusterReload.apply(node, audit.user(), audit.reason(), reloaded);
-reloaded.add(node.name());
-progress.accept(node.name() + ": reloaded mpp.yml");
-}
-}
+    var _ = validateReload();
+    List<String> reloaded = new ArrayList<>();
+    for (ClusterReload.ValidatedNode node : validated) {
+      var _ = ClusterReload.apply(node, audit.user(), audit.reason(), reloaded);
+      reloaded.add(node.name());
+      progress.accept(node.name() + ": reloaded mpp.yml");
+    }
+  }
 
   private static String describeProblems(Node node, ReloadReply reply) {
     return reply.getProblemsList().stream()

@@ -1,7 +1,5 @@
 package dev.mpp.node.api;
 
-import java.nio.file.attribute.PosixFilePermission;
-import java.util.HashSet;
 import dev.mpp.access.OperatorSocket;
 import dev.mpp.node.api.control.NodeControl;
 import io.grpc.netty.NettyServerBuilder;
@@ -15,7 +13,9 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -38,7 +38,7 @@ public final class LocalOperatorServer implements AutoCloseable {
           Thread.ofPlatform().daemon().name("operator-socket").factory(),
           NioIoHandler.newFactory());
   private final Path dataDir;
-private final Path directory;
+  private final Path directory;
   private final Path socket;
   private final OperatorServer server;
 
@@ -46,7 +46,7 @@ private final Path directory;
   public LocalOperatorServer(
       Path dataDir, NodeControl control, LongSupplier nanoClock, LongSupplier wallMillis) {
     this.dataDir = dataDir;
-this.directory = OperatorSocket.directory(dataDir);
+    this.directory = OperatorSocket.directory(dataDir);
     this.socket = OperatorSocket.path(dataDir);
     var builder =
         NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket))
@@ -71,9 +71,11 @@ this.directory = OperatorSocket.directory(dataDir);
       Files.deleteIfExists(socket); // A killed process leaves its socket behind.
       server.start();
       Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));
-// Under the systemd unit's umask, the group cannot enter the data directory.
-var permissions = new HashSet<>(Files.getPosixFilePermissions(dataDir));
-if (group.equals(OPERATOR_GROUP) && permissions.add(PosixFilePermission.GROUP_EXECUTE)) { Files.setPosixFilePermissions(dataDir, permissions); }
+      // Under the systemd unit's umask, the group cannot enter the data directory.
+      var permissions = new HashSet<>(Files.getPosixFilePermissions(dataDir));
+      if (group.equals(OPERATOR_GROUP) && permissions.add(PosixFilePermission.GROUP_EXECUTE)) {
+        Files.setPosixFilePermissions(dataDir, permissions);
+      }
     } catch (IOException e) {
       LOG.warn(
           "cannot listen on {}, so local commands must use the operator port: {}",

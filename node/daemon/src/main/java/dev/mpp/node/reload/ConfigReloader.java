@@ -297,10 +297,7 @@ public final class ConfigReloader implements ConfigControl {
   // Key-by-key comparison of configurations.
 
   private static ConfigFileSummary summarizeFile(MppConfig config) {
-    var summary =
-        ConfigFileSummary.newBuilder()
-            .setFingerprint(ConfigKeys.fingerprint(config))
-            ;
+    var summary = ConfigFileSummary.newBuilder().setFingerprint(ConfigKeys.fingerprint(config));
     Map<String, String> shared = ConfigKeys.flattenShared(config);
     ConfigKeys.flattenPortable(config)
         .forEach(

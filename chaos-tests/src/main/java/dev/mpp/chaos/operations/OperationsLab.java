@@ -205,16 +205,15 @@ final class OperationsLab implements AutoCloseable {
             .replace(" /root/.mysql-", " \"$SECRETS\"/")
             .replace(" /root/mpp-", " \"$HOME\"/mpp-")
             .replace(" /etc/mpp/", " \"$HOME\"/");
+    // A killed command leaves temporary files behind, so keep them in the host's directory.
     LabNode.Program program =
         command.startsWith("mpp node")
             ? LabNode.Program.small().withHighPriority()
-            : LabNode.Program.small();
+            : LabNode.Program.installed(List.of("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=."));
     List<String> shell =
         new ArrayList<>(
             List.of("/bin/sh", "-c", "unset MPP_NODE MPP_TLS; exec \"$@\"" + arguments, "mpp"));
     shell.addAll(program.command());
-    // A killed command leaves temporary files behind. JVM options precede the main class.
-    shell.add(shell.size() - 1, "-Djava.io.tmpdir=" + home);
     Map<String, String> environment = new HashMap<>(program.environment());
     environment.put("HOME", home.toString());
     environment.put("MPP_CONFIG", file(host, "mpp.yml").toString());

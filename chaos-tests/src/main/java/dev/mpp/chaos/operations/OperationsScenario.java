@@ -103,6 +103,7 @@ final class OperationsScenario implements AutoCloseable {
         readCommand(INSTALL_GUIDE, "mpp init")
             .replace("dns:9.9.9.9", "icmp:192.0.2.1")
             .replace("dns:1.1.1.1", "icmp:192.0.2.10");
+    init += " --lease-profile wan"; // All hosts share one machine, which may be busy.
     // Both commands exit with 1 while the servers still need changes.
     runCommand(init + " --node-address site2=10.2.0.10 --server-ca '" + lab.serverCa() + "'", 1);
     copyBundle("hosts/site1", lab.file(Host.SITE1, ""));

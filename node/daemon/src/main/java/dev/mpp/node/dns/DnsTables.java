@@ -53,10 +53,11 @@ import org.xbill.DNS.Type;
  *
  * <pre>
  * NAME                  A AAAA   the ACTIVE site; TXT epoch=… active=…
- * _mysql._tcp.NAME      SRV      NAME, with the same lifetime
+ * _mysql._tcp.NAME      SRV      the ACTIVE site's or server's name ({@link StableNames})
  * ro.NAME               A AAAA   the sites eligible for reads ({@link ReadOnlySites})
- * _mysql._tcp.ro.NAME   SRV      those sites' names
+ * _mysql._tcp.ro.NAME   SRV      the names of those sites or of their eligible servers
  * SITE.NAME             A AAAA   the site's configured addresses
+ * ADDRESS.SITE.NAME     A AAAA   one server, if clients use the servers' own addresses
  * </pre>
  */
 public final class DnsTables {
@@ -189,10 +190,10 @@ public final class DnsTables {
     Set<String> services = serviceNames(snapshot);
     for (Service s : snapshot.services()) {
       if (isInZone(s.name().name())) {
-        addServiceRecords(zone, s, snapshot);
+        addServiceRecords(zone, s, snapshot, services);
         addSiteRecords(zone, s, services);
         readOnlyName(s, services)
-            .ifPresent(name -> addReadOnlyRecords(zone, name, s, snapshot, readSites));
+            .ifPresent(name -> addReadOnlyRecords(zone, name, s, snapshot, readSites, services));
       }
     }
     return AnswerTable.builder().zone(finishZone(zone)).build();
@@ -207,7 +208,7 @@ public final class DnsTables {
    *   <li>NAME: as in live answers, with {@code dns.ttl} while a site serves and TTL 0 between
    *       epochs.
    *   <li>ro.NAME: the serving site, which has no lag; lag data for other sites would be outdated.
-   *   <li>SITE.NAME and static records: as in live answers.
+   *   <li>SITE.NAME, ADDRESS.SITE.NAME and static records: as in live answers.
    *   <li>A service that was never ACTIVE: omitted.
    *   <li>TXT restricted by {@code dns.state-readers}: omitted, or a placeholder in a signed zone.
    * </ul>
@@ -222,9 +223,7 @@ public final class DnsTables {
     Set<String> services = serviceNames(snapshot);
     for (Service s : snapshot.services()) {
       if (isInZone(s.name().name())) {
-        s.entry()
-            .publishedSite()
-            .ifPresent(site -> addTransferRecords(zone, s, site, readOnlyName(s, services)));
+        s.entry().publishedSite().ifPresent(site -> addTransferRecords(zone, s, site, services));
         addSiteRecords(zone, s, services);
       }
     }
@@ -236,10 +235,9 @@ public final class DnsTables {
    * unless the site is known to be serving.
    *
    * @param site the site whose addresses are published
-   * @param readOnly the service's read-only DNS name, if any
+   * @param services the names of all services
    */
-  private void addTransferRecords(
-      ZoneBuilder zone, Service s, SiteId site, Optional<String> readOnly) {
+  private void addTransferRecords(ZoneBuilder zone, Service s, SiteId site, Set<String> services) {
     Rdata[] addresses = addressRecords(s, site).toArray(Rdata[]::new);
     if (addresses.length == 0) {
       return;
@@ -252,16 +250,18 @@ public final class DnsTables {
             : 0;
     String owner = s.name().name() + ".";
     zone.records(owner, ttl, addresses);
-    zone.records(SRV_PREFIX + owner, ttl, srvRecord(s, site, owner));
+    Rdata[] targets =
+        new StableNames(s.name(), s.addressAt(site), services).srvRecords().toArray(Rdata[]::new);
+    zone.records(SRV_PREFIX + owner, ttl, targets);
     if (stateReaders.isEmpty()) {
       zone.records(owner, ttl, stateTxt(s, serving, site));
     } else if (signer.isPresent()) {
       zone.records(owner, ttl, WITHHELD_TXT);
     }
+    Optional<String> readOnly = readOnlyName(s, services);
     if (readOnly.isPresent()) {
-      String target = s.addressAt(site).servers().isEmpty() ? siteName(site, s) + "." : owner;
       zone.records(readOnly.get(), ttl, addresses);
-      zone.records(SRV_PREFIX + readOnly.get(), ttl, srvRecord(s, site, target));
+      zone.records(SRV_PREFIX + readOnly.get(), ttl, targets);
     }
   }
 
@@ -278,12 +278,16 @@ public final class DnsTables {
   public void validateStaticRecords(SiteId self, Map<ServiceName, List<SiteAddress>> addresses) {
     List<Service> services = new ArrayList<>();
     addresses.forEach((name, sites) -> services.add(syntheticActiveService(name, sites)));
+    Set<String> serviceNames =
+        addresses.keySet().stream().map(ServiceName::name).collect(Collectors.toSet());
     Set<String> names = new HashSet<>();
     for (Service s : services) {
       for (String name : List.of(s.name() + ".", settings.readOnlyLabel() + "." + s.name() + ".")) {
         names.addAll(List.of(name, SRV_PREFIX + name));
       }
-      s.addresses().forEach(a -> names.add(siteName(a.site(), s) + "."));
+      for (SiteAddress site : s.addresses()) {
+        names.addAll(new StableNames(s.name(), site, serviceNames).addressesByName().keySet());
+      }
     }
     for (String name : names) {
       Optional<String> location = settings.extra().findLocation(name, GENERATED_TYPES);
@@ -413,7 +417,8 @@ public final class DnsTables {
         .anyMatch(a -> !a.servers().isEmpty());
   }
 
-  private void addServiceRecords(ZoneBuilder zone, Service s, NodeSnapshot snapshot) {
+  private void addServiceRecords(
+      ZoneBuilder zone, Service s, NodeSnapshot snapshot, Set<String> services) {
     String owner = s.name().name() + ".";
     Optional<NodeSnapshot.Route> serving =
         snapshot
@@ -432,7 +437,8 @@ public final class DnsTables {
     zone.live(owner, settings.ttl(), live, addressRecords(s, site));
     zone.live(owner, settings.ttl(), live, stateTxt(s, v.activeConfirmed(), site));
     stateReaders.ifPresent(networks -> zone.restrictReaders(owner, Type.TXT, networks));
-    zone.live(SRV_PREFIX + owner, settings.ttl(), live, srvRecord(s, site, owner));
+    StableNames names = new StableNames(s.name(), v.siteAddress(), services);
+    zone.live(SRV_PREFIX + owner, settings.ttl(), live, names.srvRecords());
   }
 
   /**
@@ -444,15 +450,6 @@ public final class DnsTables {
         "epoch=" + s.entry().epoch() + " active=" + (siteIsServing ? site.name() : "none"));
   }
 
-  /**
-   * Builds SRV data with the site's database port.
-   *
-   * @param target the host name to which the record points
-   */
-  private static Rdata srvRecord(Service s, SiteId site, String target) {
-    return Rdata.srv(0, 1, s.addressAt(site).port(), DnsName.of(target));
-  }
-
   private static List<Rdata> addressRecords(Service s, SiteId site) {
     return s.addresses().stream()
         .filter(a -> a.site().equals(site))
@@ -461,22 +458,14 @@ public final class DnsTables {
         .toList();
   }
 
-  /** Adds the SITE.NAME records, except where a service already has that name. */
+  /** Adds the address records of the service's {@link StableNames}. */
   private void addSiteRecords(ZoneBuilder zone, Service s, Set<String> services) {
-    for (SiteAddress a : s.addresses()) {
-      String name = siteName(a.site(), s);
-      if (!services.contains(name)) {
-        zone.records(
-            name + ".",
-            STATIC_TTL,
-            a.allPossibleAddresses().stream().map(Rdata::address).toArray(Rdata[]::new));
+    for (SiteAddress site : s.addresses()) {
+      for (var name : new StableNames(s.name(), site, services).addressesByName().entrySet()) {
+        Rdata[] addresses = name.getValue().stream().map(Rdata::address).toArray(Rdata[]::new);
+        zone.records(name.getKey(), STATIC_TTL, addresses);
       }
     }
-  }
-
-  /** Returns the site-specific DNS name, {@code SITE.SERVICE}. */
-  private static String siteName(SiteId site, Service s) {
-    return site.name() + "." + s.name().name();
   }
 
   /**
@@ -495,19 +484,25 @@ public final class DnsTables {
    * site's peer views are as old as its lease state.
    */
   private void addReadOnlyRecords(
-      ZoneBuilder zone, String owner, Service s, NodeSnapshot snapshot, ReadOnlySites readSites) {
+      ZoneBuilder zone,
+      String owner,
+      Service s,
+      NodeSnapshot snapshot,
+      ReadOnlySites readSites,
+      Set<String> services) {
     Map<SiteId, List<Rdata>> sites = new LinkedHashMap<>();
     Set<Rdata> targets = new LinkedHashSet<>();
     for (SiteId id : readSites.eligibleSites(s)) {
       SiteAddress siteAddress = s.addressAt(id);
+      StableNames names = new StableNames(s.name(), siteAddress, services);
       if (siteAddress.servers().isEmpty()) {
         sites.put(id, addressRecords(s, id));
-        targets.add(srvRecord(s, id, siteName(id, s) + "."));
+        targets.addAll(names.srvRecords());
       } else {
         List<ServerAddress> servers = readSites.eligibleServers(s, siteAddress);
         sites.put(id, servers.stream().map(n -> Rdata.address(n.host())).distinct().toList());
         // The site's name would also include ineligible servers.
-        servers.forEach(n -> targets.add(Rdata.srv(0, 1, n.port(), DnsName.of(owner))));
+        servers.forEach(n -> targets.add(names.srvRecord(n)));
       }
     }
     List<Rdata> all = sites.values().stream().flatMap(List::stream).distinct().toList();

@@ -25,6 +25,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.dns.answer.AnswerEngine;
@@ -176,7 +177,9 @@ final class DnsTablesTest {
   void answersServerReportedActiveByItsSite() throws IOException {
     DnsSnapshotFixture fixture = withActiveServerReport(new ActiveServerReport(NOW_NANOS, true));
     assertEquals("NOERROR 2 203.0.113.2", queryWriteAddress(fixture, NOW_NANOS));
-    assertEquals("NOERROR 2 0 1 3307 " + NAME, query(fixture, "_mysql._tcp." + NAME, Type.SRV));
+    assertEquals(
+        "NOERROR 2 0 1 3307 203-0-113-2.site2." + NAME,
+        query(fixture, "_mysql._tcp." + NAME, Type.SRV));
     assertEquals(
         "NOERROR 0 203.0.113.2",
         queryWriteAddress(fixture, NOW_NANOS + 3 * SECOND_NANOS),
@@ -184,6 +187,38 @@ final class DnsTablesTest {
     assertTrue(
         query(fixture, "site2." + NAME, Type.A).contains("203.0.113.1"),
         "the site's own name has all of them");
+  }
+
+  @Test
+  void serverNamesKeepTheirAddressesRegardlessOfRoleAndQuorum() throws IOException {
+    DnsSnapshotFixture fixture = withActiveServerReport(new ActiveServerReport(NOW_NANOS, true));
+    for (DnsSnapshotFixture state :
+        List.of(fixture, fixture.withoutHolder().freshAt(LeaseClock.NEVER))) {
+      assertEquals("NOERROR 300 203.0.113.1", query(state, "203-0-113-1.site2." + NAME, Type.A));
+      assertEquals("NOERROR 300 203.0.113.2", query(state, "203-0-113-2.site2." + NAME, Type.A));
+    }
+  }
+
+  @Test
+  void namesIpv6ServerWithAllGroups() throws IOException {
+    var site =
+        NodeSnapshot.SiteAddress.ofServers(SITE2, List.of(ServerAddress.parse("[::1]:3306")));
+    DnsSnapshotFixture fixture = REMOTE_ACTIVE.withServiceChanges("addresses", List.of(site));
+    String target = "0-0-0-0-0-0-0-1.site2." + NAME;
+    assertEquals("NOERROR 2 0 1 3306 " + target, query(fixture, "_mysql._tcp." + NAME, Type.SRV));
+    assertEquals("NOERROR 300 0:0:0:0:0:0:0:1", query(fixture, target, Type.AAAA));
+  }
+
+  @Test
+  void srvTargetIsNeverAnotherService() throws IOException {
+    Service service = REMOTE_ACTIVE.snapshot().services().getFirst();
+    Service other = with(service, "name", new ServiceName("site2." + SERVICE.name()));
+    DnsSnapshotFixture fixture = REMOTE_ACTIVE.withChanges("services", List.of(service, other));
+    String target = "203-0-113-2.site2." + NAME;
+    assertEquals(
+        "NOERROR 2 0 1 3306 " + target + "; 2 0 1 3306 2001-db8-0-0-0-0-0-2.site2." + NAME,
+        query(fixture, "_mysql._tcp." + NAME, Type.SRV));
+    assertEquals("NOERROR 300 203.0.113.2", query(fixture, target, Type.A));
   }
 
   @Test
@@ -320,7 +355,8 @@ final class DnsTablesTest {
   @Test
   void answersSrvAndPerSiteNames() throws IOException {
     DnsSnapshotFixture fixture = withPeers(standbyView(SITE2, 0));
-    assertEquals("NOERROR 2 0 1 3306 " + NAME, query(fixture, "_mysql._tcp." + NAME, Type.SRV));
+    assertEquals(
+        "NOERROR 2 0 1 3306 site1." + NAME, query(fixture, "_mysql._tcp." + NAME, Type.SRV));
     assertEquals(
         "NOERROR 2 0 1 3306 site1.mysql.eraser.test.; 2 0 1 3307 site2.mysql.eraser.test.",
         query(fixture, "_mysql._tcp.ro." + NAME, Type.SRV));

@@ -99,7 +99,7 @@ class SecondariesIT extends DnsPrimaryTestBase {
             "@ 300 NS ns1.eraser.test.",
             soa,
             soa,
-            "_mysql._tcp.mysql 2 SRV 0 1 3306 mysql.eraser.test.",
+            "_mysql._tcp.mysql 2 SRV 0 1 3306 site2.mysql.eraser.test.",
             "_mysql._tcp.ro.mysql 2 SRV 0 1 3306 site2.mysql.eraser.test.",
             "mysql 2 A 203.0.113.2",
             "mysql 2 AAAA 2001:db8:0:0:0:0:0:2",

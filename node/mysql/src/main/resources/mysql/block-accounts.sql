@@ -64,7 +64,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
-  IF @@GLOBAL.read_only = 1 THEN
+  IF ${read-only} <> 0 THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'the server is read-only';
   END IF;
   SET SESSION sql_log_bin = 0;

@@ -1,14 +1,15 @@
--- Installs MPP's accounts, tables, procedures and dead-man event on MariaDB (10.11 to 11.8) or MySQL
+-- Installs MPP's accounts, tables, procedures and dead-man event on MariaDB (10.11 or newer) or MySQL
 -- (8.0.26 or newer). `mpp mysql prepare` runs this script. The script is idempotent, writes nothing to the
 -- binary log, and is safe on a writable server: the dead-man switch is inactive until MPP arms it.
 -- docs/getting-started/install.md lists the required server settings, such as event_scheduler=ON.
 --
 -- To install manually, replace these placeholders in all files, and run the script from this directory as
 -- an administrator on every server of the service:
--- manager.user: the name of MPP's account, for example mpp
--- manager.host: its host pattern, for example % or 10.0.0.%
--- manager.password: its password, with quotes and backslashes escaped
+--   manager.user: the name of MPP's account, for example mpp
+--   manager.host: its host pattern, for example % or 10.0.0.%
+--   manager.password: its password, with quotes and backslashes escaped
 --   sources: the allowed replication sources (see schema/tables.sql)
+--   read-only: the expression in read-only.sql
 --
 -- Use the server's own client. Flavor-specific SQL is in executable comments (M! for MariaDB, !80000 for
 -- MySQL), which other clients may strip.
@@ -30,8 +31,8 @@ SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 --
 -- Error 1290 means that a lock was unavailable or that MPP fenced the server again; rerun the script. If
 -- the script stops early, set super_read_only=1 and check that event_scheduler is ON.
-/*!80000 DO GET_LOCK('mpp_prepare', IF(@@GLOBAL.read_only, 5, 0))*/;
-/*!80000 DO IF(@@GLOBAL.read_only AND @@GLOBAL.super_read_only AND IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
+/*!80000 DO GET_LOCK('mpp_prepare', IF(${read-only} = 1, 5, 0))*/;
+/*!80000 DO IF(${read-only} = 1 AND @@GLOBAL.super_read_only AND IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
 /*!80000 SET @mpp_was_fenced = @@GLOBAL.super_read_only, @mpp_locked = IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
   @mpp_events = @@GLOBAL.super_read_only AND @@GLOBAL.event_scheduler = 'ON' AND (
     EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp')
@@ -58,7 +59,7 @@ SOURCE schema/application-events.sql;
 -- The event comes last, because it calls the procedures.
 SOURCE schema/dead-man-event.sql;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 21);
+REPLACE INTO mpp.version (id, version) VALUES (1, 22);
 
 -- Restore super_read_only and the event scheduler.
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_was_fenced, 1, @@GLOBAL.super_read_only)*/;

@@ -44,7 +44,7 @@ BEGIN
   END;
   SET is_active = is_active <> 0;
   -- Leave events unchanged until MPP has promoted or adopted a server of this service.
-  IF @@GLOBAL.read_only <> is_active AND EXISTS (SELECT 1 FROM mpp.canary WHERE epoch > 0) THEN
+  IF ${read-only} = IF(is_active, 0, 1) AND EXISTS (SELECT 1 FROM mpp.canary WHERE epoch > 0) THEN
     SET SESSION sql_log_bin = 0, lock_wait_timeout = 0;
     OPEN events;
     FETCH events INTO event_db, event_name, definer_user, definer_host, event_charset, event_collation, keep_disabled;
@@ -52,7 +52,7 @@ BEGIN
       SET more = 0;
       SET failed = 'no record of which were disabled intentionally; run ALTER EVENT with ENABLE or DISABLE for each';
     END IF;
-    WHILE more = 1 AND @@GLOBAL.read_only <> is_active DO
+    WHILE more = 1 AND ${read-only} = IF(is_active, 0, 1) DO
       BEGIN
         DECLARE problem TEXT;
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN

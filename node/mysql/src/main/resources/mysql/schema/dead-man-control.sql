@@ -52,7 +52,7 @@ BEGIN
   /*!80000 DECLARE was_super_read_only, stopped_scheduler, has_prepare_lock, has_lease_lock INT DEFAULT 0; */
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
-    /*!80000 IF was_super_read_only AND @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 1; END IF;
+    /*!80000 IF was_super_read_only AND ${read-only} = 1 THEN SET GLOBAL super_read_only = 1; END IF;
     IF stopped_scheduler THEN SET GLOBAL event_scheduler = ON; END IF;
     DO IF(has_lease_lock, RELEASE_LOCK('mpp_lease'), 0), IF(has_prepare_lock, RELEASE_LOCK('mpp_prepare'), 0); */
     RESIGNAL;
@@ -66,9 +66,9 @@ BEGIN
       SET attempts = attempts + 1;
       /*!80000 IF @@GLOBAL.super_read_only THEN
         SET was_super_read_only = 1;
-        IF @@GLOBAL.read_only AND NOT has_prepare_lock THEN SET has_prepare_lock = GET_LOCK('mpp_prepare', 0); END IF;
+        IF ${read-only} = 1 AND NOT has_prepare_lock THEN SET has_prepare_lock = GET_LOCK('mpp_prepare', 0); END IF;
         -- The first attempt does not wait: the manager may hold the lock, which also keeps the event from fencing.
-        IF @@GLOBAL.read_only AND NOT has_lease_lock THEN SET has_lease_lock = GET_LOCK('mpp_lease', IF(attempts > 1, 1, 0)); END IF;
+        IF ${read-only} = 1 AND NOT has_lease_lock THEN SET has_lease_lock = GET_LOCK('mpp_lease', IF(attempts > 1, 1, 0)); END IF;
         IF @@GLOBAL.event_scheduler = 'ON' THEN
           SET stopped_scheduler = 1;
           SET GLOBAL event_scheduler = OFF;
@@ -80,7 +80,7 @@ BEGIN
       SET deleted = 1;
     END; UNTIL deleted END REPEAT;
     SET SESSION sql_log_bin = saved_log_bin;
-    /*!80000 IF was_super_read_only AND @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 1; END IF;
+    /*!80000 IF was_super_read_only AND ${read-only} = 1 THEN SET GLOBAL super_read_only = 1; END IF;
     IF stopped_scheduler THEN SET GLOBAL event_scheduler = ON; END IF;
     DO IF(has_lease_lock, RELEASE_LOCK('mpp_lease'), 0), IF(has_prepare_lock, RELEASE_LOCK('mpp_prepare'), 0); */
   END IF;
@@ -111,7 +111,7 @@ BEGIN
     SET problem = 'the grace period of the dead-man switch cannot exceed ten minutes';
   ELSEIF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
     SET problem = 'the dead-man lock is not held by this session';
-  ELSEIF @@GLOBAL.read_only = 1 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
+  ELSEIF ${read-only} <> 0 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
     SET problem = 'the server is read-only';
   ELSEIF NOT EXISTS (SELECT 1 FROM mpp.armed) THEN
     SET problem = 'the dead-man switch is not armed';
@@ -145,7 +145,7 @@ BEGIN
   END;
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
     SET problem = 'the dead-man lock is not held by this session';
-  ELSEIF @@GLOBAL.read_only = 1 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
+  ELSEIF ${read-only} <> 0 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
     SET problem = 'the server is read-only';
   ELSEIF NOT EXISTS (SELECT 1 FROM mpp.armed) THEN
     SET problem = 'the dead-man switch is not armed';

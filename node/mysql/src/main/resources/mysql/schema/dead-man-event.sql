@@ -117,13 +117,13 @@ DO BEGIN
     END IF;
     SET held_by_mpp = owner IS NOT NULL AND owner IN ('${manager.user}', 'mppfence');
     IF exempt = 1 THEN
-      SET exempt = @@GLOBAL.read_only = 0 AND NOT (held_by_mpp AND holder <> grace_session_id);
+      SET exempt = ${read-only} = 0 AND NOT (held_by_mpp AND holder <> grace_session_id);
       SET SESSION sql_log_bin = 0;
       UPDATE mpp.armed SET grace_seen = UTC_TIMESTAMP(6),
         grace_until = IF(exempt, grace_until, NULL);
     END IF;
     /*M! -- At max_connections MPP cannot reconnect. Kill the three sessions that have been idle longest.
-    IF owner IS NULL AND @@GLOBAL.read_only = 0
+    IF owner IS NULL AND ${read-only} <> 1
         AND (SELECT COUNT(*) FROM information_schema.PROCESSLIST) >= @@GLOBAL.max_connections THEN
       WHILE rounds < 3 DO
         SET rounds = rounds + 1;
@@ -143,12 +143,12 @@ DO BEGIN
         KILL holder;
       END IF;
     END IF;
-    IF held_by_mpp OR exempt = 1 OR @@GLOBAL.read_only = 1 THEN */
+    IF held_by_mpp OR exempt = 1 OR ${read-only} = 1 THEN */
     /*!80000 -- Do not interrupt prepare.sql while read_only blocks the applications.
-    SET is_preparing = @@GLOBAL.read_only = 1 AND holder <=> IS_USED_LOCK('mpp_prepare')
+    SET is_preparing = ${read-only} = 1 AND holder <=> IS_USED_LOCK('mpp_prepare')
       AND holder IS NOT NULL;
     IF held_by_mpp OR exempt = 1 OR is_preparing = 1
-        OR (@@GLOBAL.read_only = 1 AND @@GLOBAL.super_read_only = 1) THEN */
+        OR (${read-only} = 1 AND @@GLOBAL.super_read_only = 1) THEN */
       SET checks = 2;
     ELSEIF checks = 1 THEN
       DO SLEEP(0.25);
@@ -159,7 +159,7 @@ DO BEGIN
   END WHILE;
   -- Check the single-site exemption. A dump thread can outlive its replica by minutes, so kill the dump
   -- threads every 5 s and see whether a replica reconnects.
-  IF armed = 1 AND exempt = 0 AND NOT held_by_mpp AND @@GLOBAL.read_only = 0 THEN
+  IF armed = 1 AND exempt = 0 AND NOT held_by_mpp AND ${read-only} = 0 THEN
     SELECT COALESCE(MAX(replica_list), ''), COALESCE(MAX(
         last_verified_at <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < last_verified_at + INTERVAL 5 SECOND), 0)
       INTO listed_replicas, recently_verified FROM mpp.fence_exemption, /*M! information_schema*//*!80000 performance_schema*/.global_status AS s
@@ -197,19 +197,19 @@ DO BEGIN
       SET exempt = 1; -- the previous run is still checking
     END IF;
   END IF;
-  /*M! IF armed = 1 AND exempt = 0 AND semi_sync_on AND @@GLOBAL.read_only = 0 AND NOT owner <=> '${manager.user}' THEN
+  /*M! IF armed = 1 AND exempt = 0 AND semi_sync_on AND ${read-only} <> 1 AND NOT owner <=> '${manager.user}' THEN
     SELECT VARIABLE_VALUE = 'ON' INTO semi_sync_on FROM information_schema.GLOBAL_STATUS
     WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_STATUS';
     -- Kill the commits that block the fence of the previous run. Retry, because that run may be between
     -- two attempts.
     SET checks = IF(held_by_mpp, 10, 1), more = 0;
-    WHILE semi_sync_on AND checks > 0 AND more = 0 AND @@GLOBAL.read_only = 0 DO
+    WHILE semi_sync_on AND checks > 0 AND more = 0 AND ${read-only} <> 1 DO
       SET checks = checks - 1 + IF(held_by_mpp, SLEEP(0.02), 0);
       CALL mpp.kill_waiting_commits(more);
     END WHILE;
   END IF; */
   IF armed = 1 AND exempt = 0 /*!80000 AND is_preparing = 0*/ AND NOT held_by_mpp
-      AND (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
+      AND (${read-only} <> 1 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
     IF GET_LOCK('mpp_lease', 0) = 1 OR foreign_holder = 1 THEN fence: BEGIN
       /*M! SET SESSION lock_wait_timeout = 0; */
       -- The server may have been disarmed since this run began. If this read fails, armed stays 1.
@@ -218,9 +218,9 @@ DO BEGIN
         LEAVE fence;
       END IF;
       /*M! SET GLOBAL read_only = 1; */
-      /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; SET killed_after_fence = 1;
+      /*!80000 IF ${read-only} = 1 THEN SET GLOBAL super_read_only = 1; SET killed_after_fence = 1;
       ELSEIF @@GLOBAL.super_read_only THEN SET GLOBAL super_read_only = 0; END IF; */
-      WHILE (@@GLOBAL.read_only = 0 /*!80000 OR NOT (@@GLOBAL.super_read_only AND killed_after_fence)*/) AND rounds < 30 DO
+      WHILE (${read-only} <> 1 /*!80000 OR NOT (@@GLOBAL.super_read_only AND killed_after_fence)*/) AND rounds < 30 DO
         /*!80000 SET killed_after_fence = @@GLOBAL.super_read_only; */
         SET rounds = rounds + 1;
         SET more = 1;
@@ -243,13 +243,13 @@ DO BEGIN
     DO RELEASE_LOCK('mpp_lease');
   END IF;
   /*M! -- In every run, because ALTER EVENT can fail on a lock, and a crash leaves the events enabled.
-  IF armed = 1 AND NOT held_by_mpp AND @@GLOBAL.read_only = 1 THEN
+  IF armed = 1 AND NOT held_by_mpp AND ${read-only} = 1 THEN
     IF EXISTS (SELECT 1 FROM mysql.event WHERE db <> 'mpp' AND status = 'ENABLED') THEN
       CALL mpp.switch_events(0);
     END IF;
   END IF; */
   /*!80000 SET more = 0;
-  IF (armed = 1 OR is_repeat) AND @@GLOBAL.read_only = 0 THEN
+  IF (armed = 1 OR is_repeat) AND ${read-only} <> 1 THEN
     SET SESSION long_query_time = 31536000;
     SELECT MAX(LAST_EXECUTED) INTO last_run_at FROM information_schema.EVENTS
     WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';

@@ -13,7 +13,7 @@ BEGIN
   IF do_fence THEN
     /*!80000 -- After SET PERSIST read_only = 0, the server starts writable with super_read_only on.
     -- Setting the variable again has no effect unless it is cleared first.
-    IF @@GLOBAL.super_read_only AND NOT @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 0; END IF; */
+    IF @@GLOBAL.super_read_only AND ${read-only} <> 1 THEN SET GLOBAL super_read_only = 0; END IF; */
     /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
   END IF;
 END;;
@@ -82,7 +82,7 @@ BEGIN
   DECLARE list_offset INT DEFAULT 1;
   DECLARE next_comma INT;
   /*M! DECLARE replication_ids, sleeping_ids, committing_ids LONGTEXT CHARACTER SET latin1;
-  DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled AND @@GLOBAL.read_only = 0;
+  DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled AND ${read-only} <> 1;
   BEGIN
     DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
     IF semi_sync_on THEN
@@ -101,7 +101,7 @@ BEGIN
     BEGIN
       /*!80000 DECLARE is_preparing INT DEFAULT 0; */
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
-      /*!80000 IF @@GLOBAL.read_only = 1 AND target_id <=> IS_USED_LOCK('mpp_prepare') THEN
+      /*!80000 IF ${read-only} = 1 AND target_id <=> IS_USED_LOCK('mpp_prepare') THEN
         WITH RECURSIVE administrator (name) AS (
           SELECT User FROM mysql.user WHERE Super_priv = 'Y'
           UNION SELECT USER FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
@@ -163,7 +163,7 @@ BEGIN
   SELECT IF(up_to = 0, MAX(ID), LEAST(up_to, MAX(ID))) INTO up_to FROM information_schema.PROCESSLIST;
   OPEN clients;
   FETCH clients INTO target_id, idle;
-  WHILE more = 1 AND @@GLOBAL.read_only = 1 DO
+  WHILE more = 1 AND ${read-only} = 1 DO
     SET busy = busy + 1;
     -- An mpp command may have taken its lock since the cursor was opened. Holding the lock here prevents
     -- that race.
@@ -180,7 +180,7 @@ BEGIN
     FETCH clients INTO target_id, idle;
   END WHILE;
   CLOSE clients;
-  SELECT up_to, killed, busy, @@GLOBAL.read_only AS closed;
+  SELECT up_to, killed, busy, ${read-only} = 1 AS closed;
 END;;
 
 -- MySQL: sets offline_mode, in which only administrators can connect.

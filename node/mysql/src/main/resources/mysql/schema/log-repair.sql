@@ -8,7 +8,7 @@ DELIMITER ;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: sets the GTID state after a reseed'
 BEGIN
-  IF @@GLOBAL.read_only = 0 OR @@GLOBAL.gtid_binlog_state <> '' THEN
+  IF ${read-only} <> 1 OR @@GLOBAL.gtid_binlog_state <> '' THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable, or its binary log is not empty';
   END IF;
   SET GLOBAL gtid_binlog_state = p_state;
@@ -47,7 +47,7 @@ BEGIN
     SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1370,
       MESSAGE_TEXT = 'mpp.reset_binlog needs its own grant: run mpp mysql prepare --repair-logs';
   END IF;
-  IF @@GLOBAL.read_only = 0 THEN
+  IF ${read-only} <> 1 THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable';
   END IF;
   STOP SLAVE SQL_THREAD; -- MPP restarts the applier
@@ -62,7 +62,7 @@ BEGIN
   IF newest_id > 0 THEN
     DO SLEEP(1.5);
   END IF;
-  IF @@GLOBAL.read_only = 0 OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+  IF ${read-only} <> 1 OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
       WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID') AND ID > newest_id) THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable, or a replica is connected to it';
   END IF;

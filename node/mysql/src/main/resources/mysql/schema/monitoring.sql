@@ -74,7 +74,7 @@ END */;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: lists relay log events'
 BEGIN
-  IF @@GLOBAL.read_only = 0 OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+  IF ${read-only} <> 1 OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
       WHERE USER = 'system user' AND COMMAND IN ('Slave_IO', 'Slave_SQL')) THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable or is replicating';
   END IF;
@@ -95,7 +95,7 @@ BEGIN
   DECLARE saved_lock_wait_timeout INT DEFAULT @@SESSION.lock_wait_timeout;
   DECLARE code INT DEFAULT 0;
   DECLARE problem TEXT DEFAULT '';
-  IF @@GLOBAL.read_only = 1 THEN
+  IF ${read-only} = 1 THEN
     SET SESSION sql_log_bin = 0, lock_wait_timeout = 1;
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION

@@ -240,7 +240,7 @@ BEGIN
   WHERE service = CONVERT(p_service USING utf8mb4) COLLATE utf8mb4_bin;
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
     SET problem = 'the dead-man lock is not held by this session';
-  ELSEIF @@GLOBAL.read_only = 1 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
+  ELSEIF ${read-only} <> 0 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
     SET problem = 'the server is read-only';
   ELSEIF @@GLOBAL.event_scheduler <> 'ON' THEN
     SET problem = 'event_scheduler is off: the dead-man switch would not run';

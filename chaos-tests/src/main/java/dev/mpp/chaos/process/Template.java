@@ -15,18 +15,26 @@ public final class Template {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([a-z0-9.-]+)}");
   private static final Pattern INCLUDE = Pattern.compile("(?m)^SOURCE (\\S+);$");
 
+  private static final String READ_ONLY_PLACEHOLDER = "${read-only}";
+
   private Template() {}
 
   /**
-   * Fills in a class path resource, and inlines the files that its SQL {@code SOURCE} commands
-   * name.
+   * Fills in a class path resource, and inlines the files that its SQL {@code SOURCE} commands name
+   * and the expression in {@code read-only.sql}.
    */
   public static String fill(String resource, Map<String, ?> values) {
     try (InputStream in = Template.class.getResourceAsStream(resource)) {
       if (in == null) {
         throw new LabException("the installation is incomplete: no " + resource, "rebuild MPP");
       }
-      String text = fillText(new String(in.readAllBytes(), StandardCharsets.UTF_8), values);
+      String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      if (text.contains(READ_ONLY_PLACEHOLDER)) {
+        String expression =
+            fill("/mysql/read-only.sql", Map.of()).replaceAll("(?m)^--.*", "").strip();
+        text = text.replace(READ_ONLY_PLACEHOLDER, expression);
+      }
+      text = fillText(text, values);
       String directory = resource.substring(0, resource.lastIndexOf('/') + 1);
       return INCLUDE
           .matcher(text)

@@ -5,6 +5,7 @@ import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.GtidGapReader;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -64,7 +65,7 @@ public record ErrantTransactionCheck(GtidSet executed, ErrantGtidSet errant, boo
     GtidSet executed =
         GtidSet.parse(Rows.text(row, "state") + (received.isEmpty() ? "" : "," + received));
     GtidSet activeGtids = GtidSet.parse(Rows.text(active.readGtidsAndReadOnly(), "state"));
-    boolean readOnly = Rows.isOn(row, "read_only");
+    boolean readOnly = ReadOnlyFlag.of(row, "read_only") == ReadOnlyFlag.ON;
     if (server.isMariaDb()) {
       return new ErrantTransactionCheck(
           executed, findMariaDbErrant(executed, activeGtids, active), readOnly);

@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.AllowedSources;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.GtidGapReader;
@@ -262,7 +263,7 @@ public final class ExternalReplica implements AutoCloseable {
             active,
             sourceAddress -> new ServerSession.Factory(sourceAddress, manager, CONNECT_TIMEOUT));
     try (ServerSession source = activeLogins.inheritLoginThrottling(logins).open()) {
-      if (Rows.isGlobalOn(source.connection(), "read_only")) {
+      if (ReadOnlyFlag.isOn(source.connection())) {
         return; // The ACTIVE role is moving to another server.
       }
       GtidSet purged = readPurgedGtids(source);

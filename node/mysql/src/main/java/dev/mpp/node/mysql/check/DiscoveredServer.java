@@ -4,6 +4,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.ReplicaIntegrityMonitor;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -123,7 +124,7 @@ public record DiscoveredServer(
         mariaDb,
         Rows.text(row, "host"),
         context.readIdentity(),
-        !Rows.isOn(row, "read_only"),
+        !ReadOnlyFlag.isOn(row, "read_only"),
         readLocalWriteMarker(context),
         mariaDb ? "ON" : Rows.queryValue(connection, "SELECT @@global.gtid_mode"),
         sources,

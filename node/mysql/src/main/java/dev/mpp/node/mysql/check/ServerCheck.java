@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.sql.CheckFinding.Fix;
 import dev.mpp.node.mysql.sql.InitSqlMonitor;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -90,7 +91,9 @@ public final class ServerCheck {
       """;
 
   private static final String SHARED_DOMAIN_QUERY =
-      "SELECT @@global.log_bin AND @@global.gtid_strict_mode AND NOT @@global.read_only AND"
+      "SELECT @@global.log_bin AND @@global.gtid_strict_mode AND "
+          + ReadOnlyFlag.IS_OFF_SQL
+          + " AND"
           + " CONCAT(',', @@global.gtid_slave_pos) LIKE CONCAT('%,', @@global.gtid_domain_id, '-%')";
 
   /** How a server is used, according to the key under which {@code mpp.yml} lists it. */
@@ -326,7 +329,7 @@ public final class ServerCheck {
     List<Map<String, String>> eventRows = events.listEvents(connection, false);
     String replicaDisabled = eventNamesWithStatus(eventRows, "SIDE_DISABLED");
     String running = eventNamesWithStatus(eventRows, "ENABLED");
-    boolean readOnly = Rows.isGlobalOn(connection, "read_only");
+    boolean readOnly = ReadOnlyFlag.isOn(connection);
     if (replicaDisabled.isEmpty() && running.isEmpty()) {
       context.addFinding("OK EVENTS | no application events are enabled");
     } else if (switchBlocker.isPresent()) {
@@ -657,7 +660,7 @@ public final class ServerCheck {
           "ERROR REPLICATION | %s. The server is silently falling behind | %s%s,"
               + " unless this is the primary%s",
           description, repairHint, dialect.startReplicaStatement(), RELAY_LOG_LOSS_WARNING);
-    } else if (Rows.isGlobalOn(connection, "read_only")) {
+    } else if (ReadOnlyFlag.isOn(connection)) {
       context.addFinding(
           "WARNING REPLICATION | %s | do not start replication manually: MPP starts it"
               + " once the data is consistent with the ACTIVE server, and mpp status shows"

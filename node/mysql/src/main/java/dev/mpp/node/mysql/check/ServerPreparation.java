@@ -5,6 +5,7 @@ import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlQuoting;
@@ -573,7 +574,7 @@ public final class ServerPreparation {
     boolean replicates =
         after.get(1).stream()
             .anyMatch(row -> new ReplicationChannel(server.isMariaDb(), row).isSqlThreadRunning());
-    if (Rows.isOn(rowAfter, "read_only") && !replicates) {
+    if (ReadOnlyFlag.of(rowAfter, "read_only") == ReadOnlyFlag.ON && !replicates) {
       throw new IOException(
           ("%s: the binary log advanced from %s to %s although the server is read-only"
                   + " and not replicating")

@@ -8,6 +8,7 @@ import dev.mpp.node.mysql.connection.JdbcSession;
 import dev.mpp.node.mysql.connection.ReconnectingSession;
 import dev.mpp.node.mysql.connection.ServerConnector;
 import dev.mpp.node.mysql.sql.PrepareSql;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -305,7 +306,7 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
    * writable server.
    */
   MaintenanceWrapper maintenanceWrapper() throws SQLException {
-    String sql = "SELECT @@global.event_scheduler FROM DUAL WHERE @@global.read_only";
+    String sql = "SELECT @@global.event_scheduler FROM DUAL WHERE " + ReadOnlyFlag.IS_ON_SQL;
     String scheduler = isMariaDb() ? "" : Rows.queryValue(connection(), sql);
     // A DISABLED event scheduler cannot be set at all, not even to DISABLED.
     Predicate<String> needed =
@@ -353,7 +354,8 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
 
   /** Returns whether clients may currently write. On MySQL, administrators count as clients. */
   public boolean isWritable() throws IOException {
-    return !Rows.isOn(readGtidsAndReadOnly(), "read_only");
+    Map<String, String> row = readGtidsAndReadOnly();
+    return query(_ -> !ReadOnlyFlag.isOn(row, "read_only"));
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -115,7 +116,8 @@ public final class ServerTraitsReader {
       }
     }
     traitsOf(Kind.SETTING).put("utc_offset", Rows.queryValue(connection, UTC_OFFSET_QUERY));
-    traitsOf(Kind.MEASURE).put(ServerProfile.WRITABLE, Rows.isOn(values, "read_only") ? "0" : "1");
+    traitsOf(Kind.MEASURE)
+        .put(ServerProfile.WRITABLE, ReadOnlyFlag.isOn(values, "read_only") ? "0" : "1");
     long freeDiskBytes = freeDiskBytes(server.address().host(), values);
     if (freeDiskBytes >= 0) {
       traitsOf(Kind.MEASURE).put(ServerProfile.DISK, Long.toString(freeDiskBytes));

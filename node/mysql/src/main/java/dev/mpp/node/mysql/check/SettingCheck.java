@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.mysql.sql.CheckFinding.Fix;
 import dev.mpp.node.mysql.sql.CheckFinding.Level;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -366,6 +367,10 @@ final class SettingCheck {
         && !switchedOff;
   }
 
+  private ReadOnlyFlag readOnlyFlag() {
+    return ReadOnlyFlag.parse(value("read_only"));
+  }
+
   /** Returns the server variable's value, or an empty string if it is unknown. */
   private String value(String name) {
     return Rows.text(variables.getOrDefault(name, Map.of()), "value");
@@ -385,7 +390,7 @@ final class SettingCheck {
     boolean mariaDbSource =
         dialect.mariaDb()
             && managed
-            && value("read_only").equals("OFF")
+            && readOnlyFlag() == ReadOnlyFlag.OFF
             && value("rpl_semi_sync_master_enabled").equals("ON");
     for (Setting setting : settings) {
       boolean required =
@@ -397,7 +402,7 @@ final class SettingCheck {
       String name = setting.name().toUpperCase(Locale.ROOT);
       if (!setting.isCorrect()) {
         // A setting that needs a restart must not block the switchover that allows the restart.
-        boolean fixedAfterSwitchover = !setting.dynamic() && value("read_only").equals("OFF");
+        boolean fixedAfterSwitchover = !setting.dynamic() && readOnlyFlag() == ReadOnlyFlag.OFF;
         findings.add(
             new ReadinessFinding(
                 fixedAfterSwitchover
@@ -504,7 +509,8 @@ final class SettingCheck {
     } else if (origin.equals("SQL")) {
       return "UNSEEN READ_ONLY_AT_BOOT | %s was set at runtime (normally by MPP), so the"
           + " startup value is unknown | make sure that my.cnf has %1$s=1";
-    } else if (value(dialect.readOnlyVariable()).equals("ON") && value("read_only").equals("ON")) {
+    } else if (readOnlyFlag() == ReadOnlyFlag.ON
+        && (dialect.mariaDb() || value("super_read_only").equals("ON"))) {
       return "OK READ_ONLY_AT_BOOT | %s has been ON since the server started";
     } else if (origin("read_only").equals("SQL") && !origin.equals("COMPILED")) {
       return "OK READ_ONLY_AT_BOOT | %s is set in my.cnf; the server was made writable"

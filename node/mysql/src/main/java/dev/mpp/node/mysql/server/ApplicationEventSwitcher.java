@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.server;
 
 import dev.mpp.node.mysql.connection.JdbcSession;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.statements.ScheduledEventStatements;
@@ -36,7 +37,7 @@ final class ApplicationEventSwitcher {
   private static final long PRE_FENCE_TIMEOUT_NANOS = Duration.ofMillis(100).toNanos();
 
   private static final String WRITABLE_AND_LOCK_HELD =
-      "@@global.read_only = 0 AND IS_USED_LOCK('mpp_lease') = ?";
+      ReadOnlyFlag.IS_OFF_SQL + " AND IS_USED_LOCK('mpp_lease') = ?";
 
   private final ManagedServerContext context;
   private final Runnable wake;

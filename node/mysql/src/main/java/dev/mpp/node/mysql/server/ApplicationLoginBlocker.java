@@ -4,6 +4,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -178,7 +179,7 @@ final class ApplicationLoginBlocker {
       return OfflineResult.UNSUPPORTED;
     }
     Map<String, String> row = Rows.queryRow(connection, OFFLINE_STATE_QUERY);
-    if (!Rows.isOn(row, "closed")) {
+    if (!ReadOnlyFlag.isOn(row, "closed")) {
       return OfflineResult.SERVER_WRITABLE; // Another process may have promoted it.
     }
     if (Rows.isOn(row, "off")) {

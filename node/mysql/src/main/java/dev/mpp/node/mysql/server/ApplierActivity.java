@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.node.mysql.connection.ReconnectingSession;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import java.sql.Connection;
@@ -19,7 +20,9 @@ final class ApplierActivity {
       "read all|from coordinator|work from|send event|connect|delay|killing|disk";
 
   private static final String BUSY_QUERY =
-      "SELECT 1 FROM information_schema.PROCESSLIST WHERE @@global.read_only AND USER = 'system user' AND COMMAND <> 'Slave_IO' AND STATE <> '' AND STATE NOT REGEXP '"
+      "SELECT 1 FROM information_schema.PROCESSLIST WHERE "
+          + ReadOnlyFlag.IS_ON_SQL
+          + " AND USER = 'system user' AND COMMAND <> 'Slave_IO' AND STATE <> '' AND STATE NOT REGEXP '"
           + IDLE_STATES
           + "|free space|source|semi-sync'";
 

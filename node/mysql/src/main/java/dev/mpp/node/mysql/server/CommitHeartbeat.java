@@ -62,7 +62,7 @@ final class CommitHeartbeat {
   private static final String HEARTBEAT_SQL =
       """
       UPDATE mpp.canary SET at = GREATEST(CURRENT_TIMESTAMP(6), at + INTERVAL 1 MICROSECOND) \
-      WHERE service = ? AND @@global.read_only + @@global.%s = 0 \
+      WHERE service = ? AND %s \
       AND IS_USED_LOCK('mpp_lease') = ?\
       """;
 
@@ -301,7 +301,7 @@ final class CommitHeartbeat {
   private int updateCanary(Connection connection, long lockSessionId) throws SQLException {
     try (PreparedStatement statement =
         connection.prepareStatement(
-            HEARTBEAT_SQL.formatted(context.dialect().readOnlyVariable()))) {
+            HEARTBEAT_SQL.formatted(context.dialect().writableCondition()))) {
       statement.setString(1, context.options.service());
       statement.setLong(2, lockSessionId);
       int changed = statement.executeUpdate();

@@ -17,6 +17,7 @@ import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.connection.ReconnectingSession;
 import dev.mpp.node.mysql.sql.CommitDiagnostics;
 import dev.mpp.node.mysql.sql.PrepareSql;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.SqlQuoting;
@@ -222,7 +223,7 @@ final class ManagedServer implements MySqlServer {
             PollFailure.APPLIER_BUSY, PollFailure.APPLIER_BUSY.description());
       }
       return new PollResult.ConnectFailed(
-          accessDenied && !Rows.text(basicState, "closed").equals("0")
+          accessDenied && ReadOnlyFlag.of(basicState, "closed") != ReadOnlyFlag.OFF
               ? PollFailure.QUERY_FAILED
               : e.failure(),
           Rows.text(basicState, "prepared").equals("0")

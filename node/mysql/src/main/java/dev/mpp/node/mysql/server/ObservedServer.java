@@ -16,6 +16,7 @@ import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.connection.ReconnectingSession;
 import dev.mpp.node.mysql.connection.ServerConnector;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -144,12 +145,12 @@ public final class ObservedServer implements MySqlServer {
     ServerFacts facts =
         new ServerFacts(
                 Rows.text(row, "version"),
-                Rows.isOn(row, "read_only"),
+                ReadOnlyFlag.isOn(row, "read_only"),
                 GtidSet.parse(executed),
                 source.map(channel -> channel.toFacts(executed)),
                 new SemiSyncStatus(semiSyncSource, 0, 0, semiSyncSource, Rows.isOn(row, "replica")),
                 false)
-            .withApplicationsRefused(Rows.isOn(row, "refuses"))
+            .withApplicationsRefused(!dialect.mariaDb() && ReadOnlyFlag.isOn(row, "refuses"))
             .withIntegrity(
                 new ReplicationIntegrity(
                     RelayLogId.UNKNOWN, filters, Rows.number(status, "SQL_Delay"), "", ""));

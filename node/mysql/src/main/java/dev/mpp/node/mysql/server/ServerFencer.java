@@ -4,7 +4,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.MySqlServer.CommandResult.Outcome;
-import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.FenceStatements.FenceStatus;
@@ -217,7 +217,7 @@ final class ServerFencer {
             .toList();
     boolean foreign = !running.isEmpty() && running.stream().allMatch(ReplicationChannel::isNamed);
     // Another process may have promoted the server since.
-    if (!foreign || !Rows.isGlobalOn(connection, "read_only")) {
+    if (!foreign || !ReadOnlyFlag.isOn(connection)) {
       return "";
     }
     StoredProcedures.controlReplication(connection, "stop all");

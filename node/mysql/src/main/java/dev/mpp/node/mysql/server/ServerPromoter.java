@@ -6,6 +6,7 @@ import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.check.ReadOnlyBypassCheck;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -61,14 +62,15 @@ final class ServerPromoter {
   private static final String MARIADB_CANARY_SQL =
       """
       BEGIN NOT ATOMIC
-        IF @@global.read_only = 0 AND IS_USED_LOCK('mpp_lease') <=> ? THEN
+        IF %s AND IS_USED_LOCK('mpp_lease') <=> ? THEN
           INSERT INTO mpp.canary (service, epoch, site, gaps) VALUES (?, ?, ?, ?)
           ON DUPLICATE KEY UPDATE epoch = VALUES(epoch), site = VALUES(site),
             at = CURRENT_TIMESTAMP(6), gaps = SUBSTRING_INDEX(CONCAT_WS(';',
             NULLIF(gaps, ''), NULLIF(VALUES(gaps), '')), ';', -32);
         END IF;
       END\
-      """;
+      """
+          .formatted(ReadOnlyFlag.IS_OFF_SQL);
 
   private static final String MYSQL_CANARY_SQL =
       """
@@ -646,7 +648,7 @@ final class ServerPromoter {
           e.kind(),
           "read_only=0, but the test write to mpp.canary was not committed: " + e.getMessage());
     }
-    if (Rows.isOn(row, "read_only")) {
+    if (ReadOnlyFlag.of(row, "read_only") != ReadOnlyFlag.OFF) {
       return "the server is read-only again";
     }
     return Rows.number(row, "epoch") == canary.epoch()
@@ -686,8 +688,7 @@ final class ServerPromoter {
   private String tryAdopt(ServerCommand.Adopt command, boolean initialAdoption, long deadlineNanos)
       throws ServerCallException {
     context.deadManLock.awaitHeld(deadlineNanos);
-    if (context.adminSession.call(
-        deadlineNanos, connection -> Rows.isGlobalOn(connection, "read_only"))) {
+    if (context.adminSession.call(deadlineNanos, ReadOnlyFlag::isOn)) {
       return "the server is read-only";
     }
     if (initialAdoption && context.dialect().mariaDb()) {
@@ -795,7 +796,8 @@ final class ServerPromoter {
             connection,
             () -> {
               context.fencing().setReadOnly(connection);
-              return Rows.isGlobalOn(connection, context.dialect().readOnlyVariable());
+              String sql = "SELECT " + context.dialect().readOnlyExpression();
+              return ReadOnlyFlag.parse(Rows.queryValue(connection, sql)) == ReadOnlyFlag.ON;
             });
     return CommandResult.of(
         readOnly, readOnly ? "" : context.dialect().readOnlyVariable() + " is still off");

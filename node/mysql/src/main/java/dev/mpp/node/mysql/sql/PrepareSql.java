@@ -86,6 +86,14 @@ public final class PrepareSql {
         .toList();
   }
 
+  /** Returns the expression in {@code read-only.sql} as one line. */
+  public static String readOnlyExpression() {
+    return read("read-only.sql", true)
+        .lines()
+        .filter(line -> !line.startsWith("--"))
+        .collect(Collectors.joining(" "));
+  }
+
   /** Returns whether the statement only configures the session. */
   public static boolean isSessionSetup(String sql) {
     return sql.startsWith("SET SESSION ") || sql.startsWith("SET NAMES ");
@@ -195,7 +203,8 @@ public final class PrepareSql {
 
   /** Returns the bundled SQL script for MariaDB or MySQL, loading it on first use. */
   private static String resource(String name, boolean mariaDb) {
-    return RESOURCE_CACHE.computeIfAbsent(name + mariaDb, _ -> read(name, mariaDb));
+    return RESOURCE_CACHE.computeIfAbsent(
+        name + mariaDb, _ -> read(name, mariaDb).replace("${read-only}", readOnlyExpression()));
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -97,9 +98,16 @@ public record Dialect(String name, boolean mariaDb) {
     return choose("read_only", "super_read_only");
   }
 
-  /** Returns an SQL expression that is true if no client can write. */
+  /**
+   * Returns an SQL condition that is true if the server is writable and no fence has taken effect.
+   */
+  public String writableCondition() {
+    return ReadOnlyFlag.IS_OFF_SQL + choose("", " AND NOT @@global.super_read_only");
+  }
+
+  /** Returns an SQL expression whose value is {@link ReadOnlyFlag#ON} if no client can write. */
   public String readOnlyExpression() {
-    return choose("@@global.read_only", "(@@global.read_only AND @@global.super_read_only)");
+    return choose("@@global.read_only", "IF(@@global.super_read_only, @@global.read_only, 0)");
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.statements;
 
 import dev.mpp.node.mysql.sql.CommitDiagnostics;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -50,7 +51,8 @@ public record FenceStatements(Dialect dialect) {
   public boolean setReadOnly(Connection connection) throws SQLException {
     try {
       String call = "SELECT @@global.read_only AS closed;CALL mpp.fence_server(1)";
-      return Rows.isOn(StoredProcedures.callForRow(connection, call), "closed");
+      return ReadOnlyFlag.of(StoredProcedures.callForRow(connection, call), "closed")
+          == ReadOnlyFlag.ON;
     } catch (SQLException e) {
       String setFlagSql = "SET GLOBAL " + dialect.choose("read_only", "super_read_only") + " = 1";
       if (!ServerError.NO_PROCEDURE_OR_SCHEMA.matches(e)) {
@@ -227,7 +229,7 @@ public record FenceStatements(Dialect dialect) {
 
   private static FenceStatus toStatus(Map<String, String> row, long killedCount) {
     return new FenceStatus(
-        Rows.isOn(row, "read_only"),
+        ReadOnlyFlag.of(row, "read_only") == ReadOnlyFlag.ON,
         Rows.number(row, "alive"),
         Rows.number(row, "oldest"),
         Rows.number(row, "newest"),
@@ -379,7 +381,7 @@ public record FenceStatements(Dialect dialect) {
             .thenComparing(process -> -Rows.number(process.row(), "Time"));
     String setPrefix = "SET GLOBAL " + dialect.readOnlyVariable();
     return new FenceStatus(
-        Rows.isOn(state, "read_only"),
+        ReadOnlyFlag.of(state, "read_only") == ReadOnlyFlag.ON,
         clients.stream().filter(process -> !process.isKilled()).count(),
         clients.stream()
             .filter(process -> !process.isKilled())

@@ -4,6 +4,7 @@ import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -223,7 +224,7 @@ public final class ReplicaIntegrityMonitor {
       Map<String, String> status,
       boolean ioConnected)
       throws SQLException {
-    replica = !status.isEmpty() && Rows.isOn(variables, "read_only");
+    replica = !status.isEmpty() && ReadOnlyFlag.isOn(variables, "read_only");
     boolean needsThreadQuery =
         replica && !threadIdsRequested && (!ioConnected || !relayLog.isKnown());
     if (!replica || bootEpochSeconds == 0) {
@@ -239,7 +240,7 @@ public final class ReplicaIntegrityMonitor {
     }
     connected = ioConnected;
     boolean statementFormat =
-        !Rows.isOn(variables, "read_only")
+        !ReadOnlyFlag.isOn(variables, "read_only")
             && Rows.text(variables, "binlog_format").equals("STATEMENT");
     boolean forced = Rows.number(variables, FORCE_RECOVERY_VARIABLE) > 0;
     String unloggedReason =

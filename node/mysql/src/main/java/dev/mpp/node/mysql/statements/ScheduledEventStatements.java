@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.SqlQuoting;
@@ -74,7 +75,7 @@ public record ScheduledEventStatements(Dialect dialect) {
 
   private static final String STATE_QUERY =
       """
-      SELECT @@global.super_read_only OR @@global.read_only AS closed,
+      SELECT IF(@@global.super_read_only, 1, @@global.read_only) AS closed,
         EXISTS (SELECT 1 FROM mpp.canary WHERE epoch > 0) AS managed,
         EXISTS (SELECT 1 FROM mpp.canary WHERE service = 'events') AS noted,
         @@character_set_client AS client, @@collation_connection AS connection\
@@ -184,7 +185,7 @@ public record ScheduledEventStatements(Dialect dialect) {
   private static SwitchResult switchMySqlEvents(Connection connection, boolean enable)
       throws SQLException {
     Map<String, String> state = Rows.queryRow(connection, STATE_QUERY);
-    if (Rows.isOn(state, "closed") || !Rows.isOn(state, "managed")) {
+    if (ReadOnlyFlag.isOn(state, "closed") || !Rows.isOn(state, "managed")) {
       return SwitchResult.NOTHING;
     }
     List<Map<String, String>> events =

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.ServerFacts.SemiSyncStatus;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -303,7 +304,7 @@ public record SemiSyncVariables(String sourcePrefix, String replicaPrefix) {
     boolean useDefaults =
         !saved.matches("(ON|OFF) \\d{1,20} AFTER_(SYNC|COMMIT) (ON|OFF) \\d{1,5}");
     String[] parts = (useDefaults ? "OFF 10000 AFTER_SYNC ON 1" : saved).split(" ", -1);
-    boolean enabled = parts[0].equals("ON") && !Rows.isGlobalOn(connection, "read_only");
+    boolean enabled = parts[0].equals("ON") && !ReadOnlyFlag.isOn(connection);
     String prefix = read(connection).sourcePrefix();
     if (!prefix.isEmpty()) {
       String call = "CALL mpp.set_semi_sync_source(?, ?, ?, ?, ?, NULL)";

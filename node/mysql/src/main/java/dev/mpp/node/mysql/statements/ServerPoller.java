@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -229,7 +230,7 @@ public final class ServerPoller {
       }
       counters = Stream.concat(counters.stream(), status.stream()).toList();
     }
-    boolean readOnly = Rows.isOn(row, "read_only");
+    boolean readOnly = ReadOnlyFlag.isOn(row, "read_only");
     Map<String, String> log = readBinlogStatus ? Rows.firstRow(results.next()) : Map.of();
     // Reading the binary log status waits for commits in progress. On a writable MariaDB server the
     // heartbeats check logging instead.
@@ -247,7 +248,8 @@ public final class ServerPoller {
       harmlessGtids = "";
     }
     ServerFacts facts =
-        toFacts(row, source, counters).withApplicationsRefused(Rows.isOn(row, "refuses"));
+        toFacts(row, source, counters)
+            .withApplicationsRefused(!mariaDb && ReadOnlyFlag.isOn(row, "refuses"));
     facts = Rows.isOn(row, "offline") ? facts.withLoginBlock("offline_mode=1") : facts;
     Map<String, String> status =
         source.map(channel -> withAllReceivedGtids(channel.row(), channels)).orElse(Map.of());
@@ -289,8 +291,9 @@ public final class ServerPoller {
   private ServerFacts toFacts(
       Map<String, String> row,
       Optional<ReplicationChannel> source,
-      List<Map<String, String>> counters) {
-    boolean readOnly = Rows.isOn(row, "read_only");
+      List<Map<String, String>> counters)
+      throws SQLException {
+    boolean readOnly = ReadOnlyFlag.isOn(row, "read_only");
     String executed = Rows.text(row, "executed");
     return new ServerFacts(
         Rows.text(row, "version"),

@@ -154,7 +154,12 @@ class ArchitectureTest {
   void adaptersDoNotImportEachOther(String name) {
     String adapterPackage = "dev.mpp.node." + name + "..";
     var allowed =
-        inPackages(adapterPackage, "dev.mpp.node.wire..", "dev.mpp.node.snapshot").or(CONTRACT);
+        inPackages(
+                adapterPackage,
+                "dev.mpp.node.wire..",
+                "dev.mpp.node.snapshot",
+                "dev.mpp.node.routing")
+            .or(CONTRACT);
     mustNotUse(inPackages(adapterPackage), inPackages("dev.mpp.node..").and(not(allowed)));
   }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerState {
   /** A peer that sends no view for this long counts as unreachable. */
-  private static final long UNREACHABLE_AFTER_NANOS = 2_500_000_000L;
+  public static final long UNREACHABLE_AFTER_NANOS = 2_500_000_000L;
 
   /** More views than can arrive during one poll of a server. */
   private static final int MAX_RECENT_VIEWS = 64;
@@ -171,5 +171,10 @@ public final class PeerState {
 
   public long rttMicros() {
     return rttMicros;
+  }
+
+  /** Returns the peer's last view if that view is recent and the link is still up. */
+  public Optional<SiteView> liveView(long nowNanos) {
+    return linkUp && hasRecentView(nowNanos) ? view() : Optional.empty();
   }
 }

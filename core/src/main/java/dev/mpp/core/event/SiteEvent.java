@@ -7,6 +7,7 @@ import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerOverride;
@@ -475,4 +476,11 @@ public sealed interface SiteEvent {
       String requestedBy,
       String reason)
       implements ServiceRequest {}
+
+  /**
+   * A router at this node has registered, left or acknowledged a hold.
+   *
+   * @param reports one report for each service that has routers; replaces all earlier reports
+   */
+  record RoutersChanged(List<RouterReport> reports) implements SiteEvent {}
 }

@@ -189,6 +189,7 @@ public record SiteSettings(
    *     highest-priority site once that site has been ready for the whole hold-down
    * @param maxSwitchoverPauseNanos how long this site stays fenced for a switchover before it takes
    *     the role back
+   * @param switchoverDrainNanos how long a switchover waits for routers; 0 disables the drain phase
    * @param failOnCommitStall whether blocked or rejected commits on the ACTIVE server count as a
    *     failure instead of a warning
    * @param rpoBound the most that a failover may lose without an operator's approval; never set
@@ -212,6 +213,7 @@ public record SiteSettings(
       long retryIntervalNanos,
       boolean siteFailback,
       long maxSwitchoverPauseNanos,
+      long switchoverDrainNanos,
       boolean failOnCommitStall,
       Optional<RpoBound> rpoBound,
       FenceHookPolicy hooks,
@@ -271,6 +273,7 @@ public record SiteSettings(
           options.retryIntervalNanos,
           options.siteFailback,
           options.maxSwitchoverPauseNanos,
+          options.switchoverDrainNanos,
           options.failOnCommitStall,
           options.rpoBound,
           options.hooks,
@@ -293,6 +296,7 @@ public record SiteSettings(
     public long retryIntervalNanos = 250_000_000L;
     public boolean siteFailback;
     public long maxSwitchoverPauseNanos = 3_000_000_000L;
+    public long switchoverDrainNanos = 3_000_000_000L;
     public boolean failOnCommitStall;
     public Optional<RpoBound> rpoBound = Optional.empty();
     public FenceHookPolicy hooks = FenceHookPolicy.NONE;

@@ -58,7 +58,7 @@ public record OperatorSettings(
   }
 
   /** Returns whether a switchover has passed its handover and can no longer be cancelled. */
-  boolean isHandedOver() {
+  public boolean isHandedOver() {
     return switchover.filter(current -> current.position().isPresent()).isPresent();
   }
 

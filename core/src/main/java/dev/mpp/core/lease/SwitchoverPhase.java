@@ -4,6 +4,8 @@ package dev.mpp.core.lease;
 public enum SwitchoverPhase {
   NONE,
   CATCH_UP,
+  /** Routers hold new work while open transactions finish. Skipped if there are no routers. */
+  DRAIN_TRAFFIC,
   FENCE,
   POSITION,
   DRAIN,

@@ -18,6 +18,7 @@ import java.util.Set;
  * @param instance the instance name if the site has two instances, otherwise empty
  * @param passive whether the other instance acts for the site, in which case this view says nothing
  *     about the site's actions
+ * @param traffic the site's routers and the holds in force there
  */
 public record SiteView(
     SiteId site,
@@ -34,7 +35,8 @@ public record SiteView(
     Optional<LeaseStoreReplicaView> leaseStore,
     Optional<JournalHead> journal,
     String instance,
-    boolean passive) {
+    boolean passive,
+    TrafficView traffic) {
 
   public SiteView {
     roles = List.copyOf(roles);
@@ -69,7 +71,8 @@ public record SiteView(
         leaseStoreStatus,
         journalHead,
         instance,
-        passive);
+        passive,
+        traffic);
   }
 
   /**
@@ -214,6 +217,12 @@ public record SiteView(
     /** Returns the first alert affecting client access, which rules out a switchover here. */
     public Optional<NetworkAlert> reachProblem() {
       return alerts.stream().filter(alert -> alert.kind().affectsClients()).findFirst();
+    }
+
+    /** Returns whether the pool has an ACTIVE server that strict mode does not keep read-only. */
+    public boolean isAcceptingWrites() {
+      return !isWriteSuspended()
+          && servers.stream().anyMatch(server -> server.state() == ServerState.ACTIVE);
     }
 
     /** Whether strict mode keeps this site's ACTIVE server read-only. */

@@ -41,6 +41,22 @@ public record PoolState(
     behind = Set.copyOf(behind);
   }
 
+  /**
+   * Returns the PRIMARY if the failback policy would have it replace the ACTIVE server once it has
+   * caught up.
+   */
+  public Optional<ServerAddress> findFailbackTarget() {
+    boolean automatic =
+        config.roles() instanceof RoleRule.Failover rule && rule.failback() != Failback.MANUAL;
+    return active()
+        .filter(active -> automatic && !paused && active.type() == ServerType.SECONDARY)
+        .filter(
+            active -> !active.override().pinsActive() && !stickyActive.contains(active.address()))
+        .map(_ -> byPriority().getFirst())
+        .filter(Server::isCandidate)
+        .map(Server::address);
+  }
+
   /** Applies an event and returns the new state with the resulting commands. */
   public PoolStep apply(PoolEvent event) {
     return PoolRules.apply(this, event);

@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.CommandIds;
+import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
@@ -49,7 +50,9 @@ import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import dev.mpp.core.service.switchover.SwitchoverController;
+import dev.mpp.core.service.switchover.TrafficDrain;
 import java.util.List;
 import java.util.function.LongFunction;
 
@@ -91,6 +94,8 @@ final class ServiceComponents {
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
   final RoleDecider roleDecider;
+  final TrafficDrain trafficDrain;
+  final LocalSwitchoverController localSwitchover;
   final SwitchoverController switchoverController;
   final ServiceViewBuilder viewBuilder;
   final ForcedTakeoverHandler forcedTakeover;
@@ -107,7 +112,8 @@ final class ServiceComponents {
       CommandIds commandIds,
       SiteMaintenanceRegistry siteMaintenance,
       PersistentServerStates persistentStates,
-      LongFunction<List<PromotionBlocker>> siteBlockers) {
+      LongFunction<List<PromotionBlocker>> siteBlockers,
+      RouterDirectory routers) {
     this.lease = lease;
     this.persistentStates = persistentStates;
     topology = new ServiceTopology(config, service);
@@ -336,6 +342,12 @@ final class ServiceComponents {
             eligibility,
             promotionGate,
             fencing);
+    trafficDrain =
+        new TrafficDrain(
+            topology, lease, commandIds, routers, ownership, journal, localPool, strictMode);
+    localSwitchover =
+        new LocalSwitchoverController(
+            topology, lease, ownership, journal, localPool, candidates, poolDriver, trafficDrain);
     switchoverController =
         new SwitchoverController(
             topology,
@@ -351,7 +363,8 @@ final class ServiceComponents {
             replication,
             candidates,
             promotionGate,
-            fencing);
+            fencing,
+            trafficDrain);
     viewBuilder =
         new ServiceViewBuilder(
             topology,
@@ -389,7 +402,7 @@ final class ServiceComponents {
             topology,
             persistentStates,
             persistentStates.overrides,
-            ownership,
+            localSwitchover,
             journal,
             localPool,
             isolation,

@@ -2,6 +2,7 @@ package dev.mpp.core.service;
 
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.SiteSettings;
@@ -16,6 +17,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.ReachAssessment;
@@ -27,6 +29,7 @@ import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.PersistentServerStates;
+import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,7 +80,8 @@ public final class ServiceController {
       CommandIds commandIds,
       SiteMaintenanceRegistry siteMaintenance,
       PersistentServerStates persistentStates,
-      SiteBlockerSource siteBlockers) {
+      SiteBlockerSource siteBlockers,
+      RouterDirectory routers) {
     components =
         new ServiceComponents(
             config,
@@ -87,7 +91,8 @@ public final class ServiceController {
             commandIds,
             siteMaintenance,
             persistentStates,
-            nowNanos -> siteBlockers.blockersFor(this, nowNanos));
+            nowNanos -> siteBlockers.blockersFor(this, nowNanos),
+            routers);
   }
 
   /**
@@ -176,6 +181,16 @@ public final class ServiceController {
   /** Returns the component that tracks the other site in pair mode. */
   public PairPeerTracker pairPeer() {
     return components.pairPeer;
+  }
+
+  /** Returns the component that drains traffic for a switchover within this site. */
+  public LocalSwitchoverController localSwitchover() {
+    return components.localSwitchover;
+  }
+
+  /** Returns the traffic hold that this site requests for a planned switchover. */
+  public Optional<TrafficHold> requestedHold(long nowNanos) {
+    return components.trafficDrain.requestedHold(nowNanos);
   }
 
   /** Returns the handler for operator commands. */
@@ -295,6 +310,7 @@ public final class ServiceController {
         components.localPool.pool(), server -> isReconciled(server, step.nowNanos()), step);
     components.ownership.recordUnmanaging(components.unmanageController.advance(step));
     if (components.ownership.isUnmanaging()) {
+      components.localSwitchover.cancel("the service is being released", step);
       components.deadManLocks.renewDeadManLock(step);
       components.roleDecider.refreshDecision(step);
       components.viewBuilder.invalidate();
@@ -305,6 +321,11 @@ public final class ServiceController {
     if (components.localPool.pool().paused() != components.ownership.isPaused()) {
       components.poolDriver.applyPoolEvent(
           new PoolEvent.Paused(components.ownership.isPaused()), step);
+    }
+    if (components.processHandover.isKeepingLease()) {
+      components.localSwitchover.cancel("this node is restarting", step);
+    } else {
+      components.localSwitchover.advance(step);
     }
     if (components.processHandover.mayRelease(step.nowNanos())) {
       components.switchoverController.advance(step);
@@ -336,6 +357,7 @@ public final class ServiceController {
     components.pollHandler.pollQuicklyIfAwaited(step);
     components.replication.reconcile(step);
     components.holdDown.recoverProvenServers(step);
+    components.trafficDrain.releaseIfDue(step);
     components.roleDecider.refreshDecision(step);
     if (!components.ownership.hasServed() && role() instanceof ServiceRole.Active) {
       // An inherited role was confirmed by the previous process and is not confirmed again.
@@ -371,6 +393,7 @@ public final class ServiceController {
             || components.ownership.isReleasing()
             || components.promotionQueue.isWaitingForTransactions()
             || components.ownership.switchoverPhase() != SwitchoverPhase.NONE
+            || components.localSwitchover.isDraining()
             || components.holdDown.isPoolHeldDown()
             || components.processHandover.isRestartInProgress()
             || components.continuity.isDiscovering();

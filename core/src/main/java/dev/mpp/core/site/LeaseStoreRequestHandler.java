@@ -45,7 +45,8 @@ final class LeaseStoreRequestHandler {
     this.services = services;
   }
 
-  void handle(SiteEvent.LeaseStoreRequest request, StepContext step) {
+  /** Handles a command. For a dry run, the caller must discard all commands except the reply. */
+  void handle(SiteEvent.LeaseStoreRequest request, boolean dryRun, StepContext step) {
     switch (request) {
       case SiteEvent.OperatorPause command ->
           handleForService(
@@ -66,7 +67,9 @@ final class LeaseStoreRequestHandler {
               command,
               command.service(),
               "end switchover",
-              lease -> cancelSwitchover(command, lease, step),
+              lease ->
+                  cancelLocalSwitchover(command, dryRun, step)
+                      .orElseGet(() -> cancelSwitchover(command, lease, step)),
               step);
       case SiteEvent.OperatorPrefer command ->
           handleForService(
@@ -220,6 +223,22 @@ final class LeaseStoreRequestHandler {
     }
     return new SwitchoverPrecondition.Context(
         entry, pools, unreachable, services.siteMaintenance.all());
+  }
+
+  /**
+   * Cancels a switchover within this site, which the lease store does not record. Returns empty if
+   * none is draining.
+   */
+  private Optional<OperatorResult> cancelLocalSwitchover(
+      SiteEvent.OperatorCancelSwitchover command, boolean dryRun, StepContext step) {
+    ServiceController controller = services.managed.get(command.service());
+    if (controller == null || !controller.localSwitchover().isDraining()) {
+      return Optional.empty();
+    }
+    if (!dryRun) {
+      controller.localSwitchover().cancel("cancelled by " + command.requestedBy(), step);
+    }
+    return Optional.of(OperatorResult.started("cancelling the switchover; the role does not move"));
   }
 
   private static OperatorResult cancelSwitchover(

@@ -70,6 +70,7 @@ final class ServiceRegistry {
 
   final Map<SiteId, PeerState> peers = new LinkedHashMap<>();
   final SiteMaintenanceRegistry siteMaintenance = new SiteMaintenanceRegistry();
+  final SiteRouters routers;
 
   /** Null if the site has a single instance. */
   final @Nullable InstanceElection election;
@@ -120,6 +121,7 @@ final class ServiceRegistry {
     this.startedAtNanos = nowNanos;
     this.election =
         config.instancePair().map(pair -> new InstanceElection(config, pair)).orElse(null);
+    this.routers = new SiteRouters(config.localSite(), peers, election);
     this.inheritedLeases = new HashMap<>(election == null ? inheritedLeases : Map.of());
     syncPeers();
     for (SiteSettings.Service settings : config.services()) {
@@ -461,7 +463,8 @@ final class ServiceRegistry {
         commandIds,
         siteMaintenance,
         persistentStates,
-        siteBlockers);
+        siteBlockers,
+        routers);
   }
 
   /**

@@ -23,6 +23,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.observe.ObservedService;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pool.PoolState;
@@ -63,6 +64,7 @@ public final class SiteController {
   private final LeaseStoreClient leaseStore;
   private final ProcessLifecycle process;
   private final LeaseStoreRequestHandler leaseStoreRequests;
+  private final TrafficHoldTracker holds;
 
   /** The status of the pair; empty outside pair mode. */
   private Optional<PairSnapshot> pair = Optional.empty();
@@ -94,6 +96,7 @@ public final class SiteController {
     leaseStore = new LeaseStoreClient(services, nowNanos);
     process = new ProcessLifecycle(services, leaseStore);
     leaseStoreRequests = new LeaseStoreRequestHandler(services);
+    holds = new TrafficHoldTracker(services);
   }
 
   /** Handles one event and all work that is due, and returns the commands to execute. */
@@ -286,12 +289,16 @@ public final class SiteController {
             .forEach(controller -> controller.pairPeer().onPairChanged(e.snapshot(), step));
         return true;
       }
+      case SiteEvent.RoutersChanged e -> {
+        services.routers.recordLocalRouters(e.reports());
+        return hasFewServices();
+      }
       case SiteEvent.OperatorManage e -> leaseStoreRequests.changeManagement(e, step);
       case SiteEvent.SettingsChanged e -> {
         reloadSettings(e, step);
         return true;
       }
-      case SiteEvent.LeaseStoreRequest e -> leaseStoreRequests.handle(e, step);
+      case SiteEvent.LeaseStoreRequest e -> leaseStoreRequests.handle(e, false, step);
     }
     return false;
   }
@@ -341,7 +348,7 @@ public final class SiteController {
             step.nowNanos(), services.peers, () -> unusedOrigin, step::viewCreatedAtNanos);
     switch (request) {
       case SiteEvent.ServiceRequest e -> services.dispatchRequest(e, true, scratchStep);
-      case SiteEvent.LeaseStoreRequest e -> leaseStoreRequests.handle(e, scratchStep);
+      case SiteEvent.LeaseStoreRequest e -> leaseStoreRequests.handle(e, true, scratchStep);
       case SiteEvent.OperatorInstanceHandover e ->
           scratchStep.emit(
               new SiteCommand.ReplyToOperator(process.previewHandover(step.nowNanos())));
@@ -698,6 +705,7 @@ public final class SiteController {
         Optional.empty(),
         Optional.empty(),
         config.instancePair().map(SiteSettings.InstancePair::instance).orElse(""),
-        !services.isActing());
+        !services.isActing(),
+        new TrafficView(holds.update(pools, nowNanos), services.routers.siteReports(nowNanos)));
   }
 }

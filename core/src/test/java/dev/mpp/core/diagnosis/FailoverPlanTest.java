@@ -22,6 +22,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.TrafficView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -113,7 +114,8 @@ final class FailoverPlanTest {
         Optional.empty(),
         Optional.empty(),
         "",
-        false);
+        false,
+        TrafficView.NONE);
   }
 
   private SiteView.PoolView pool(SiteId site) {

@@ -33,6 +33,8 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.TrafficHold;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.site.SiteController;
@@ -411,6 +413,9 @@ public abstract class ControllerFixture {
   /** The semi-sync assignment that B's views contain. */
   Optional<SiteView.SemiSyncAssignment> assignmentFromB = Optional.empty();
 
+  /** The holds and routers that B's views contain. */
+  TrafficView trafficOfB = TrafficView.NONE;
+
   /** Delivers a view in which B is ready to take over and its server sends ACKs. */
   public void receiveViewOfB(String executed) {
     receiveViewOfB(true, ServerState.STANDBY, replica(executed).acknowledging());
@@ -453,7 +458,9 @@ public abstract class ControllerFixture {
     dispatch(new SiteEvent.PeerLinkChanged(B, true, 1000));
     dispatch(
         new SiteEvent.PeerViewReceived(
-            SiteFixtures.view(B, incarnationOfB, viewSequence, List.of(pool), List.of())));
+            SiteFixtures.withTraffic(
+                SiteFixtures.view(B, incarnationOfB, viewSequence, List.of(pool), List.of()),
+                trafficOfB)));
   }
 
   public void receiveViewOfWitness(SiteView.LinkView... links) {
@@ -548,6 +555,11 @@ public abstract class ControllerFixture {
 
   public String lastDecision() {
     return controller.summary(SERVICE, nowNanos);
+  }
+
+  /** Returns the hold that this node's routers see. */
+  Optional<TrafficHold> trafficHold() {
+    return controller.view(nowNanos, Map.of()).traffic().findHold(SERVICE);
   }
 
   public PoolView view() {

@@ -17,6 +17,7 @@ import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
 import java.util.List;
@@ -133,7 +134,8 @@ final class IsolatedSiteTest extends ControllerFixture {
             Optional.empty(),
             Optional.empty(),
             "",
-            false);
+            false,
+            TrafficView.NONE);
     dispatch(new SiteEvent.PeerViewReceived(view));
     receiveViewOfWitness();
   }

@@ -15,6 +15,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
@@ -89,7 +90,8 @@ public final class SiteFixtures {
         Optional.empty(),
         Optional.empty(),
         instance,
-        false);
+        false,
+        TrafficView.NONE);
   }
 
   /** Creates the view of a server that answers polls. */
@@ -114,5 +116,25 @@ public final class SiteFixtures {
         Optional.empty(),
         HealthCause.NONE,
         seenView);
+  }
+
+  static SiteView withTraffic(SiteView view, TrafficView traffic) {
+    return new SiteView(
+        view.site(),
+        view.incarnation(),
+        view.sequence(),
+        view.witness(),
+        view.version(),
+        view.configHash(),
+        view.reach(),
+        view.checkpoints(),
+        view.pools(),
+        view.links(),
+        view.roles(),
+        view.leaseStore(),
+        view.journal(),
+        view.instance(),
+        view.passive(),
+        traffic);
   }
 }

@@ -17,6 +17,7 @@ import dev.mpp.node.http.MetricSamples;
 import dev.mpp.node.http.NodeHttpServer;
 import dev.mpp.node.http.NodeMetrics;
 import dev.mpp.node.http.OperatorGateway;
+import dev.mpp.node.http.RoutingWatchers;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.HttpAuthenticator;
 import dev.mpp.node.http.login.OpenIdProvider;
@@ -119,6 +120,7 @@ final class HttpWiring implements AutoCloseable {
     Duration lease = config.lease().duration();
     List<Object> sources = new ArrayList<>();
     sources.add(new LoadBalancerCheckSource(new LoadBalancerCheck(lease), snapshots, time::nanos));
+    sources.add(new RoutingWatchers(node.routers(), time::nanos));
     var health =
         new HealthSource(
             snapshots,

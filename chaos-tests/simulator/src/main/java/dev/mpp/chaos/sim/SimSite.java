@@ -633,7 +633,8 @@ final class SimSite {
         v.leaseStore(),
         v.journal(),
         v.instance(),
-        v.passive());
+        v.passive(),
+        v.traffic());
   }
 
   private void receiveView(SimSite from, SiteEvent view) {

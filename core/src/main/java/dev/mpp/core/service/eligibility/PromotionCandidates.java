@@ -44,6 +44,7 @@ public final class PromotionCandidates {
   private long activeUnhealthySinceNanos = LeaseClock.NEVER;
 
   private Set<ServerAddress> failbackBlocked = Set.of();
+  private boolean failbackDeferred;
 
   /** The server that was ACTIVE until it was fenced; cleared when a server becomes ACTIVE. */
   private @Nullable ServerAddress steppedDownServer;
@@ -74,6 +75,23 @@ public final class PromotionCandidates {
   }
 
   /**
+   * Stops the pool rules from failing back while traffic must drain first. Failovers are
+   * unaffected.
+   */
+  public void deferFailback(boolean deferred) {
+    failbackDeferred = deferred;
+  }
+
+  /** Returns whether the PRIMARY could replace a healthy ACTIVE server without harm. */
+  public boolean isReadyForFailback(LocalServerState primary) {
+    return primary.isCaughtUp()
+        && !failbackBlocked.contains(primary.address)
+        && localPool.blockingLargeWrite().isEmpty()
+        && primary.unwritableReason().isEmpty()
+        && gtidTracker.consistencyRisks(primary).isEmpty();
+  }
+
+  /**
    * Returns the pool with the inferior candidates marked as behind, based on polls since the ACTIVE
    * server failed. While a SECONDARY is ACTIVE, the PRIMARY counts as behind until it has caught
    * up, so that a returning PRIMARY does not fail back without the recent writes.
@@ -90,11 +108,7 @@ public final class PromotionCandidates {
       LocalServerState primary = localPool.localServer(localPool.pool().byPriority().getFirst());
       boolean behind =
           !primary.address.equals(active.address())
-              && (!primary.isCaughtUp()
-                  || failbackBlocked.contains(primary.address)
-                  || !localPool.blockingLargeWrite().isEmpty()
-                  || !primary.unwritableReason().isEmpty()
-                  || !gtidTracker.consistencyRisks(primary).isEmpty());
+              && (failbackDeferred || !isReadyForFailback(primary));
       return localPool.pool().withBehind(behind ? Set.of(primary.address) : Set.of());
     }
     return localPool.pool().withBehind(findInferiorCandidates(nowNanos));

@@ -25,8 +25,8 @@ import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceJournal;
-import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public final class ServiceRequestHandler {
   private final ServiceTopology topology;
   private final PersistentServerStates persistentStates;
   private final OverrideRegistry overrides;
-  private final ServiceOwnership ownership;
+  private final LocalSwitchoverController localSwitchover;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final SiteIsolation isolation;
@@ -57,7 +57,7 @@ public final class ServiceRequestHandler {
       ServiceTopology topology,
       PersistentServerStates persistentStates,
       OverrideRegistry overrides,
-      ServiceOwnership ownership,
+      LocalSwitchoverController localSwitchover,
       ServiceJournal journal,
       LocalPoolState localPool,
       SiteIsolation isolation,
@@ -71,7 +71,7 @@ public final class ServiceRequestHandler {
     this.topology = topology;
     this.persistentStates = persistentStates;
     this.overrides = overrides;
-    this.ownership = ownership;
+    this.localSwitchover = localSwitchover;
     this.journal = journal;
     this.localPool = localPool;
     this.isolation = isolation;
@@ -141,7 +141,10 @@ public final class ServiceRequestHandler {
       case SiteEvent.OperatorActivate command -> {
         List<OperatorResult> results =
             applyToPool(
-                new PoolEvent.Activate(command.server()), checkActivation(command), dryRun, step);
+                new PoolEvent.Activate(command.server()),
+                localSwitchover.refuseOrDefer(command.server(), dryRun, step),
+                dryRun,
+                step);
         yield command.server().isPresent()
             ? journal.journalCommand(
                 "switchover",
@@ -257,41 +260,6 @@ public final class ServiceRequestHandler {
       }
     }
     return Stream.concat(poolResult.stream(), results.stream()).toList();
-  }
-
-  private Optional<OperatorResult> checkActivation(SiteEvent.OperatorActivate command) {
-    ServerAddress address =
-        command.server().orElse(localPool.pool().byPriority().getFirst().address());
-    LocalServerState server = localPool.localServerOrNull(address);
-    if (server == null
-        || server.facts().isEmpty()
-        || localPool.pool().active().isEmpty()
-        || localPool.isActive(address)) {
-      return Optional.empty();
-    }
-    return refuseActivation(address, findActivationBlocker(server));
-  }
-
-  /**
-   * Returns why an operator cannot make this server ACTIVE, or an empty string if nothing prevents
-   * it.
-   */
-  private String findActivationBlocker(LocalServerState server) {
-    String risks = ConsistencyRisk.describe(server.requireFacts().integrity().risks());
-    if (ownership.isPaused()) {
-      return topology.name() + " is paused; mpp resume";
-    } else if (!server.hasWorkingDeadMan()) {
-      return LocalServerState.NO_DEAD_MAN;
-    } else if (!server.unwritableReason().isEmpty()) {
-      return "it would be unable to accept writes: " + server.unwritableReason();
-    } else if (!risks.isEmpty()) {
-      return "it " + risks;
-    } else if (!localPool.blockingLargeWrite().isEmpty()) {
-      return localPool.blockingLargeWrite();
-    }
-    return server.isCaughtUp()
-        ? ""
-        : "it has not caught up with the ACTIVE server; try again shortly";
   }
 
   /** Refuses to pin a server that could not replace the ACTIVE server. */

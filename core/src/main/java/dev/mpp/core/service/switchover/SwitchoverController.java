@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>CATCH_UP: check the preconditions again and wait, within the request's budget, until the
  *       target has nearly caught up. Writes continue.
+ *   <li>DRAIN_TRAFFIC: if routers are registered, wait until they hold new work and their
+ *       transactions have finished. Then check the preconditions again.
  *   <li>FENCE: fence all local servers and verify it. The write pause begins.
  *   <li>POSITION: read the final position with a poll after the fence.
  *   <li>DRAIN: wait until the target's view shows that it has executed that position.
@@ -105,6 +107,7 @@ public final class SwitchoverController {
   private final PromotionCandidates candidates;
   private final PromotionGate promotionGate;
   private final FencingCoordinator fencing;
+  private final TrafficDrain trafficDrain;
 
   private String switchoverId = "";
   private long startedAtNanos = LeaseClock.NEVER;
@@ -161,7 +164,8 @@ public final class SwitchoverController {
       ReplicationReconciler replication,
       PromotionCandidates candidates,
       PromotionGate promotionGate,
-      FencingCoordinator fencing) {
+      FencingCoordinator fencing,
+      TrafficDrain trafficDrain) {
     this.topology = topology;
     this.lease = lease;
     this.siteMaintenance = siteMaintenance;
@@ -176,6 +180,7 @@ public final class SwitchoverController {
     this.candidates = candidates;
     this.promotionGate = promotionGate;
     this.fencing = fencing;
+    this.trafficDrain = trafficDrain;
   }
 
   /** Advances the switchover in the lease entry as far as possible, as its source or its target. */
@@ -271,6 +276,7 @@ public final class SwitchoverController {
    * and still holds the lease, requires new polls before a promotion.
    */
   private void finish(StepContext step) {
+    cancelTrafficDrain(step);
     if (ownership.switchoverPhase().requiresFence() && lease.holdsLease(step.nowNanos())) {
       // The server was just fenced, so poll it again before deciding anything.
       promotionGate.requireNewPolls(step.nowNanos());
@@ -319,6 +325,7 @@ public final class SwitchoverController {
    * up.
    */
   private void begin(SwitchoverEntry switchover, StepContext step) {
+    cancelTrafficDrain(step);
     switchoverId = switchover.id();
     startedAtNanos = step.nowNanos();
     markedAtNanos = LeaseClock.NEVER;
@@ -347,6 +354,9 @@ public final class SwitchoverController {
   private void advanceAtSource(SwitchoverEntry switchover, StepContext step) {
     if (ownership.switchoverPhase() == SwitchoverPhase.CATCH_UP) {
       awaitCatchUp(switchover, step);
+    }
+    if (ownership.switchoverPhase() == SwitchoverPhase.DRAIN_TRAFFIC && cancelReason.isEmpty()) {
+      awaitTrafficDrain(switchover, step);
     }
     if (ownership.switchoverPhase() == SwitchoverPhase.FENCE) {
       awaitFence(switchover, step);
@@ -379,7 +389,7 @@ public final class SwitchoverController {
     return switch (ownership.switchoverPhase()) {
       case FENCE -> "the fence could not be verified in time";
       case POSITION -> "the old ACTIVE server did not report its GTID position in time";
-      case NONE, CATCH_UP, DRAIN, HANDOVER, TAKE_OVER ->
+      case NONE, CATCH_UP, DRAIN_TRAFFIC, DRAIN, HANDOVER, TAKE_OVER ->
           "the target did not confirm within switchover-pause that it had applied all"
               + " transactions";
     };
@@ -393,15 +403,44 @@ public final class SwitchoverController {
     PoolState.Server active = localPool.pool().active().orElse(null);
     if (obstacle.isEmpty() && active != null && !promotionProgress.hasPromotion()) {
       source = active.address();
-      fenceStartedAtNanos = step.nowNanos();
-      enterPhase(
-          SwitchoverPhase.FENCE,
-          switchover,
-          "the target has almost caught up; pausing writes",
-          step);
+      // Leaving an isolated site is a failover, which never waits for routers.
+      if (!isolation.isIsolated() && trafficDrain.isRequired(step.nowNanos())) {
+        enterPhase(SwitchoverPhase.DRAIN_TRAFFIC, switchover, trafficDrain.begin(step), step);
+      } else {
+        beginFence(switchover, step);
+      }
     } else if (step.nowNanos() - startedAtNanos >= switchover.catchUpBudgetNanos()) {
       cancel(switchover, obstacle.orElse("no server here is ACTIVE"), step);
     }
+  }
+
+  private void awaitTrafficDrain(SwitchoverEntry switchover, StepContext step) {
+    Optional<String> interruption = trafficDrain.findInterruption(step.nowNanos());
+    if (interruption.isPresent()) {
+      cancel(switchover, interruption.get(), step);
+      return;
+    }
+    // Evaluated throughout the drain, to keep measuring the target's apply delay.
+    Optional<String> obstacle = findCatchUpObstacle(switchover, step);
+    boolean drained = trafficDrain.awaitRouters(step) || isolation.isIsolated();
+    if (drained && obstacle.isEmpty()) {
+      trafficDrain.onFenceStarted();
+      beginFence(switchover, step);
+    } else if (trafficDrain.isRecheckOverdue(step.nowNanos())) {
+      cancel(switchover, obstacle.orElseThrow(), step);
+    }
+  }
+
+  private void cancelTrafficDrain(StepContext step) {
+    if (ownership.switchoverPhase() == SwitchoverPhase.DRAIN_TRAFFIC) {
+      trafficDrain.cancel(step);
+    }
+  }
+
+  private void beginFence(SwitchoverEntry switchover, StepContext step) {
+    fenceStartedAtNanos = step.nowNanos();
+    enterPhase(
+        SwitchoverPhase.FENCE, switchover, "the target has almost caught up; pausing writes", step);
   }
 
   /**
@@ -565,6 +604,7 @@ public final class SwitchoverController {
           ownership.switchoverPhase(),
           "ROLL BACK",
           reason);
+      cancelTrafficDrain(step);
     }
   }
 

@@ -4,6 +4,7 @@ import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
+import dev.mpp.proto.v1.RouterReport;
 import dev.mpp.proto.v1.ServerState;
 import dev.mpp.proto.v1.ServerView;
 import dev.mpp.proto.v1.SiteView;
@@ -48,6 +49,28 @@ public record ReportedSiteView(SiteView view, boolean stale, long ageMillis) {
 
   public List<ServerView> servers(String service) {
     return pool(service).map(PoolView::getServersList).orElse(List.of());
+  }
+
+  /**
+   * Describes the service's routers at this site. Returns empty if there are none or the view is
+   * stale.
+   */
+  public Optional<String> describeRouters(String service) {
+    return view.getRoutersList().stream()
+        .filter(report -> !stale && report.getService().equals(service))
+        .findFirst()
+        .map(
+            report ->
+                "routers at %s: %d (%s)"
+                    .formatted(view.getSite(), report.getCount(), describeProgress(report)));
+  }
+
+  private static String describeProgress(RouterReport report) {
+    String names = String.join(", ", report.getPendingList());
+    if (report.getHoldId().isEmpty()) {
+      return report.getCount() > report.getPendingCount() ? names + " and others" : names;
+    }
+    return names.isEmpty() ? "holding traffic" : "not yet drained: " + names;
   }
 
   /** Returns the server's {@code HOST:PORT}. */

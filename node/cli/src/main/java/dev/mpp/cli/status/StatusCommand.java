@@ -204,6 +204,10 @@ public final class StatusCommand extends Subcommand.WithOutput {
       if (!s.getDriftSummary().isEmpty()) {
         page.warning(s.getDriftSummary() + " (mpp ready " + s.getService() + ")");
       }
+      ReportedSiteView.of(reply)
+          .forEach(
+              site ->
+                  site.describeRouters(s.getService()).ifPresent(text -> page.paragraph(2, text)));
       if (s.getAddressesCount() > 0) {
         StringJoiner all = new StringJoiner(", ", "addresses: ", "");
         for (var a : s.getAddressesList()) {

@@ -135,6 +135,7 @@ public final class ViewCodec {
           .setMessage(checkpoint.message());
     }
     view.pools().forEach(pool -> builder.addPools(encode(pool)));
+    TrafficCodec.encode(view.traffic(), builder);
     for (LinkView l : view.links()) {
       var link = builder.addLinksBuilder().setPeer(l.peer().name()).setUp(l.up());
       link.setRttMicros(l.rttMicros()).setAgeMillis(l.ageMillis());
@@ -187,7 +188,8 @@ public final class ViewCodec {
         view.hasLeaseStore() ? Optional.of(replica) : Optional.empty(),
         view.hasJournalHead() ? decodeHeadIfValid(view.getJournalHead()) : Optional.empty(),
         view.getInstance(),
-        view.getPassive());
+        view.getPassive(),
+        TrafficCodec.decode(view));
   }
 
   /** Returns empty for a malformed journal head, which is no reason to discard the whole view. */

@@ -16,6 +16,7 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerOverride;
@@ -24,6 +25,8 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.TrafficHold;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.model.Transactions;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +75,8 @@ final class RandomViews {
                     text(), random.nextLong(), random.nextLong(), text())),
         randomOptional(this::head),
         text(),
-        random.nextBoolean());
+        random.nextBoolean(),
+        new TrafficView(randomList(this::hold), randomList(this::routers)));
   }
 
   private JournalHead head() {
@@ -276,5 +280,24 @@ final class RandomViews {
             () ->
                 new LossReport(
                     server, gtids(), errant, randomElement(LossReport.Verdict.values()))));
+  }
+
+  private TrafficHold hold() {
+    return new TrafficHold(
+        new ServiceName("db" + random.nextInt(9) + ".example.org"),
+        "hold" + random.nextInt(),
+        new SiteId("site" + random.nextInt(9)),
+        random.nextLong(),
+        random.nextBoolean(),
+        random.nextLong(),
+        random.nextLong());
+  }
+
+  private RouterReport routers() {
+    return new RouterReport(
+        new ServiceName("db" + random.nextInt(9) + ".example.org"),
+        random.nextInt(),
+        text(),
+        randomList(this::text));
   }
 }

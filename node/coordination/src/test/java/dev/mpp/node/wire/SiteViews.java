@@ -3,6 +3,7 @@ package dev.mpp.node.wire;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.TrafficView;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,6 +28,7 @@ public final class SiteViews {
         Optional.empty(),
         Optional.empty(),
         "",
-        false);
+        false,
+        TrafficView.NONE);
   }
 }

@@ -14,6 +14,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -30,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +54,10 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   private static final long DEFAULT_CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long MAX_CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(30);
 
-  /** Time allowed after catch-up for fencing, handover, promotion and a possible lease expiry. */
+  /**
+   * Time allowed after catch-up for the drain, fencing, handover, promotion and a possible lease
+   * expiry.
+   */
   private static final long COMPLETION_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** A request that the lease store does not show within this time is reported as unconfirmed. */
@@ -60,6 +65,11 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   /** How long to wait for all sites to see the new epoch, or for a site to serve after an abort. */
   private static final long ACKNOWLEDGE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final Set<String> PHASES_BEFORE_FENCE =
+      Set.of("REQUESTED", "CATCH_UP", "DRAIN_TRAFFIC");
+  private static final String DRAIN_TRAFFIC_TEXT =
+      "routers are holding new work while open transactions finish";
 
   private final NodeControl control;
   private final SwitchoverRequest request;
@@ -91,6 +101,9 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   /** Whether the role moves between servers of one site. */
   private boolean withinSite;
+
+  /** Whether a switchover within the site was seen in its drain phase. */
+  private boolean sawLocalDrain;
 
   /** The last switchover that had finished before this request. */
   private String previousSwitchoverId = "";
@@ -274,8 +287,17 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     Optional<ServerAddress> active =
         firstTargetServer(snapshot, n -> n.state() == ServerState.ACTIVE);
     boolean targetHoldsLease = lease.holder().equals(Optional.of(target));
+    Optional<TrafficHold> hold = snapshot.localView().traffic().findHold(service);
+    if (hold.filter(TrafficHold::draining).isPresent()) {
+      sawLocalDrain = true;
+      emitPhase("DRAIN_TRAFFIC", target, DRAIN_TRAFFIC_TEXT);
+      return Optional.empty();
+    }
+    if (fencedAtNanos == Long.MIN_VALUE
+        && (sawLocalDrain || active.isEmpty() || active.equals(targetServer))) {
+      fencedAtNanos = sawLocalDrain ? snapshot.takenAtNanos() : submittedAtNanos;
+    }
     if (active.isEmpty() && targetHoldsLease) {
-      fencedAtNanos = submittedAtNanos;
       emitPhase(
           "TAKE_OVER",
           target,
@@ -283,10 +305,10 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
       return Optional.empty();
     }
     if (active.isPresent() && active.equals(targetServer)) {
-      long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - submittedAtNanos);
+      long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - fencedAtNanos);
       return endWith(Result.DONE, active.get() + " is ACTIVE", pauseMillis);
     }
-    if (fencedAtNanos == Long.MIN_VALUE && targetHoldsLease) {
+    if ((fencedAtNanos == Long.MIN_VALUE || hold.isPresent()) && targetHoldsLease) {
       return Optional.empty();
     }
     Optional<String> other = active.map(a -> a + " is ACTIVE; see mpp journal for the reason");
@@ -468,13 +490,14 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
         switchover.position().isPresent()
             ? "TAKE_OVER"
             : reportedPhase.isEmpty() ? "REQUESTED" : reportedPhase;
-    if (!name.equals("CATCH_UP") && !name.equals("REQUESTED") && fencedAtNanos == Long.MIN_VALUE) {
+    if (!PHASES_BEFORE_FENCE.contains(name) && fencedAtNanos == Long.MIN_VALUE) {
       fencedAtNanos = nanoClock.getAsLong();
     }
     String text =
         switch (name) {
           case "REQUESTED" -> "request committed; waiting for the ACTIVE site";
           case "CATCH_UP" -> "the target is catching up; writes continue";
+          case "DRAIN_TRAFFIC" -> DRAIN_TRAFFIC_TEXT;
           case "FENCE" -> "fencing the source; writes pause";
           case "POSITION" -> "reading the source's final GTID position";
           case "DRAIN" -> "the target is applying the remaining transactions";

@@ -531,6 +531,13 @@ final class SchemaKeys {
             "the maximum write pause before a switchover between sites is rolled back;"
                 + " the target's replication lag may be at most this value minus 1s"),
         key(
+            "services[].switchover-drain",
+            new Range(Unit.DURATION, "0s", "30s"),
+            new Literal("3s"),
+            Restart.NO,
+            "how long a planned switchover waits for proxies and client libraries to finish"
+                + " their open transactions; `0s` disables the drain phase"),
+        key(
             "services[].failure-thresholds",
             Format.FAILURE_THRESHOLDS,
             new Literal("1,2,3,4"),

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  * @param semiSyncStrict suspend writes instead of falling back to asynchronous replication
  * @param siteFailback whether the role returns to the preferred site automatically
  * @param switchoverPause the maximum write pause of a switchover between sites
+ * @param switchoverDrain how long a switchover waits for routers; zero disables the drain phase
  * @param heartbeat MPP's heartbeat commits on the ACTIVE server
  * @param fence additional fencing measures
  * @param replication the account for managed replication; empty if an administrator configures
@@ -52,6 +53,7 @@ public record ServiceConfig(
     @ConfigKey("semi-sync-strict") boolean semiSyncStrict,
     @ConfigKey("site-failback") SiteFailback siteFailback,
     @ConfigKey("switchover-pause") Duration switchoverPause,
+    @ConfigKey("switchover-drain") Duration switchoverDrain,
     @ConfigKey("heartbeat") Heartbeat heartbeat,
     @ConfigKey("fence") FenceConfig fence,
     @ConfigKey("readiness") ReadinessConfig readiness,

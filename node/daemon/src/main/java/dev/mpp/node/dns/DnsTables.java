@@ -12,6 +12,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
@@ -313,7 +314,8 @@ public final class DnsTables {
             Optional.empty(),
             Optional.empty(),
             "",
-            false);
+            false,
+            TrafficView.NONE);
     LeaseStore.Health storeHealth =
         new LeaseStore.Health("", "", 0, 0, "", LeaseStore.Participation.RAFT_VOTER);
     NodeSnapshot trial = new NodeSnapshot(0, view, List.of(), services, storeHealth, 0, false, 0);

@@ -15,6 +15,7 @@ import io.micronaut.http.HttpRequestWrapper;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.cookie.Cookie;
 import io.micronaut.http.server.netty.NettyHttpRequest;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.URI;
@@ -223,17 +224,25 @@ public record HttpAccessPolicy(boolean allowLocalPlaintext, HttpAuthenticator au
 
   /** An operator certificate grants the admin role, as it already allows every CLI command. */
   private static Optional<AuthenticatedUser> userFromCertificate(HttpRequest<?> request) {
+    SslHandler tls =
+        findChannel(request).map(channel -> channel.pipeline().get(SslHandler.class)).orElse(null);
+    if (!request.isSecure() || tls == null) {
+      return Optional.empty();
+    }
+    return SiteTls.findPeerIdentity(tls.engine().getSession())
+        .filter(identity -> identity.role() == CertificateIdentity.Role.OPERATOR)
+        .map(identity -> new AuthenticatedUser(identity.name(), AccessRole.ADMIN));
+  }
+
+  /** Returns the connection on which the request arrived. */
+  static Optional<Channel> findChannel(HttpRequest<?> request) {
     HttpRequest<?> inner = request;
     while (inner instanceof HttpRequestWrapper<?> outer) {
       inner = outer.getDelegate();
     }
-    if (!request.isSecure() || !(inner instanceof NettyHttpRequest<?> netty)) {
-      return Optional.empty();
-    }
-    SslHandler tls = netty.getChannelHandlerContext().pipeline().get(SslHandler.class);
-    return SiteTls.findPeerIdentity(tls.engine().getSession())
-        .filter(identity -> identity.role() == CertificateIdentity.Role.OPERATOR)
-        .map(identity -> new AuthenticatedUser(identity.name(), AccessRole.ADMIN));
+    return inner instanceof NettyHttpRequest<?> netty
+        ? Optional.of(netty.getChannelHandlerContext().channel())
+        : Optional.empty();
   }
 
   static String remoteAddress(HttpRequest<?> request) {

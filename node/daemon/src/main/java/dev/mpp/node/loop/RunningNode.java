@@ -12,6 +12,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.peers.PeerExchangeConfig;
 import dev.mpp.node.poll.SystemTime;
+import dev.mpp.node.routing.RouterRegistry;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import java.security.SecureRandom;
@@ -96,6 +97,7 @@ public final class RunningNode {
   }
 
   private final SystemTime time = new SystemTime();
+  private final RouterRegistry routers;
   private volatile Settings settings;
   private volatile @Nullable NodeSnapshot snapshot;
   private volatile @Nullable LoopOutputDispatcher output;
@@ -103,6 +105,7 @@ public final class RunningNode {
 
   public RunningNode(MppConfig initialConfig) {
     settings = Settings.of(initialConfig, Optional.empty());
+    routers = new RouterRegistry(initialConfig.lease().duration(), time::nanos, this::post);
   }
 
   public Settings settings() {
@@ -116,6 +119,11 @@ public final class RunningNode {
   /** Called at startup and by reloads, which must not run concurrently. */
   public void replaceSettings(Settings next) {
     settings = next;
+  }
+
+  /** Returns the proxies and applications that follow this node. */
+  public RouterRegistry routers() {
+    return routers;
   }
 
   public SystemTime time() {
@@ -148,6 +156,7 @@ public final class RunningNode {
 
   void publishSnapshot(NodeSnapshot next) {
     snapshot = next;
+    routers.onSnapshot(next);
   }
 
   /** Connects the event loop and the journal. */

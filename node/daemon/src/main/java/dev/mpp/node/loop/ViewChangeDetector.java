@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -7,6 +8,7 @@ import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.TrafficHold;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -27,10 +29,25 @@ final class ViewChangeDetector {
     return before.reach() != after.reach()
         || before.passive() != after.passive()
         || !before.roles().equals(after.roles())
+        || !equivalent(
+            before.traffic().holds(), after.traffic().holds(), ViewChangeDetector::sameHold)
+        || !equivalent(
+            before.traffic().routers(), after.traffic().routers(), ViewChangeDetector::sameRouters)
         || !connectedPeers(before).equals(connectedPeers(after))
         || !equivalent(
             before.checkpoints(), after.checkpoints(), ViewChangeDetector::sameCheckpoint)
         || !equivalent(before.pools(), after.pools(), ViewChangeDetector::samePool);
+  }
+
+  private static boolean sameHold(TrafficHold a, TrafficHold b) {
+    return a.id().equals(b.id()) && a.draining() == b.draining();
+  }
+
+  /** Ignores the number and names of the routers, which any client can change. */
+  private static boolean sameRouters(RouterReport a, RouterReport b) {
+    return a.service().equals(b.service())
+        && a.holdId().equals(b.holdId())
+        && a.pending().isEmpty() == b.pending().isEmpty();
   }
 
   private static List<SiteId> connectedPeers(SiteView view) {

@@ -451,7 +451,7 @@ public record NodeSnapshot(
    * Returns a site's view unless it is stale. If the local site has two instances, prefers the
    * acting instance's view, because the passive instance does not evaluate servers.
    */
-  Optional<SiteView> freshView(SiteId site, long nowNanos) {
+  public Optional<SiteView> freshView(SiteId site, long nowNanos) {
     if (!site.equals(localView.site())) {
       return peer(site).filter(p -> p.isFresh(nowNanos)).flatMap(Peer::view);
     }

@@ -14,6 +14,7 @@ import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -255,6 +256,7 @@ public record ServiceVerdict(
 
     private FaultCode promotionCode() {
       return service.entry().switchover().isPresent()
+              || snapshot.localView().traffic().findHold(service.name()).isPresent()
           ? FaultCode.SWITCHOVER_IN_PROGRESS
           : FaultCode.FAILOVER_IN_PROGRESS;
     }
@@ -944,15 +946,22 @@ public record ServiceVerdict(
                 VerdictText.of("release in progress").withDetail("automatic failover is disabled"),
                 ""));
       }
+      Optional<TrafficHold> trafficHold = snapshot.localView().traffic().findHold(service.name());
       return settings
           .switchover()
           .map(
               m ->
-                  new OperatorHold(
-                      FaultCode.SWITCHOVER_IN_PROGRESS,
-                      VerdictText.of("switchover to " + m.target() + " in progress")
-                          .withDetail("requested by " + m.requestedBy()),
-                      ""));
+                  VerdictText.of("switchover to " + m.target() + " in progress")
+                      .withDetail("requested by " + m.requestedBy()))
+          .or(
+              () ->
+                  trafficHold.map(
+                      hold ->
+                          VerdictText.of("switchover at " + hold.coordinator() + " in progress")))
+          .map(
+              text ->
+                  trafficHold.isPresent() ? text.withDetail("routers are holding traffic") : text)
+          .map(text -> new OperatorHold(FaultCode.SWITCHOVER_IN_PROGRESS, text, ""));
     }
 
     /** Returns the service's servers at the site, or none if the site's view is stale. */

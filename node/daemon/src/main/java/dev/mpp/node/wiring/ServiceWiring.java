@@ -181,6 +181,7 @@ public final class ServiceWiring {
           draft.holdDownNanos = s.holdDown().toNanos();
           draft.siteFailback = s.siteFailback() == ServiceConfig.SiteFailback.AUTO;
           draft.maxSwitchoverPauseNanos = s.switchoverPause().toNanos();
+          draft.switchoverDrainNanos = s.switchoverDrain().toNanos();
           draft.failOnCommitStall = s.heartbeat().onStall() == ServiceConfig.OnStall.FAIL;
           draft.rpoBound = s.bound();
           draft.hooks = s.fence().policy();

@@ -20,6 +20,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.TrafficView;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.ArrayList;
@@ -161,7 +162,8 @@ public final class SnapshotFixtures {
         Optional.empty(),
         Optional.empty(),
         "",
-        false);
+        false,
+        TrafficView.NONE);
   }
 
   public static SiteView.PoolView eligiblePool(

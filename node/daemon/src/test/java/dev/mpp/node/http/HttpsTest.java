@@ -16,6 +16,7 @@ import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.http.RawHttp.RawResponse;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.HttpAuthenticator;
+import dev.mpp.node.routing.RouterRegistry;
 import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.HttpsCertificate;
 import dev.mpp.tls.PeerAuthorizer;
@@ -76,6 +77,8 @@ final class HttpsTest {
                 new AccessToken(
                     "eve", AccessRole.VIEWER, Optional.empty(), AccessToken.hashSecret(SECRET))));
 
+    var routers = new RouterRegistry(Duration.ofSeconds(6), System::nanoTime, _ -> {});
+    routers.onSnapshot(CONTROL.snapshot());
     port = FreePorts.next();
     httpServer =
         NodeHttpServer.start(
@@ -92,6 +95,7 @@ final class HttpsTest {
                 CONTROL.outageHistory,
                 StandbyReadiness.ProfileSource.NONE,
                 () -> 0),
+            new RoutingWatchers(routers, System::nanoTime),
             RawHttp.operatorGateway(CONTROL),
             ApiControllerTest.dashboardData(),
             new HttpAccessPolicy(
@@ -142,6 +146,15 @@ final class HttpsTest {
     exchange(connectAsBrowser(), "GET /api/v1/status", eve).assertStatus(200);
     String json = "Content-Type: application/json\r\n";
     exchange(connectAsBrowser(), "POST /api/v1/commands/resume", eve + json).assertStatus(403);
+  }
+
+  @Test
+  void requiresViewerRoleToWatchRouting() throws Exception {
+    String request = "PUT /routing/" + SnapshotFixtures.SERVICE + "/watchers/shop";
+    exchange(connectAsBrowser(), request, "").assertStatus(401);
+    exchange(connectAsBrowser(), request + "/drained/h1", "").assertStatus(401);
+    exchange(connectAsBrowser(), request, "Authorization: Bearer " + SECRET + "\r\n")
+        .assertStatus(200, "version=");
   }
 
   @Test

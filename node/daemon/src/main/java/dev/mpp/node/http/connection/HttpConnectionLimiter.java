@@ -24,6 +24,7 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +59,8 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
   private final List<Acceptor> acceptors = new CopyOnWriteArrayList<>();
 
   /**
-   * Connections with an endless event stream. Once closed, the group also closes later additions.
+   * Connections with an endless event stream or a long poll. Once closed, the group also closes
+   * later additions.
    */
   private final ChannelGroup eventStreams =
       new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
@@ -103,6 +105,31 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
     }
   }
 
+  /**
+   * Stops counting a connection that waits for its last response, so that new connections cannot
+   * evict it. The caller must limit the number of such connections. The connection is closed
+   * shortly after the response, even if the client does not read it.
+   */
+  public static void exemptLongPoll(Channel connection, CompletableFuture<?> response) {
+    Acceptor acceptor = connection.parent().pipeline().get(Acceptor.class);
+    if (acceptor != null) {
+      acceptor.exempt(connection);
+    }
+    Runnable close =
+        () -> {
+          var _ = connection.close();
+        };
+    var _ =
+        response.whenComplete(
+            (_, _) -> {
+              var timer =
+                  connection
+                      .eventLoop()
+                      .schedule(close, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+              var _ = connection.closeFuture().addListener(_ -> timer.cancel(false));
+            });
+  }
+
   public int openConnectionCount() {
     return acceptors.stream().mapToInt(ConnectionAdmissionHandler::countedConnections).sum();
   }
@@ -131,6 +158,11 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
 
   /** One per listener, so that exhausting one port's limit does not affect the other. */
   private final class Acceptor extends ConnectionAdmissionHandler {
+    void exempt(Channel connection) {
+      markAuthenticated(connection);
+      eventStreams.add(connection);
+    }
+
     @Override
     protected void onAccepted(Channel listener, Channel connection) throws SSLException {
       int port = listener.localAddress() instanceof InetSocketAddress local ? local.getPort() : -1;

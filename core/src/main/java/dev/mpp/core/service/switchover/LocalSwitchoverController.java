@@ -1,0 +1,234 @@
+package dev.mpp.core.service.switchover;
+
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.SwitchoverPhase;
+import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerType;
+import dev.mpp.core.pool.PoolCommand;
+import dev.mpp.core.pool.PoolEvent;
+import dev.mpp.core.pool.PoolStep;
+import dev.mpp.core.service.eligibility.PromotionCandidates;
+import dev.mpp.core.service.promotion.PoolDriver;
+import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceJournal;
+import dev.mpp.core.service.state.ServiceOwnership;
+import dev.mpp.core.service.state.ServiceTopology;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the preconditions of a switchover within this site, and postpones the switchover while
+ * routers drain. The pool rules then fence and promote. Event-loop thread only.
+ */
+public final class LocalSwitchoverController {
+  /** Each cancelled attempt holds traffic, so automatic failback does not retry sooner. */
+  private static final long FAILBACK_RETRY_NANOS = 60_000_000_000L;
+
+  private final ServiceTopology topology;
+  private final LeaseClock lease;
+  private final ServiceOwnership ownership;
+  private final ServiceJournal journal;
+  private final LocalPoolState localPool;
+  private final PromotionCandidates candidates;
+  private final PoolDriver poolDriver;
+  private final TrafficDrain drain;
+
+  /** The server that becomes ACTIVE after the drain, or null. */
+  private @Nullable ServerAddress target;
+
+  private long nextFailbackAtNanos = LeaseClock.NEVER;
+
+  public LocalSwitchoverController(
+      ServiceTopology topology,
+      LeaseClock lease,
+      ServiceOwnership ownership,
+      ServiceJournal journal,
+      LocalPoolState localPool,
+      PromotionCandidates candidates,
+      PoolDriver poolDriver,
+      TrafficDrain drain) {
+    this.topology = topology;
+    this.lease = lease;
+    this.ownership = ownership;
+    this.journal = journal;
+    this.localPool = localPool;
+    this.candidates = candidates;
+    this.poolDriver = poolDriver;
+    this.drain = drain;
+  }
+
+  /**
+   * Refuses a request or starts its drain phase.
+   *
+   * @param server empty for the pool's PRIMARY
+   * @return the reply, or empty if the caller is to pass the request to the pool rules now
+   */
+  public Optional<OperatorResult> refuseOrDefer(
+      Optional<ServerAddress> server, boolean dryRun, StepContext step) {
+    ServerAddress address = server.orElse(localPool.pool().byPriority().getFirst().address());
+    if (target != null) {
+      String running = "a switchover to " + target + " is already in progress";
+      return Optional.of(
+          target.equals(address)
+              ? OperatorResult.started(running)
+              : OperatorResult.refused(running, "wait for it, or run mpp switchover --cancel"));
+    }
+    Optional<OperatorResult> refusal = findBlocker(address).map(OperatorResult::refused);
+    if (refusal.isPresent()
+        || !drain.isRequired(step.nowNanos())
+        || findPoolObstacle(address, step).isPresent()) {
+      return refusal;
+    }
+    if (lease.entry().switchover().isPresent()) {
+      return Optional.of(
+          OperatorResult.refused(
+              "a switchover to another site is in progress",
+              "wait for it, or run mpp switchover --cancel"));
+    }
+    if (dryRun) {
+      return Optional.empty();
+    }
+    beginDrain(address, step);
+    return Optional.of(
+        OperatorResult.started(address + " becomes ACTIVE once traffic has drained"));
+  }
+
+  /**
+   * Takes over automatic failback from the pool rules while there are routers, because it is a
+   * planned move too.
+   */
+  private void drainForFailbackIfDue(StepContext step) {
+    boolean secondaryIsActive =
+        localPool
+            .pool()
+            .active()
+            .filter(active -> active.type() == ServerType.SECONDARY)
+            .isPresent();
+    boolean deferred = secondaryIsActive && drain.isRequired(step.nowNanos());
+    candidates.deferFailback(deferred);
+    if (deferred
+        && step.nowNanos() >= nextFailbackAtNanos
+        && lease.entry().switchover().isEmpty()) {
+      localPool
+          .pool()
+          .findFailbackTarget()
+          .filter(primary -> candidates.isReadyForFailback(localPool.localServer(primary)))
+          .filter(primary -> findObstacle(primary, step).isEmpty())
+          .ifPresent(primary -> beginDrain(primary, step));
+    }
+  }
+
+  private void beginDrain(ServerAddress address, StepContext step) {
+    target = address;
+    journal.append(
+        step, "switchover", address, SwitchoverPhase.DRAIN_TRAFFIC.name(), drain.begin(step));
+  }
+
+  /** Returns whether a switchover within this site is waiting for routers. */
+  public boolean isDraining() {
+    return target != null;
+  }
+
+  /**
+   * Starts the postponed switchover once traffic has drained, if its preconditions are still met.
+   */
+  public void advance(StepContext step) {
+    ServerAddress address = target;
+    if (address == null) {
+      drainForFailbackIfDue(step);
+      return;
+    }
+    Optional<String> interruption = findInterruption(step.nowNanos());
+    if (interruption.isPresent()) {
+      cancel(interruption.get(), step);
+    } else if (drain.awaitRouters(step)) {
+      Optional<String> obstacle = findObstacle(address, step);
+      if (obstacle.isEmpty()) {
+        target = null;
+        drain.onFenceStarted();
+        poolDriver.applyPoolEvent(new PoolEvent.Activate(Optional.of(address)), step);
+      } else if (drain.isRecheckOverdue(step.nowNanos())) {
+        cancel(obstacle.get(), step);
+      }
+    }
+  }
+
+  /**
+   * Cancels a switchover that is still draining, and releases the traffic. Otherwise does nothing.
+   */
+  public void cancel(String reason, StepContext step) {
+    if (target != null) {
+      journal.append(
+          step, "switchover", target, SwitchoverPhase.DRAIN_TRAFFIC, "ROLL BACK", reason);
+      target = null;
+      nextFailbackAtNanos = step.nowNanos() + FAILBACK_RETRY_NANOS;
+      drain.cancel(step);
+    }
+  }
+
+  private Optional<String> findObstacle(ServerAddress address, StepContext step) {
+    return findBlocker(address).or(() -> findPoolObstacle(address, step));
+  }
+
+  private Optional<String> findInterruption(long nowNanos) {
+    if (lease.entry().switchover().isPresent()) {
+      return Optional.of("a switchover to another site has started");
+    }
+    return ownership.isPaused()
+        ? Optional.of("the service was paused")
+        : drain.findInterruption(nowNanos);
+  }
+
+  /**
+   * Returns the reply of the pool rules if they would not fence the ACTIVE server for this request.
+   */
+  private Optional<String> findPoolObstacle(ServerAddress address, StepContext step) {
+    PoolStep preview =
+        poolDriver
+            .previewPoolEvent(new PoolEvent.Activate(Optional.of(address)), step.nowNanos())
+            .getFirst();
+    return preview.commands().stream().anyMatch(PoolCommand.Fence.class::isInstance)
+        ? Optional.empty()
+        : Optional.of(OperatorResult.toLines(preview.operatorResults()));
+  }
+
+  /** Returns a problem that the pool rules would notice only after the fence. */
+  private Optional<String> findBlocker(ServerAddress address) {
+    LocalServerState server = localPool.localServerOrNull(address);
+    if (server == null
+        || server.facts().isEmpty()
+        || localPool.pool().active().isEmpty()
+        || localPool.isActive(address)) {
+      return Optional.empty();
+    }
+    return Optional.of(findActivationBlocker(server))
+        .filter(reason -> !reason.isEmpty())
+        .map(reason -> "%s cannot be made ACTIVE: %s".formatted(address, reason));
+  }
+
+  /**
+   * Returns why an operator cannot make this server ACTIVE, or an empty string if nothing prevents
+   * it.
+   */
+  private String findActivationBlocker(LocalServerState server) {
+    String risks = ConsistencyRisk.describe(server.requireFacts().integrity().risks());
+    if (ownership.isPaused()) {
+      return topology.name() + " is paused; mpp resume";
+    } else if (!server.hasWorkingDeadMan()) {
+      return LocalServerState.NO_DEAD_MAN;
+    } else if (!server.unwritableReason().isEmpty()) {
+      return "it would be unable to accept writes: " + server.unwritableReason();
+    } else if (!risks.isEmpty()) {
+      return "it " + risks;
+    } else if (!localPool.blockingLargeWrite().isEmpty()) {
+      return localPool.blockingLargeWrite();
+    }
+    return server.isCaughtUp()
+        ? ""
+        : "it has not caught up with the ACTIVE server; try again shortly";
+  }
+}

@@ -1,0 +1,105 @@
+package dev.mpp.node.routing;
+
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Derives one service's {@link Routing} from snapshots, and remembers the last destination while no
+ * server is known to be writable. Not thread-safe.
+ */
+final class RoutingResolver {
+  private record Destination(
+      long epoch,
+      Optional<SiteId> site,
+      List<ServerAddress> servers,
+      List<ServerAddress> endpoints) {}
+
+  private final long leaseNanos;
+  private Destination destination = new Destination(0, Optional.empty(), List.of(), List.of());
+
+  /**
+   * The number of the ACTIVE site's view in which this node first saw the destination. Only one
+   * process holds the lease in an epoch, so all nodes use the same counter.
+   */
+  private long sequence;
+
+  RoutingResolver(long leaseNanos) {
+    this.leaseNanos = leaseNanos;
+  }
+
+  Routing resolve(NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    boolean writable = updateDestination(snapshot, service, nowNanos);
+    SiteView self = snapshot.localView();
+    boolean leaseHolder =
+        !self.passive()
+            && service.holdsLease()
+            && service.entry().isHeldBy(self.site(), self.incarnation())
+            && service.validUntilNanos() - nowNanos > 0;
+    Optional<Routing.Hold> hold =
+        self.traffic()
+            .findHold(service.name())
+            .map(
+                held ->
+                    new Routing.Hold(
+                        held.id(),
+                        snapshot.takenAtNanos() + held.drainRemainingNanos(),
+                        snapshot.takenAtNanos() + held.remainingNanos()))
+            .filter(held -> held.expiresAtNanos() - nowNanos > 0);
+    return new Routing(
+        service.name(),
+        destination.epoch(),
+        sequence,
+        destination.site(),
+        destination.servers(),
+        destination.endpoints(),
+        writable,
+        leaseHolder,
+        hold);
+  }
+
+  /** Returns whether the snapshot proves a writable destination, and records that destination. */
+  private boolean updateDestination(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    NodeSnapshot.Route route = snapshot.findRoute(service, leaseNanos).orElse(null);
+    if (route == null || route.staleAfterNanos() - nowNanos <= 0) {
+      return false;
+    }
+    NodeSnapshot.SiteAddress address = route.siteAddress();
+    SiteView view = snapshot.freshView(address.site(), nowNanos).orElse(null);
+    if (view == null
+        || address.activeServers().isEmpty()
+        || view.pool(service.name()).filter(PoolView::isAcceptingWrites).isEmpty()) {
+      return false;
+    }
+    boolean confirmed =
+        route.activeConfirmed()
+            && service.activeSite(nowNanos).isPresent()
+            && service.entry().isHeldBy(view.site(), view.incarnation());
+    if (!confirmed && !snapshot.isObserveOnly(service)) {
+      return false;
+    }
+    List<ServerAddress> endpoints =
+        address.servers().isEmpty()
+            ? address.addresses().stream()
+                .map(host -> new ServerAddress(host, address.port()))
+                .toList()
+            : address.activeServers();
+    var current =
+        new Destination(
+            service.entry().epoch(),
+            Optional.of(address.site()),
+            address.activeServers(),
+            endpoints);
+    if (!current.equals(destination)) {
+      // An observed service changes sites without a new epoch, so its views have no order.
+      sequence = confirmed ? view.sequence() : 0;
+      destination = current;
+    }
+    return true;
+  }
+}

@@ -128,9 +128,13 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/site-isolated.md
       - {alertname: MppSiteIsolated, eval_time: 7m, exp_alerts: []}
 
-  - name: MppServerFailed ignores the other states
+  - name: MppServerFailed ignores the other states and servers that are being seeded
     interval: 1m
     input_series:
+      - series: 'mpp_server_state{job="mpp", instance="a", service="db", server="db2:3306", state="FAILED_ONLINE"}'
+        values: 1+0x9
+      - series: 'mpp_server_seeding{job="mpp", instance="a", service="db", server="db2:3306"}'
+        values: 1+0x9
       - series: 'mpp_server_state{job="mpp", instance="a", service="db", server="db1:3306", state="STANDBY"}'
         values: 1+0x4 0+0x3 1
       - series: 'mpp_server_state{job="mpp", instance="a", service="db", server="db1:3306", state="FAILED_OFFLINE"}'

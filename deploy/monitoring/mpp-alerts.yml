@@ -78,7 +78,9 @@ groups:
     interval: 15s
     rules:
       - alert: MppServerFailed
-        expr: max by (job, service, server) (mpp_server_state{state=~"FAILED_.*"}) == 1
+        expr: |
+          max by (job, service, server) (mpp_server_state{state=~"FAILED_.*"}) == 1
+          unless on (job, service, server) mpp_server_seeding == 1
         for: 2m
         labels:
           severity: warning

@@ -205,7 +205,7 @@ final class OperationsLab implements AutoCloseable {
             .replace(" /root/.mysql-", " \"$SECRETS\"/")
             .replace(" /root/mpp-", " \"$HOME\"/mpp-")
             .replace(" /etc/mpp/", " \"$HOME\"/");
-    // A killed command leaves temporary files behind, so keep them in the host's directory.
+    // Temporary files go to the host's directory, where the scenario looks for leftovers.
     LabNode.Program program =
         command.startsWith("mpp node")
             ? LabNode.Program.small().withHighPriority()

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Performs routine operations while clients write. The {@code mpp} commands are read from the
@@ -46,6 +47,9 @@ final class OperationsScenario implements AutoCloseable {
   private static final String ADMIN_PASSWORD = " --admin-password-file /root/.mysql-root";
   private static final int STATUS_OK = 0;
   private static final int STATUS_DEGRADED = 1;
+
+  /** The highest exit status of {@code mpp ready}. */
+  private static final int READY_WITH_WARNINGS = 4;
 
   private final OperationsLab lab;
   private final Path docs;
@@ -141,7 +145,7 @@ final class OperationsScenario implements AutoCloseable {
     interruptCopy(lab.start(Host.SITE1, add), server);
     require(runCommand("mpp status", 1).contains("SEEDING"), "mpp status does not show SEEDING");
     require(
-        !runCommand("mpp ready", 1).contains("DROP "),
+        !runCommand("mpp ready", READY_WITH_WARNINGS).contains("DROP "),
         "mpp ready advises dropping something during the copy");
 
     await(
@@ -165,6 +169,11 @@ final class OperationsScenario implements AutoCloseable {
     add.process().kill();
     lab.finish(add, Integer.MAX_VALUE);
     require(copying, "mpp server add did not start to copy data");
+    await(
+        "the killed command's password files are deleted",
+        () ->
+            Stream.of(Objects.requireNonNull(lab.file(Host.SITE1, "").toFile().list()))
+                .noneMatch(name -> name.startsWith("mpp-copy")));
   }
 
   private static boolean isCopying(DatabaseServer server) {

@@ -351,6 +351,10 @@ public final class ServerAddCommand extends ReplicaCommand {
               .formatted(server.address(), obstacle.get()));
     }
     change.awaitFailoverTarget();
+    if (server.service().servers().size() == 3) {
+      printLine(
+          "With three servers, MPP chooses the semi-sync replica. Make sure that no server's my.cnf enables rpl_semi_sync_slave_enabled (MySQL: rpl_semi_sync_replica_enabled). No restart is needed.");
+    }
     printAndFlush(server.address() + " is ready");
     return 0;
   }

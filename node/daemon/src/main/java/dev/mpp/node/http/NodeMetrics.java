@@ -232,6 +232,8 @@ public final class NodeMetrics {
           .withLabel("state", state.name())
           .booleanGauge("mpp_server_state", "1 for the server's current state", n.state() == state);
     }
+    samples.booleanGauge(
+        "mpp_server_seeding", "1 while the server is being added or reseeded", n.isSeeding());
     samples.gauge("mpp_server_status", HEALTH_LEVEL_HELP, levelValue(n.status()));
     samples.gauge(
         "mpp_server_consecutive_failures",

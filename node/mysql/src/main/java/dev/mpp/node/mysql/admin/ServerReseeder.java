@@ -617,8 +617,7 @@ public record ServerReseeder(
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     Path dir = Files.createTempDirectory("mpp-copy", ownerOnly);
     List<Path> files = Stream.of("from", "to", "err0", "err1", "out").map(dir::resolve).toList();
-    // Clean up after Ctrl-C too, because two of the files contain a password.
-    Stream.concat(Stream.of(dir), files.stream()).forEach(f -> f.toFile().deleteOnExit());
+    Process cleaner = deleteWhenThisProcessExits(dir);
     try {
       Files.writeString(dir.resolve("from"), clientOptionFile(donor));
       Files.writeString(dir.resolve("to"), clientOptionFile(server));
@@ -690,7 +689,21 @@ public record ServerReseeder(
         Files.deleteIfExists(file);
       }
       Files.delete(dir);
+      cleaner.getOutputStream().close();
     }
+  }
+
+  /**
+   * Starts a shell that deletes the directory when its standard input closes. That also happens if
+   * this process is killed, which would otherwise leave the password files behind.
+   */
+  private static Process deleteWhenThisProcessExits(Path directory) throws IOException {
+    return new ProcessBuilder(
+            "/bin/sh",
+            "-c",
+            "trap '' HUP INT TERM; read line; rm -rf -- \"$0\"",
+            directory.toString())
+        .start();
   }
 
   /**

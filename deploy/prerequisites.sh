@@ -11,6 +11,7 @@ system_packages=()
 unwanted_services=()
 # Each entry is a directory name in the cache, followed by conda-forge packages.
 conda_environments=()
+needs_haproxy_3=
 
 has_program() {
   PATH=$PATH:/usr/sbin:/sbin:/usr/libexec:/usr/local/sbin:/usr/local/mysql/bin command -v "$1" >/dev/null
@@ -143,7 +144,48 @@ require_test_tools() {
   require_program pdns_server pdns-backend-sqlite3 pdns-backend-sqlite
   require_program prometheus prometheus golang-github-prometheus prometheus
   require_program sqlite3 sqlite3 sqlite
+  require_publisher_targets
 }
+
+# The tests look for these programs in the cache and then on the PATH; see RoutingPrograms.
+require_publisher_targets() {
+  if [[ -e $tool_cache/discovery/complete ]]; then
+    :
+  elif has_micromamba; then
+    conda_environments+=("discovery consul etcd valkey-server")
+  else
+    require_program etcd etcd-server etcd etcd
+    has_program valkey-server || require_program redis-server redis-server redis
+    has_program consul || echo "The Consul tests need consul or micromamba on the PATH." >&2
+  fi
+  if [[ ! -x $tool_cache/haproxy-3/bin/haproxy ]] && grep -qs '^12\.' /etc/debian_version; then
+    needs_haproxy_3=yes
+  fi
+}
+
+# Debian 12 has HAProxy 2.6, which cannot hold connections. This unpacks Debian 13's HAProxy and its libraries into
+# the cache. It uses the system's mirror with private package lists, so the system's packages do not change.
+install_haproxy_3() (
+  local directory=$tool_cache/haproxy-3 mirror work options package loader
+  # shellcheck disable=SC2016 # apt expands the field name
+  mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Release: bookworm' 'Component: main' |
+    grep '/debian/$' | sed -n 1p) || exit
+  work=$(mktemp -d) && cd "$work" || exit
+  trap 'rm -rf "$work"' EXIT
+  mkdir -p lists/partial archives/partial "$directory/bin" && touch status || exit
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >sources.list
+  options=(-qq -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State=$work"
+    -o "Dir::State::Status=$work/status" -o "Dir::Cache=$work" -o "APT::Sandbox::User=$(id -un)")
+  apt-get "${options[@]}" update &&
+    apt-get "${options[@]}" install -y --download-only --no-install-recommends haproxy || exit
+  for package in archives/*.deb; do
+    dpkg-deb -x "$package" "$directory/root" || exit
+  done
+  loader=("$directory"/root/usr/lib/*-linux-gnu/ld-linux*)
+  printf '#!/usr/bin/env bash\nexec %q --library-path %q %q "$@"\n' \
+    "${loader[0]}" "${loader[0]%/*}" "$directory/root/usr/sbin/haproxy" >"$directory/bin/haproxy"
+  chmod +x "$directory/bin/haproxy"
+)
 
 # Prints the shell command that installs the missing system packages when root runs it.
 system_install_command() {
@@ -191,13 +233,16 @@ install_conda_environment() {
 install_missing() {
   local environment
   [[ ${MPP_INSTALL:-} != no ]] || return 0
-  ((${#system_packages[@]} + ${#conda_environments[@]} > 0)) || return 0
+  ((${#system_packages[@]} + ${#conda_environments[@]} + ${#needs_haproxy_3} > 0)) || return 0
   echo "MPP needs to install:" >&2
   ((${#system_packages[@]} == 0)) || echo "  with ${package_manager:-the package manager}: ${system_packages[*]}" >&2
   for environment in "${conda_environments[@]}"; do
     echo "  with micromamba, into $tool_cache/${environment%% *}: ${environment#* }" >&2
   done
+  [[ -z $needs_haproxy_3 ]] || echo "  from Debian 13, unpacked into $tool_cache/haproxy-3: haproxy" >&2
   ((${#system_packages[@]} == 0)) || install_system_packages
+  [[ -z $needs_haproxy_3 ]] || install_haproxy_3 </dev/null >&2 ||
+    fail "HAProxy 3 could not be downloaded. To continue without it, set MPP_INSTALL=no."
   for environment in "${conda_environments[@]}"; do
     # shellcheck disable=SC2086 # an entry is a list of words
     install_conda_environment $environment

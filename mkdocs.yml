@@ -39,6 +39,7 @@ nav:
       - concepts/replication.md
       - concepts/readiness.md
       - concepts/dns.md
+      - concepts/publishers.md
       - concepts/failover.md
       - concepts/guarantees.md
       - concepts/security.md
@@ -61,6 +62,9 @@ nav:
           - how-to/haproxy.md
           - how-to/lvs.md
           - how-to/proxysql.md
+          - how-to/consul.md
+          - how-to/etcd.md
+          - how-to/redis.md
           - how-to/f5.md
       - DNS:
           - how-to/delegate-dns.md
@@ -151,6 +155,7 @@ nav:
           - runbooks/server-override.md
           - runbooks/site-maintenance.md
           - runbooks/switchover-in-progress.md
+          - runbooks/target-out-of-date.md
           - runbooks/release-in-progress.md
           - runbooks/adoption-pending.md
           - runbooks/no-primary.md

@@ -83,6 +83,7 @@
     <playwright.version>1.64.0</playwright.version>
     <prometheus.version>1.3.10</prometheus.version>
     <commons-net.version>3.13.0</commons-net.version>
+    <jedis.version>8.0.2</jedis.version>
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.36.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>

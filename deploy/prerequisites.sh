@@ -155,6 +155,7 @@ require_publisher_targets() {
     conda_environments+=("discovery consul etcd valkey-server")
   else
     require_program etcd etcd-server etcd etcd
+    require_program etcdctl etcd-client etcd
     has_program valkey-server || require_program redis-server redis-server redis
     has_program consul || echo "The Consul tests need consul or micromamba on the PATH." >&2
   fi

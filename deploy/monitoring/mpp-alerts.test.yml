@@ -318,6 +318,22 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md
       - {alertname: MppNodeWarning, eval_time: 17m, exp_alerts: []}
 
+  - name: MppTargetOutOfDate fires after a minute and resolves
+    interval: 1m
+    input_series:
+      - series: 'mpp_publish_out_of_date{job="mpp", instance="a", service="db", target="lb1"}'
+        values: 0 1 1 1 0 0
+    alert_rule_test:
+      - {alertname: MppTargetOutOfDate, eval_time: 1m, exp_alerts: []}
+      - alertname: MppTargetOutOfDate
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mpp, instance: a, service: db, target: lb1}
+            exp_annotations:
+              summary: The MPP node a cannot confirm the routing of db at lb1.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/target-out-of-date.md
+      - {alertname: MppTargetOutOfDate, eval_time: 5m, exp_alerts: []}
+
   - name: MppQuorumLost fires for a node that never had a quorum
     interval: 1m
     input_series:

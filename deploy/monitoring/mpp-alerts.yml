@@ -170,6 +170,15 @@ groups:
           summary: 'A certificate of the MPP node {{ $labels.instance }} has expired or expires within 7 days.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/certificate-problem.md'
 
+      - alert: MppTargetOutOfDate
+        expr: mpp_publish_out_of_date == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The MPP node {{ $labels.instance }} cannot confirm the routing of {{ $labels.service }} at {{ $labels.target }}.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/target-out-of-date.md'
+
       - alert: MppConfigurationDiffers
         expr: max by (job) (mpp_peer_configuration_differs) == 1
         for: 15m

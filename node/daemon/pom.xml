@@ -110,6 +110,12 @@
       <artifactId>logback-classic</artifactId>
     </dependency>
     <dependency>
+      <!-- Publishes routing to Redis and Valkey. -->
+      <groupId>redis.clients</groupId>
+      <artifactId>jedis</artifactId>
+      <version>${jedis.version}</version>
+    </dependency>
+    <dependency>
       <!-- SMTP client for email notifications. -->
       <groupId>commons-net</groupId>
       <artifactId>commons-net</artifactId>

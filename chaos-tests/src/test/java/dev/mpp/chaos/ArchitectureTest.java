@@ -48,6 +48,7 @@ class ArchitectureTest {
           "dev.mpp.node.http.MetricSamples",
           "dev.mpp.node.leasestore.LeaseStore",
           "dev.mpp.node.mysql.MySqlServer",
+          "dev.mpp.node.reconcile.Reconciler",
           "dev.mpp.node.mysql.account.PasswordSource");
 
   private static final DescribedPredicate<JavaClass> MPP_CLASSES = inPackages("dev.mpp..");

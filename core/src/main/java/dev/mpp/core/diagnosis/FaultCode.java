@@ -48,6 +48,7 @@ public enum FaultCode {
   SITE_UNREACHABLE("site-unreachable"),
   SPLIT_BRAIN("split-brain"),
   SWITCHOVER_IN_PROGRESS("switchover-in-progress"),
+  TARGET_OUT_OF_DATE("target-out-of-date"),
   WAITING_FOR_ACK("waiting-for-ack"),
   WRITES_SUSPENDED("writes-suspended");
 

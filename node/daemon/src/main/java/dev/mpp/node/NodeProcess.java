@@ -37,6 +37,7 @@ import dev.mpp.node.operator.ShutdownCoordinator;
 import dev.mpp.node.operator.SystemdNotifier;
 import dev.mpp.node.peers.PeerExchange;
 import dev.mpp.node.poll.SystemTime;
+import dev.mpp.node.publish.Publishers;
 import dev.mpp.node.reload.ConfigReloader;
 import dev.mpp.node.reload.LocalServerRegistry;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -88,6 +89,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -313,6 +315,8 @@ final class NodeProcess implements AutoCloseable {
     List<MetricSamples.Source> metricSources = new ArrayList<>(List.of(rejected));
     metricSources.add(samples -> serverProfiles.collectMetrics(node.requireSnapshot(), samples));
     dns.ifPresent(d -> metricSources.add(d::collectMetrics));
+    Publishers publishers = registerForClose(new Publishers(node));
+    metricSources.add(publishers::collectMetrics);
     tls.ifPresent(
         site -> metricSources.add(samples -> CertificateMonitor.collectMetrics(site, samples)));
     HttpWiring http =
@@ -349,6 +353,7 @@ final class NodeProcess implements AutoCloseable {
       registerForClose(dns.get()).start();
     }
 
+    publishers.configure(config);
     ConfigReloader.Components reloadTargets =
         new ConfigReloader.Components(
             siteSettings,
@@ -358,6 +363,7 @@ final class NodeProcess implements AutoCloseable {
             dns.map(d -> d.responder),
             notifier,
             hooks,
+            publishers,
             next -> PeerWiring.updatePeers(next, leaseStore, exchange),
             exchange::fetchPeerConfigurations);
     ConfigReloader reloader = new ConfigReloader(configSource, node, reloadTargets);
@@ -369,6 +375,7 @@ final class NodeProcess implements AutoCloseable {
           messages.addAll(rejoins.alarms());
           messages.addAll(notifier.warnings());
           messages.addAll(hooks.alarms());
+          messages.addAll(publishers.alarms());
           reloader.warning().ifPresent(messages::add);
           dns.ifPresent(d -> messages.addAll(d.alarms()));
           tls.flatMap(site -> CertificateMonitor.warning(site, time)).ifPresent(messages::add);
@@ -384,7 +391,11 @@ final class NodeProcess implements AutoCloseable {
             checkpoints,
             timingRecorder,
             alarms,
-            () -> dns.map(NodeDns::outboundStatusLines).orElse(List.of()),
+            () ->
+                Stream.concat(
+                        publishers.statusLines().stream(),
+                        dns.stream().flatMap(d -> d.outboundStatusLines().stream()))
+                    .toList(),
             peers.createMembershipManager(leaseStore),
             shutdown,
             serverProfiles,

@@ -59,6 +59,15 @@ public abstract class PeriodicWorker implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns the retry delay, which doubles with each failure up to the maximum.
+   *
+   * @param previousFailures consecutive failures before the latest one
+   */
+  protected static long backoffNanos(int previousFailures, long initialMillis, long maxMillis) {
+    return Math.min(initialMillis << Math.min(previousFailures, 20), maxMillis) * 1_000_000;
+  }
+
   protected final boolean isClosed() {
     return closed;
   }

@@ -126,7 +126,7 @@ public final class StatusCommand extends Subcommand.WithOutput {
         appendPeerInstance(reply.getPeerInstance());
       }
       StatusSummary.deploymentWarnings(reply).forEach(page::warning);
-      reply.getOutboundDnsList().forEach(text -> page.paragraph(0, text));
+      reply.getPublishersList().forEach(text -> page.paragraph(0, text));
     }
 
     /**

@@ -97,7 +97,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setInsecure(snapshot.insecure())
             .addAllAlarms(control.alarms())
             .addAllNodes(control.nodes())
-            .addAllOutboundDns(control.outboundDnsStatus())
+            .addAllPublishers(control.publisherStatus())
             .setLastEventSequence(snapshot.lastEventSequence());
     builder
         .getLeaseStoreBuilder()

@@ -54,6 +54,7 @@ public final class ConfigKeys {
           "dashboard",
           "https",
           "tokens",
+          "publish",
           ConfigKey.INLINE);
 
   /** Cached because reflection creates new component objects on every call. */
@@ -158,6 +159,11 @@ public final class ConfigKeys {
   /** Returns every key except those that name the node or its local files. */
   public static Map<String, Value> flattenPortable(MppConfig config) {
     return flatten(config, Set.of("site", "instance", "data-dir", "tls", "https", "tokens"));
+  }
+
+  /** Compares two blocks. Unlike {@code equals}, treats secrets from the same source as equal. */
+  public static boolean haveSameValues(Record first, Record second) {
+    return canonicalForm(first).equals(canonicalForm(second));
   }
 
   /** Returns a hash of all settings, including those that may differ between sites. */
@@ -275,6 +281,7 @@ public final class ConfigKeys {
       case ServiceConfig s -> s.name();
       case ServiceConfig.ServiceSite s -> s.site();
       case CheckpointsConfig c -> c.site();
+      case PublishConfig p -> p.name();
       default -> null;
     };
   }

@@ -31,6 +31,7 @@ import java.util.Optional;
  * @param checkpoints at most one entry per site
  * @param profiles probe profiles by name
  * @param dns empty if the deployment serves no DNS
+ * @param publish the proxies and key-value stores to keep up to date
  * @param messages notification targets and hooks
  */
 public record MppConfig(
@@ -53,6 +54,7 @@ public record MppConfig(
     @ConfigKey("checkpoints") List<CheckpointsConfig> checkpoints,
     @ConfigKey("profiles") Map<String, CheckpointsConfig.Profile> profiles,
     @ConfigKey("dns") Optional<DnsConfig> dns,
+    @ConfigKey("publish") List<PublishConfig> publish,
     @ConfigKey(ConfigKey.INLINE) NotifyConfig messages) {
 
   /** Returns this node's site with this instance's address. */
@@ -100,7 +102,8 @@ public record MppConfig(
   /**
    * Returns a fingerprint of the deployment-wide settings after applying defaults, independent of
    * file layout. Excludes {@link #site}, {@link #instance}, {@link #dataDir}, {@link #journal},
-   * {@link #tls}, {@link #dashboard}, {@link #https}, {@link #tokens} and {@link #messages}.
+   * {@link #tls}, {@link #dashboard}, {@link #https}, {@link #tokens}, {@link #publish} and {@link
+   * #messages}.
    *
    * @return 16 hexadecimal digits, identical on every platform and Java version
    */

@@ -33,6 +33,7 @@ final class SchemaKeys {
             serverKeys(),
             checkpointKeys(),
             dnsKeys(),
+            publishKeys(),
             notificationKeys(),
             hookKeys())
         .flatMap(List::stream)
@@ -1282,6 +1283,174 @@ final class SchemaKeys {
             NoDefault.REQUIRED,
             Restart.YES,
             "the TSIG key that signs the updates"));
+  }
+
+  private static List<Key> publishKeys() {
+    return List.of(
+        key(
+            "publish",
+            Structure.BLOCK_LIST,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the proxies and key-value stores that MPP keeps pointed at the ACTIVE "
+                + "server (docs/concepts/publishers.md)"),
+        key(
+            "publish[].name",
+            Format.NAME,
+            NoDefault.REQUIRED_UNIQUE,
+            Restart.NO,
+            "the target's name in status output and metrics"),
+        key(
+            "publish[].kind",
+            oneOf("haproxy", "proxysql", "consul", "etcd", "redis"),
+            NoDefault.REQUIRED,
+            Restart.NO,
+            "the target's software; use `redis` for Valkey too"),
+        key(
+            "publish[].service",
+            Format.SERVICE,
+            NoDefault.REQUIRED,
+            Restart.NO,
+            "the service to publish"),
+        key(
+            "publish[].sites",
+            new ListOf(Format.SITE),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the sites whose nodes update this target; if unset, all sites do, "
+                + "including witnesses"),
+        key(
+            "publish[].address",
+            new ListOf(Format.HOST_PORT),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the target's HOST:PORT, required unless `socket` is set. Consul, etcd and "
+                + "Redis accept several members of one cluster, which MPP tries in turn"),
+        key(
+                "publish[].socket",
+                Format.PATH,
+                NoDefault.OPTIONAL,
+                Restart.NO,
+                "the Unix socket of the runtime API on the node's own host")
+            .onlyFor("haproxy"),
+        key(
+            "publish[].route-to",
+            oneOf("servers", "addresses"),
+            new Literal("servers"),
+            Restart.NO,
+            "whether to publish the ACTIVE server as written in its pool, or the ACTIVE"
+                + " site's `addresses`"),
+        key(
+            "publish[].deadline",
+            new Range(Unit.DURATION, "100ms", "1m"),
+            new Literal("2s"),
+            Restart.NO,
+            "the timeout for one read or update, including the connection and the login"),
+        key(
+            "publish[].tls",
+            Structure.BLOCK,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "enables TLS and verifies that the target's certificate matches `address`; "
+                + "`tls: {}` uses Java's trust store"),
+        key(
+            "publish[].tls.ca",
+            Format.PEM_FILE,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the CA of the target's certificate"),
+        key(
+            "publish[].tls.certificate",
+            Format.PEM_FILE,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the client certificate, if the target requires one"),
+        key(
+            "publish[].tls.key",
+            Format.FILE,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the client certificate's private key, in unencrypted PKCS #8 format"),
+        key(
+                "publish[].user",
+                Format.TEXT,
+                NoDefault.OPTIONAL,
+                Restart.NO,
+                "the account at the target; required for ProxySQL")
+            .onlyFor("proxysql", "etcd", "redis"),
+        key(
+                "publish[].password",
+                SecretType.SECRET,
+                NoDefault.OPTIONAL,
+                Restart.NO,
+                "the password of `user`, or of Redis's default user")
+            .onlyFor("proxysql", "etcd", "redis"),
+        key("publish[].token", SecretType.SECRET, NoDefault.OPTIONAL, Restart.NO, "the ACL token")
+            .onlyFor("consul"),
+        key(
+                "publish[].drain",
+                Format.FLAG,
+                new Literal("true"),
+                Restart.NO,
+                "whether the proxy holds new work during a planned switchover; HAProxy "
+                    + "needs version 3.0 or later")
+            .onlyFor("haproxy", "proxysql"),
+        key(
+                "publish[].backend",
+                Format.TEXT,
+                new Derived("the service name"),
+                Restart.NO,
+                "the `backend` or `listen` section for writes")
+            .onlyFor("haproxy"),
+        key(
+                "publish[].frontend",
+                Format.TEXT,
+                new Derived("the backend"),
+                Restart.NO,
+                "the `frontend` or `listen` section that holds new connections")
+            .onlyFor("haproxy"),
+        key(
+                "publish[].writer-hostgroup",
+                new Range(Unit.INTEGER, "0", "999999999"),
+                NoDefault.REQUIRED,
+                Restart.NO,
+                "the hostgroup for writes")
+            .onlyFor("proxysql"),
+        key(
+                "publish[].reader-hostgroup",
+                new Range(Unit.INTEGER, "0", "999999999"),
+                NoDefault.REQUIRED,
+                Restart.NO,
+                "the hostgroup from which MPP copies a new writer's settings")
+            .onlyFor("proxysql"),
+        key(
+                "publish[].key",
+                Format.TEXT,
+                new Derived("mysql/master/SERVICE; for redis, mysql:master:SERVICE"),
+                Restart.NO,
+                "the key for the ACTIVE server's HOST:PORT, and the prefix of the other " + "keys")
+            .onlyFor("consul", "etcd", "redis"),
+        key(
+                "publish[].datacenter",
+                Format.TEXT,
+                NoDefault.OPTIONAL,
+                Restart.NO,
+                "the datacenter; if unset, the agent's own")
+            .onlyFor("consul"),
+        key(
+                "publish[].channel",
+                Format.TEXT,
+                new Derived("the key"),
+                Restart.NO,
+                "the channel on which MPP announces a new ACTIVE server")
+            .onlyFor("redis"),
+        key(
+                "publish[].database",
+                new Range(Unit.INTEGER, "0", "65535"),
+                new Literal("0"),
+                Restart.NO,
+                "the database number")
+            .onlyFor("redis"));
   }
 
   private static List<Key> notificationKeys() {

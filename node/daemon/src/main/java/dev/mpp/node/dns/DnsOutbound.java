@@ -97,12 +97,12 @@ public final class DnsOutbound implements AutoCloseable {
     }
     zone.ifPresent(workers::add);
     workers.addAll(notifiers);
-    workers.addAll(this.pushes);
   }
 
   /** Starts the worker threads. */
   public void start() {
     workers.forEach(OutboundDnsWorker::start);
+    pushes.forEach(PushWorker::start);
   }
 
   /** Schedules a DNS NOTIFY of the new zone serial to every secondary name server. */
@@ -121,7 +121,7 @@ public final class DnsOutbound implements AutoCloseable {
     Optional<Runnable> published = zone.map(z -> z.onSnapshot(next));
     return () -> {
       published.ifPresent(Runnable::run);
-      pushes.forEach(OutboundDnsWorker::wake);
+      pushes.forEach(PushWorker::wake);
     };
   }
 
@@ -135,7 +135,10 @@ public final class DnsOutbound implements AutoCloseable {
 
   /** Returns the alarms of failing workers. */
   public List<String> alarms() {
-    return workers.stream().flatMap(worker -> worker.alarm().stream()).toList();
+    return Stream.concat(
+            workers.stream().map(OutboundDnsWorker::alarm), pushes.stream().map(PushWorker::alarm))
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   public void collectMetrics(MetricSamples samples) {
@@ -145,17 +148,13 @@ public final class DnsOutbound implements AutoCloseable {
           samples.withLabel("server", OutboundDnsWorker.formatServer(n.server));
       n.collectMetrics("mpp_dns_notify", help, ZoneNotify.Result.values(), serverSamples);
     }
-    for (PushWorker p : pushes) {
-      String help = "Dynamic updates of other servers by result";
-      MetricSamples serverSamples =
-          samples.withLabel("server", OutboundDnsWorker.formatServer(p.target.server()));
-      p.collectMetrics("mpp_dns_push", help, PushWorker.Result.values(), serverSamples);
-    }
+    pushes.forEach(push -> push.collectMetrics(samples));
   }
 
   /** Stops the threads without waiting for messages in flight. */
   @Override
   public void close() {
     workers.forEach(OutboundDnsWorker::close);
+    pushes.forEach(PushWorker::close);
   }
 }

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Base class for workers that update other name servers from their own thread, with result counters
- * and exponential backoff.
+ * Base class for workers that keep secondary name servers up to date from their own thread, with
+ * result counters.
  */
 abstract class OutboundDnsWorker extends PeriodicWorker {
   /** The time between steps while no work is pending. */
@@ -32,15 +32,6 @@ abstract class OutboundDnsWorker extends PeriodicWorker {
   @Override
   protected final Duration runOnce() {
     return Duration.ofMillis(step());
-  }
-
-  /**
-   * Returns the retry delay, which doubles with each failure up to the maximum.
-   *
-   * @param previousFailures consecutive failures before the latest one
-   */
-  static long backoffNanos(int previousFailures, long initialMillis, long maxMillis) {
-    return Math.min(initialMillis << Math.min(previousFailures, 20), maxMillis) * 1_000_000;
   }
 
   final void recordResult(Enum<?> result) {

@@ -59,7 +59,7 @@ public record LocalNodeControl(
     CheckpointControl checkpoints,
     FailoverTimingRecorder timings,
     Supplier<List<String>> otherWarnings,
-    Supplier<List<String>> outboundDns,
+    Supplier<List<String>> publishers,
     RaftMembershipManager membership,
     ShutdownCoordinator shutdown,
     StandbyReadiness.ProfileSource serverProfiles,
@@ -259,8 +259,8 @@ public record LocalNodeControl(
   }
 
   @Override
-  public List<String> outboundDnsStatus() {
-    return outboundDns.get();
+  public List<String> publisherStatus() {
+    return publishers.get();
   }
 
   @Override

@@ -19,6 +19,7 @@ import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.loop.ServerStatePersistence;
 import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.peers.PeerConfiguration;
+import dev.mpp.node.publish.Publishers;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.DnsSettings;
 import dev.mpp.node.wiring.RunningCheckpoints;
@@ -82,6 +83,7 @@ public final class ConfigReloader implements ConfigControl {
       Optional<DnsResponder> dns,
       Notifier notifier,
       RoleHooks hooks,
+      Publishers publishers,
       Consumer<MppConfig> updatePeers,
       Supplier<List<PeerConfiguration>> peers) {}
 
@@ -181,6 +183,7 @@ public final class ConfigReloader implements ConfigControl {
       components.checkpoints().replaceWith(probes);
     }
     components.notifier().configure(next.messages());
+    components.publishers().configure(next);
     components
         .dns()
         .ifPresent(

@@ -229,7 +229,7 @@ public final class FakeNodeControl implements NodeControl {
   }
 
   @Override
-  public List<String> outboundDnsStatus() {
+  public List<String> publisherStatus() {
     return List.of();
   }
 

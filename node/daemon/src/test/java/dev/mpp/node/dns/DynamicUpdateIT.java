@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.dns.transfer.TsigKey;
+import dev.mpp.node.reconcile.Reconciler;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,11 +99,11 @@ class DynamicUpdateIT {
 
   /** Retries up to 50 steps, because individual steps may fail on a slow machine. */
   private static void stepUntilConfirmed(PushWorker worker) throws InterruptedException {
-    long before = worker.count(PushWorker.Result.CONFIRMED);
-    for (int i = 0; i < 50 && worker.count(PushWorker.Result.CONFIRMED) == before; i++) {
-      worker.step();
+    long before = worker.count(Reconciler.Result.CONFIRMED);
+    for (int i = 0; i < 50 && worker.count(Reconciler.Result.CONFIRMED) == before; i++) {
+      worker.runOnce();
     }
-    assertTrue(worker.count(PushWorker.Result.CONFIRMED) > before, worker.statusLine());
+    assertTrue(worker.count(Reconciler.Result.CONFIRMED) > before, worker.statusLine());
   }
 
   @ParameterizedTest
@@ -125,8 +126,8 @@ class DynamicUpdateIT {
     // A former holder that has not noticed the failover reads the newer epoch and changes nothing.
     snapshot.set(active(SITE1, 7).snapshot());
     PushWorker former = worker(NAME, false, KEY);
-    former.step();
-    assertEquals(1, former.count(PushWorker.Result.BLOCKED));
+    former.runOnce();
+    assertEquals(1, former.count(Reconciler.Result.BLOCKED));
     assertContains(former.statusLine(), "newer than this site's 7");
     assertEquals("5 203.0.113.2", server.lookup(NAME, Type.A));
   }
@@ -171,13 +172,13 @@ class DynamicUpdateIT {
 
     snapshot.set(active(SITE1, 7).leaseEnd(NOW_NANOS).snapshot());
     PushWorker expiredHolder = worker(NAME, true, KEY);
-    expiredHolder.step();
+    expiredHolder.runOnce();
     assertContains(expiredHolder.statusLine(), "not currently responsible for updates");
     assertEquals("5 198.51.100.1", server.lookup(NAME, Type.A));
 
     snapshot.set(active(SITE1, 7).withPoolHealth(dev.mpp.core.model.HealthLevel.FAIL).snapshot());
     PushWorker keeping = worker(NAME, false, KEY);
-    keeping.step();
+    keeping.runOnce();
     assertEquals("5 198.51.100.1", server.lookup(NAME, Type.A));
     stepUntilConfirmed(worker(NAME, true, KEY));
     assertEquals("NOERROR", server.lookup(NAME, Type.A).replace("NXDOMAIN", "NOERROR"));
@@ -192,14 +193,14 @@ class DynamicUpdateIT {
     updateTimeout = Duration.ofSeconds(5);
     start(program);
     PushWorker alias = worker("alias." + ZONE, false, KEY);
-    alias.step();
+    alias.runOnce();
     assertContains(alias.statusLine(), "is a CNAME on that name server");
     var wrong = TsigKey.parse("test.key hmac-sha256 YW5vdGhlciBzZWNyZXQgb2YgYSB0ZXN0LCBsb25nLg==");
     var unknown = TsigKey.parse("other.key hmac-sha256 " + NameServerProcess.SECRET);
     for (TsigKey key : List.of(wrong, unknown)) {
       PushWorker worker = worker(NAME, false, key);
-      worker.step();
-      assertEquals(1, worker.count(PushWorker.Result.FAILED));
+      worker.runOnce();
+      assertEquals(1, worker.count(Reconciler.Result.FAILED));
       assertContains(worker.statusLine(), "not confirmed: the server returned");
     }
     PushPlan.Update update = new PushPlan.Update(Optional.empty(), new EpochMark(7, 1, "site1"));
@@ -216,7 +217,7 @@ class DynamicUpdateIT {
 
     snapshot.set(active(SITE1, 7).seenBy(SITE2).snapshot());
     List<PushWorker> standbys = List.of(worker(NAME, false, KEY), worker(NAME, false, wrong));
-    standbys.forEach(PushWorker::step);
+    standbys.forEach(PushWorker::runOnce);
     nowNanos += 6 * SECOND_NANOS;
     assertEquals(Optional.empty(), standbys.getFirst().alarm());
     assertContains(standbys.getLast().alarm().orElseThrow(), "would fail here after a failover");

@@ -13,6 +13,7 @@ import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MySqlConfig.ConfiguredPath;
 import dev.mpp.node.config.NotifyConfig;
+import dev.mpp.node.config.PublishConfig;
 import dev.mpp.node.config.Secret;
 import dev.mpp.tls.TlsFiles;
 import java.lang.reflect.Constructor;
@@ -103,6 +104,8 @@ final class ConfigVariants {
       case Class<?> c when c == NotifyConfig.DeliveryMethod.class ->
           List.of(
               new NotifyConfig.Command(List.of("/one")), new NotifyConfig.Command(List.of("/two")));
+      case Class<?> c when c == PublishConfig.Settings.class ->
+          List.of(new PublishConfig.Etcd("first"), new PublishConfig.Etcd("second"));
       case Class<?> c when c == PoolConfig.class -> List.of(pool("10.0.0.1"), pool("10.0.0.2"));
       case Class<?> c when c == ServerAddress.class ->
           List.of(ServerAddress.parse("10.0.1.1"), ServerAddress.parse("10.0.1.2"));

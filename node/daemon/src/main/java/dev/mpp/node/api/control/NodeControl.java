@@ -137,9 +137,10 @@ public interface NodeControl {
   List<String> alarms();
 
   /**
-   * Describes the updates sent to other name servers and their confirmation status. Never blocks.
+   * Describes the updates sent to proxies, key-value stores and name servers, and their
+   * confirmation status. Never blocks.
    */
-  List<String> outboundDnsStatus();
+  List<String> publisherStatus();
 
   ConfigControl configuration();
 

@@ -114,6 +114,7 @@ final class ConfigReader {
     overrides.put("profiles", profiles);
     overrides.put("checkpoints", readCheckpoints(profiles));
     overrides.put("dns", readDns());
+    overrides.put("publish", PublishConfigReader.read(root));
     overrides.put(
         ConfigKey.INLINE,
         root.toRecord(NotifyConfig.class, Map.of("notify", readNotificationTargets()))

@@ -1,0 +1,10 @@
+# Add this to mpp.yml on every node, then run `mpp reload --all`. See docs/how-to/consul.md.
+publish:
+  - name: consul
+    kind: consul
+    service: db.example.com
+    address: [10.1.0.30:8501, 10.2.0.30:8501, 10.3.0.30:8501]
+    token-file: secrets/consul
+    tls: {ca: tls/consul-ca.pem}
+    # The default is mysql/master/SERVICE. Use orchestrator's cluster alias to keep existing templates.
+    key: mysql/master/orders

@@ -1,0 +1,12 @@
+# Add this to mpp.yml on every node, then run `mpp reload --all`. See docs/how-to/redis.md.
+publish:
+  - name: redis
+    kind: redis
+    service: db.example.com
+    address: 10.1.0.30:6379
+    user: mpp
+    password-file: secrets/redis
+    tls: {ca: tls/redis-ca.pem}
+    # Both default to mysql:master:SERVICE.
+    key: mysql:master:orders
+    channel: mysql:master:orders

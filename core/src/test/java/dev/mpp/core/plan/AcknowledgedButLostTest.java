@@ -722,6 +722,40 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   }
 
   @Test
+  void reportsNoLossWhenFencedServerCrashes() {
+    fenceAndReleaseAtB();
+    receiveViewOfCrashedServerAtB(stopped("0-1-10"));
+    assertContains(forceTakeover(), "was confirmed fenced");
+  }
+
+  /**
+   * The server may have committed between its second promotion and its crash, without being polled.
+   */
+  @Test
+  void reportsUnknownLossWhenServerCrashesDuringItsNextPromotion() {
+    fenceAndReleaseAtB();
+    claim(nextOriginOfB());
+    nowNanos += 100 * MS;
+    receiveViewOfB(true, ServerState.STANDBY, stopped("0-1-10"));
+    nowNanos += 100 * MS;
+    release(nextOriginOfB());
+    nowNanos += 100 * MS;
+    receiveViewOfCrashedServerAtB(stopped("0-1-10"));
+    assertContains(forceTakeover(), "any later commits are unknown");
+  }
+
+  /** Lets B serve without an in-sync replica and step down at a position that this site has. */
+  private void fenceAndReleaseAtB() {
+    becomeStandby(replica("0-1-10"));
+    makeActive(nextOriginOfB(), B);
+    nowNanos += 100 * MS;
+    receiveViewOfB(true, ServerState.ACTIVE, writable("0-1-10"));
+    receiveViewOfB(true, ServerState.STANDBY, stopped("0-1-10"));
+    release(nextOriginOfB());
+    nowNanos += 100 * MS;
+  }
+
+  @Test
   void reportsLossWhenOperatorPromotesBackup() {
     becomeActive();
     runRounds(1, "0-1-50000", inSyncReplica());

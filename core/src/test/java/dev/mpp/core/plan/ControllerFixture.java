@@ -22,13 +22,16 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -437,8 +440,36 @@ public abstract class ControllerFixture {
       FactsBuilder facts,
       ServerAddress server,
       SiteView.ViewId seenView) {
-    var serverViews =
-        List.of(SiteFixtures.serverView(server, serverState, facts, ++viewSequence, seenView));
+    receiveViewOfB(
+        eligible,
+        facts,
+        SiteFixtures.serverView(server, serverState, facts, ++viewSequence, seenView));
+  }
+
+  /** Delivers a view in which B's server refuses connections and shows its last known facts. */
+  void receiveViewOfCrashedServerAtB(FactsBuilder lastFacts) {
+    receiveViewOfB(
+        false,
+        lastFacts,
+        new SiteView.ServerView(
+            REMOTE_SERVER,
+            ServerType.PRIMARY,
+            4,
+            HealthLevel.FAIL,
+            HealthLevel.FAIL,
+            ServerState.FAILED_OFFLINE,
+            "",
+            ++viewSequence,
+            0,
+            Optional.of(lastFacts.build()),
+            Optional.empty(),
+            Optional.of(PollFailure.REFUSED),
+            HealthCause.NONE,
+            SiteView.ViewId.NONE));
+  }
+
+  private void receiveViewOfB(boolean eligible, FactsBuilder facts, SiteView.ServerView server) {
+    var serverViews = List.of(server);
     var best = Optional.of(facts.build().executed());
     long advance = eligible ? facts.build().progress() : -1;
     String reason = eligible ? "ready to take over" : "its disk is full";

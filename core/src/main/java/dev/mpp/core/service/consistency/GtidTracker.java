@@ -167,6 +167,15 @@ public final class GtidTracker {
    */
   private long lastPromotionAtNanos = LeaseClock.NEVER;
 
+  /** The latest epoch in which the lease store showed a confirmed ACTIVE server. */
+  private long lastServedEpoch;
+
+  /** Whether the last ACTIVE site holds the lease in an epoch that has no confirmed server yet. */
+  private boolean promotingAgain;
+
+  /** The last time at which {@link #promotingAgain} may have been true. */
+  private long promotingAgainAtNanos = LeaseClock.NEVER;
+
   /** Set while a server has fewer transactions than it had while ACTIVE. */
   private @Nullable OlderCopy olderCopy;
 
@@ -303,6 +312,7 @@ public final class GtidTracker {
     }
     lastEpoch = entry.epoch();
     wasServing = entry.serving();
+    trackRepeatedPromotion(entry, step);
     writesStoppedAtNanos =
         writesStoppedAtNanos < lease.caughtUpAtNanos() ? LeaseClock.NEVER : writesStoppedAtNanos;
     if (!lease.holdsLease(step.nowNanos())) {
@@ -346,7 +356,7 @@ public final class GtidTracker {
     // During replay, the lease entry names writers of the past.
     if (olderCopy == null && lease.isCaughtUp() && (last == null || !last.site().equals(site))) {
       findFencedLastWriter(usable)
-          .ifPresent(observation -> recordPosition(observation, true, step));
+          .ifPresent(observation -> recordReadOnlyPosition(observation, step));
     }
     lastActiveVisible =
         last != null && usable.removeIf(observation -> observation.address().equals(last.server()));
@@ -443,9 +453,41 @@ public final class GtidTracker {
     if (copy != null) {
       olderCopy = copy;
     } else if (sameServer && readOnly && !(last.fenced() && observation.isIoThreadStarted())) {
-      recordPosition(observation, true, step);
+      recordReadOnlyPosition(observation, step);
     }
     return false;
+  }
+
+  private void trackRepeatedPromotion(LeaseEntry entry, StepContext step) {
+    if (promotingAgain) {
+      promotingAgainAtNanos = step.nowNanos();
+    }
+    if (entry.serving()) {
+      lastServedEpoch = entry.epoch();
+    }
+    promotingAgain =
+        entry.epoch() > lastServedEpoch
+            && entry.holder().isPresent()
+            && entry.holder().equals(entry.lastActiveSite());
+  }
+
+  /**
+   * Records the position of a former ACTIVE server that was read-only at its last successful poll.
+   * If later polls have failed, the view repeats old facts, and the server may have been promoted
+   * and have committed in between. The position is then final only if it already was, and no
+   * promotion can have followed.
+   */
+  private void recordReadOnlyPosition(ServerObservation observation, StepContext step) {
+    ActivePosition last = positionHistory.peekLast();
+    if (observation.pollFailure().isEmpty()) {
+      recordPosition(observation, true, step);
+    } else if (last == null || !last.server().equals(observation.address())) {
+      recordPosition(positionHistory, observation, LeaseClock.NEVER, false);
+    } else if (!last.executed().equals(observation.requireFacts().executed())) {
+      recordPosition(positionHistory, observation, last.earliestSentAtNanos(), false);
+    } else if (last.earliestSentAtNanos() < promotingAgainAtNanos) {
+      positionHistory.addLast(positionHistory.removeLast().asUnfenced());
+    }
   }
 
   /**

@@ -41,6 +41,7 @@ nav:
       - concepts/dns.md
       - concepts/publishers.md
       - concepts/failover.md
+      - concepts/traffic-drain.md
       - concepts/guarantees.md
       - concepts/security.md
       - concepts/glossary.md
@@ -171,6 +172,7 @@ nav:
       - reference/configuration.md
       - reference/grpc-api.md
       - reference/http-api.md
+      - reference/routing-api.md
       - reference/metrics.md
       - reference/events.md
       - reference/supported-versions.md

@@ -20,6 +20,8 @@ final class SwitchoverFaults {
   /** The switchover's progress according to the data sites' journals (ADR 11). */
   enum Phase {
     CATCH_UP("switchover (?:\\S+ )?(?:\\S+ -> )?CATCH_UP"),
+    /** Occurs only in the run that targets it, which registers a router. */
+    DRAIN_TRAFFIC("switchover \\S+ DRAIN_TRAFFIC —"),
     FENCE("switchover (?:\\S+ )?(?:\\S+ -> )?FENCE"),
     HANDOVER("switchover (?:\\S+ )?(?:\\S+ -> )?HANDOVER"),
     /** The target site claims the lease. */
@@ -53,8 +55,12 @@ final class SwitchoverFaults {
     Phase phase = atPhaseStart ? Phase.values()[scene.runIndex()] : Phase.CATCH_UP;
     int delayMillis = atPhaseStart ? 0 : new Random(scene.seed()).nextInt(MAX_DELAY_MILLIS);
     List<ChildProcess> commands = new ArrayList<>();
+    List<UnresponsiveRouter> routers = new ArrayList<>();
     Runnable startSwitchover =
         () -> {
+          if (phase == Phase.DRAIN_TRAFFIC) {
+            routers.add(new UnresponsiveRouter(scene.localLab(), scene.witness(0)));
+          }
           startAndAwaitPhase(scene, phase, commands);
           Waits.pause(Duration.ofMillis(delayMillis));
         };
@@ -64,7 +70,10 @@ final class SwitchoverFaults {
         fault.disconnectedSites(),
         startSwitchover,
         fault.inject(),
-        () -> commands.forEach(ChildProcess::kill));
+        () -> {
+          commands.forEach(ChildProcess::kill);
+          routers.forEach(UnresponsiveRouter::close);
+        });
   }
 
   /**

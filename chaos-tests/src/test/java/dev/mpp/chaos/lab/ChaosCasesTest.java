@@ -133,6 +133,9 @@ class ChaosCasesTest {
         List.of(Phase.CATCH_UP),
         phasesStartedBy("switchover site2 CATCH_UP — requested by root: campaign"));
     assertEquals(
+        List.of(Phase.DRAIN_TRAFFIC),
+        phasesStartedBy("switchover site2 DRAIN_TRAFFIC — holding new work"));
+    assertEquals(
         List.of(Phase.HANDOVER),
         phasesStartedBy("switchover site2 HANDOVER — the target has applied all transactions"));
     assertEquals(

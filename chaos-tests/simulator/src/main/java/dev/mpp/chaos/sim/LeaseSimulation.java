@@ -55,8 +55,14 @@ public final class LeaseSimulation {
    * @param sites 3 or 5 for Raft voters, 2 for pair mode, or 1 for a single site
    * @param minutes the simulated duration of fault injection
    * @param localReplicas whether sites have several servers even under {@code rpo: zero}
+   * @param routers whether routers take part in switchovers, which are then frequent
    */
-  public record Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas) {
+  public record Plan(
+      int sites, int minutes, BugSelection bugs, boolean localReplicas, boolean routers) {
+    public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas) {
+      this(sites, minutes, bugs, localReplicas, false);
+    }
+
     public Plan(int sites, int minutes, BugSelection bugs) {
       this(sites, minutes, bugs, false);
     }
@@ -139,6 +145,9 @@ public final class LeaseSimulation {
             skipIdleSteps,
             listener,
             independentPath);
+    if (plan.routers()) {
+      world.routers = new SimRouters(world, new SimOperator(world));
+    }
     return new LeaseSimulation(world)
         .runPhases(seed, plan.minutes(), localReplicas, replicationRandom, trace);
   }
@@ -309,6 +318,11 @@ public final class LeaseSimulation {
     while (world.time.now() < endNanos && hasNoViolations()) {
       int faultCount = 1 + random.nextInt(12);
       for (int i = 0; i < faultCount && world.time.now() < endNanos && hasNoViolations(); i++) {
+        if (world.routers != null) {
+          // The next fault strikes during or shortly after the drain.
+          world.routers.requestSwitchover(random.pick(world.services));
+          world.advance(random.nanosBetweenMillis(0, 4_000));
+        }
         faults.injectRandomFault();
         if (random.oneIn(3)) {
           operator.issueRandomCommand();
@@ -404,6 +418,9 @@ public final class LeaseSimulation {
     }
     if (findings.isEmpty() && world.deployment.memberCount() > 2) {
       findings = verifyPlannedRestarts();
+    }
+    if (findings.isEmpty() && world.routers != null) {
+      world.services.forEach(world.routers::verifyUndisturbedSwitchover);
     }
     for (String line : findings) {
       world.log("NOT HEALED: " + line);

@@ -563,6 +563,10 @@ final class SimSite {
         .adjustLeadership(world.leaseStore.leaderSeenBy(index), now())
         .ifPresent(executor::perform);
     SiteView view = null;
+    if (world.routers != null) {
+      view = current.view(now(), Map.of());
+      world.routers.onView(this, view);
+    }
     for (SimSite peer : world.sites) {
       if (peer != this
           && !peer.votingOnly

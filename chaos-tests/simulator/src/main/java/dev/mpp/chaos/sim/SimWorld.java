@@ -54,6 +54,9 @@ final class SimWorld {
   /** The injector of administrator mistakes and disk faults, or null if this run has none. */
   @Nullable SimServerFaults serverFaults;
 
+  /** The routers that take part in switchovers, or null if this run has none. */
+  @Nullable SimRouters routers;
+
   final List<SimService> services = new ArrayList<>();
   private final @Nullable List<String> trace;
   final Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();

@@ -106,6 +106,11 @@ public final class SimulateLease implements Callable<Integer> {
           "Use one to three servers per site even under rpo: zero, with replication: managed.")
   private boolean localReplicas;
 
+  @Option(
+      names = "--routers",
+      description = "Register routers at every node, and inject faults while they drain traffic.")
+  private boolean routers;
+
   @Option(names = "--story", description = "Print the trace of the first seed even if it passes.")
   private boolean printTrace;
 
@@ -162,9 +167,12 @@ public final class SimulateLease implements Callable<Integer> {
     if (seeds < 1 || minutes < 1 || threads < 1) {
       throw usageError("--seeds, --minutes and --threads must be at least 1");
     }
+    if (routers && sites == 1 && !localReplicas) {
+      throw usageError("--routers with --sites 1 requires --local-replicas");
+    }
     String name = bugName;
     if (name == null) {
-      return new LeaseSimulation.Plan(sites, minutes, BugSelection.NONE, localReplicas);
+      return new LeaseSimulation.Plan(sites, minutes, BugSelection.NONE, localReplicas, routers);
     }
     InjectedBug bug =
         InjectedBug.of(name)
@@ -176,7 +184,7 @@ public final class SimulateLease implements Callable<Integer> {
               : bug.supportsSiteCount(3) ? "3 or 5" : bug.supportsSiteCount(5) ? "5" : "2";
       throw usageError("--inject-bug %s requires --sites %s".formatted(name, other));
     }
-    return new LeaseSimulation.Plan(sites, minutes, new BugSelection(bug), localReplicas);
+    return new LeaseSimulation.Plan(sites, minutes, new BugSelection(bug), localReplicas, routers);
   }
 
   private ParameterException usageError(String message) {

@@ -225,3 +225,5 @@ nav:
           - decisions/0045-service-components.md
           - decisions/0047-server-add-and-remove.md
           - decisions/0048-online-membership-changes.md
+          - decisions/0049-operator-routing.md
+          - decisions/0050-drain-phase.md

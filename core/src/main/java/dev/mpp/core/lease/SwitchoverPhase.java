@@ -8,7 +8,7 @@ public enum SwitchoverPhase {
   DRAIN_TRAFFIC,
   FENCE,
   POSITION,
-  DRAIN,
+  APPLY,
   HANDOVER,
   /** At the target: the lease is reserved for this site, or the site is promoting its server. */
   TAKE_OVER;

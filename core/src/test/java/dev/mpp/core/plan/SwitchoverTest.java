@@ -89,7 +89,7 @@ final class SwitchoverTest extends ControllerFixture {
     assertNotProposed(Handover.class, "a poll from after the fence");
 
     pollAfter(1, stopped("0-1-12"));
-    assertEquals("DRAIN", phase());
+    assertEquals("APPLY", phase());
     assertNotProposed(Handover.class, "b has executed 10 of 12");
     receiveViewOfB("0-1-12");
     Handover h = takeProposals(Handover.class).getFirst();
@@ -211,14 +211,14 @@ final class SwitchoverTest extends ControllerFixture {
     assertEquals("POSITION", phase());
     assertNotProposed(Handover.class, "b has 10");
     poll(stopped("0-1-12"));
-    assertEquals("DRAIN", phase());
+    assertEquals("APPLY", phase());
   }
 
   @Test
   void rollsBackWhenTargetDoesNotCatchUp() {
     fenceForSwitchover();
     pollAfter(1, stopped("0-1-12"));
-    assertEquals("DRAIN", phase());
+    assertEquals("APPLY", phase());
     for (int i = 0; i < 7; i++) {
       tick(500);
       commit();

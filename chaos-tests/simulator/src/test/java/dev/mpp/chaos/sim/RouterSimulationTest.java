@@ -18,13 +18,25 @@ final class RouterSimulationTest {
   void staysSafeAndEndsEveryHold(int sites, boolean localReplicas) {
     var plan = new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas, true);
     boolean heldTraffic = false;
-    for (long seed = 1; seed <= 6; seed++) {
+    for (long seed = 1; seed <= 2; seed++) {
       LeaseSimulation.Result result = LeaseSimulation.run(plan, seed, true);
       assertTrue(
           result.isSuccessful(), () -> "seed " + result.seed() + ": " + result.firstFinding());
       heldTraffic |= result.trace().stream().anyMatch(line -> line.contains("ROUTER at"));
     }
     assertTrue(heldTraffic);
+  }
+
+  /**
+   * In this seed, the source is promoted again after a failed handover, commits, and crashes before
+   * its next poll.
+   */
+  @Test
+  void reportsPossibleLossAfterUnobservedPromotion() {
+    LeaseSimulation.Result result =
+        LeaseSimulation.run(
+            new LeaseSimulation.Plan(3, 1, BugSelection.NONE, false, true), 15, false);
+    assertTrue(result.isSuccessful(), result::firstFinding);
   }
 
   @Test

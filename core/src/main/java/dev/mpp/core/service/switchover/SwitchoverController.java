@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  *       transactions have finished. Then check the preconditions again.
  *   <li>FENCE: fence all local servers and verify it. The write pause begins.
  *   <li>POSITION: read the final position with a poll after the fence.
- *   <li>DRAIN: wait until the target's view shows that it has executed that position.
+ *   <li>APPLY: wait until the target's view shows that it has executed that position.
  *   <li>HANDOVER: pass the lease to the target. This cannot be undone.
  * </ol>
  *
@@ -364,18 +364,18 @@ public final class SwitchoverController {
     if (ownership.switchoverPhase() == SwitchoverPhase.POSITION) {
       readFinalPosition(switchover, step);
     }
-    if (ownership.switchoverPhase() == SwitchoverPhase.DRAIN) {
-      awaitDrain(switchover, step);
+    if (ownership.switchoverPhase() == SwitchoverPhase.APPLY) {
+      awaitApply(switchover, step);
     }
     if (ownership.switchoverPhase() == SwitchoverPhase.HANDOVER) {
       proposeHandover(step);
     } else if (ownership.switchoverPhase().requiresFence() && cancelReason.isEmpty()) {
       long pausedNanos = step.nowNanos() - fenceStartedAtNanos;
-      boolean draining = ownership.switchoverPhase() == SwitchoverPhase.DRAIN;
+      boolean applying = ownership.switchoverPhase() == SwitchoverPhase.APPLY;
       if (!localPool.poolHealth().ok()) {
         cancel(switchover, localPool.poolHealth().reason(), step);
       } else if (pausedNanos >= topology.service().maxSwitchoverPauseNanos()
-          || (pausedNanos >= STALL_TIMEOUT_NANOS && !draining)) {
+          || (pausedNanos >= STALL_TIMEOUT_NANOS && !applying)) {
         cancel(switchover, timeoutReason(), step);
       } else if (pausedNanos >= STALL_TIMEOUT_NANOS) {
         findTargetUnavailableReason(switchover, step)
@@ -389,7 +389,7 @@ public final class SwitchoverController {
     return switch (ownership.switchoverPhase()) {
       case FENCE -> "the fence could not be verified in time";
       case POSITION -> "the old ACTIVE server did not report its GTID position in time";
-      case NONE, CATCH_UP, DRAIN_TRAFFIC, DRAIN, HANDOVER, TAKE_OVER ->
+      case NONE, CATCH_UP, DRAIN_TRAFFIC, APPLY, HANDOVER, TAKE_OVER ->
           "the target did not confirm within switchover-pause that it had applied all"
               + " transactions";
     };
@@ -534,7 +534,7 @@ public final class SwitchoverController {
     if (server.requireFacts().isReadOnly()) {
       finalPosition = withoutGaps(server.requireFacts().executed());
       enterPhase(
-          SwitchoverPhase.DRAIN,
+          SwitchoverPhase.APPLY,
           switchover,
           "waiting for the target to reach " + finalPosition,
           step);
@@ -546,16 +546,16 @@ public final class SwitchoverController {
     return GtidSet.parse(executed.toString());
   }
 
-  private void awaitDrain(SwitchoverEntry switchover, StepContext step) {
+  private void awaitApply(SwitchoverEntry switchover, StepContext step) {
     GtidSet required = Objects.requireNonNull(finalPosition);
-    boolean drained =
+    boolean applied =
         directory
             .peerPool(switchover.target(), step)
             .filter(PoolView::eligible)
             .flatMap(PoolView::candidatePosition)
             .filter(best -> best.contains(required))
             .isPresent();
-    if (drained && cancelReason.isEmpty()) {
+    if (applied && cancelReason.isEmpty()) {
       enterPhase(
           SwitchoverPhase.HANDOVER, switchover, "the target has applied all transactions", step);
     }

@@ -82,8 +82,13 @@ public final class OperatorRequests {
       }
       case ALLOW_ASYNC ->
           client.routeTo(sites -> sites.findLeaseHolder(request.getAllowAsync().getService()));
-      case PAUSE, RESUME, PREFER, DRAIN, MAINTENANCE, RETURN, CANCEL_SWITCHOVER ->
-          client.anyActingNode();
+      case PAUSE, RESUME, PREFER, DRAIN, MAINTENANCE, RETURN -> client.anyActingNode();
+      case CANCEL_SWITCHOVER -> {
+        OperatorClient coordinator =
+            client.routeTo(
+                sites -> sites.findLocalSwitchoverSite(request.getCancelSwitchover().getService()));
+        yield coordinator == client ? client.anyActingNode() : coordinator;
+      }
       // Commands such as a takeover or a restart must never reach a node that was not selected.
       default -> client;
     };

@@ -6,6 +6,7 @@ import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.TrafficHold;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -42,6 +43,21 @@ record SiteLocator(StatusReply status, boolean prefersLocalSite) {
                     : s.getService().equalsIgnoreCase(service))
         .map(ServiceStatus::getHolder)
         .filter(holder -> !holder.isEmpty())
+        .findFirst();
+  }
+
+  /**
+   * Finds the site that is draining traffic for a switchover between its own servers. The lease
+   * store does not record such a switchover.
+   */
+  Optional<String> findLocalSwitchoverSite(String service) {
+    return status.getLocal().getTrafficHoldsList().stream()
+        .filter(hold -> service.isEmpty() || hold.getService().equalsIgnoreCase(service))
+        .filter(
+            hold ->
+                status.getServicesList().stream()
+                    .noneMatch(s -> s.getService().equals(hold.getService()) && s.hasSwitchover()))
+        .map(TrafficHold::getCoordinator)
         .findFirst();
   }
 

@@ -80,7 +80,7 @@ public final class JournalCommand extends Subcommand.WithOutput {
       names = "--kind",
       paramLabel = "KIND",
       description =
-          "Filter by kind: state, pool, fence, promotion, claim, release, switchover, lease-store,"
+          "Filter by kind: state, pool, fence, promotion, claim, release, switchover, traffic, lease-store,"
               + " member, in-sync, replication, guard, operator, rejected, certificate, instance, override,"
               + " notify, hook.")
   private String kind = "";

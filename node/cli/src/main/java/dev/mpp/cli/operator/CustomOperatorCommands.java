@@ -55,13 +55,14 @@ public final class CustomOperatorCommands {
           """
 
           Phases:
-            CATCH_UP     The target catches up while writes continue.
-            FENCE        The source becomes read-only, and writes pause.
-            POSITION     MPP reads the source's final GTID position.
-            DRAIN        The target applies the remaining transactions.
-            HANDOVER     The lease moves to the target. This cannot be rolled back.
-            TAKE_OVER    The target becomes writable.
-            ACKNOWLEDGE  All sites update their DNS answers and health checks.
+            CATCH_UP       The target catches up while writes continue.
+            DRAIN_TRAFFIC  Registered proxies and client libraries hold new work.
+            FENCE          The source becomes read-only, and writes pause.
+            POSITION       MPP reads the source's final GTID position.
+            APPLY          The target applies the remaining transactions.
+            HANDOVER       The lease moves to the target. This cannot be rolled back.
+            TAKE_OVER      The target becomes writable.
+            ACKNOWLEDGE    All sites update their DNS answers and health checks.
 
           The switchover continues if this command is interrupted or the contacted node fails. \
           Repeat the command on any node to reattach, or use --cancel before HANDOVER.
@@ -167,7 +168,7 @@ public final class CustomOperatorCommands {
                         precondition.getName(),
                         precondition.getText());
             case PHASE ->
-                "%-12s at %s: %s".formatted(phase.getName(), phase.getSite(), phase.getText());
+                "%-14s at %s: %s".formatted(phase.getName(), phase.getSite(), phase.getText());
             case END ->
                 SUCCESS_RESULTS.contains(end.getResult())
                     ? formatOutcome(end) + formatWritePause(end)

@@ -175,9 +175,9 @@ final class SwitchoverCommandTest extends CliTestBase {
     assertEquals(SITE2, request.target());
     assertEquals(7_000_000_000L, request.catchUpBudgetNanos());
     assertEquals("racks", request.reason());
-    int fence = result.out().indexOf("FENCE        at site1");
-    int takeOver = result.out().indexOf("TAKE_OVER    at site2");
-    int acknowledge = result.out().indexOf("ACKNOWLEDGE  at site2");
+    int fence = result.out().indexOf("FENCE          at site1");
+    int takeOver = result.out().indexOf("TAKE_OVER      at site2");
+    int acknowledge = result.out().indexOf("ACKNOWLEDGE    at site2");
     int done = result.out().indexOf("done: site2 is ACTIVE in epoch 8");
     assertTrue(0 < fence && fence < takeOver && takeOver < acknowledge, result.out());
     assertTrue(acknowledge < done, result.out());

@@ -58,7 +58,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
    * Time allowed after catch-up for the drain, fencing, handover, promotion and a possible lease
    * expiry.
    */
-  private static final long COMPLETION_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long COMPLETION_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** A request that the lease store does not show within this time is reported as unconfirmed. */
   private static final long COMMIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(8);
@@ -500,7 +500,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
           case "DRAIN_TRAFFIC" -> DRAIN_TRAFFIC_TEXT;
           case "FENCE" -> "fencing the source; writes pause";
           case "POSITION" -> "reading the source's final GTID position";
-          case "DRAIN" -> "the target is applying the remaining transactions";
+          case "APPLY" -> "the target is applying the remaining transactions";
           case "HANDOVER" -> "handing the lease over to the target";
           case "TAKE_OVER" -> "the target is acquiring the lease and promoting its server";
           default -> "";

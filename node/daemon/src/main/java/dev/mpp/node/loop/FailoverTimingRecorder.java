@@ -33,7 +33,7 @@ public final class FailoverTimingRecorder {
       Set.of(
           SwitchoverPhase.FENCE.name(),
           SwitchoverPhase.POSITION.name(),
-          SwitchoverPhase.DRAIN.name(),
+          SwitchoverPhase.APPLY.name(),
           SwitchoverPhase.HANDOVER.name());
 
   /** The local lease store replica may be this stale during a leader election. */

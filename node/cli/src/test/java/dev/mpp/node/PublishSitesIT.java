@@ -72,10 +72,7 @@ class PublishSitesIT extends LoopbackSitesTestBase {
     assertFalse(readMetrics().contains("target=\"dead\""));
     cliAt("a").run("--timeout 60 observe end db.example.com --reason test").assertExit(0);
     awaitPublished(primary);
-    awaitCondition(
-        TIMEOUT,
-        "b can take over",
-        () -> cliAt("a").run("switchover --to b --dry-run").exitCode() == 0);
+    awaitStatus(primary.address() + ", confirmed");
 
     primary.kill();
     awaitPublished(replica);
@@ -143,10 +140,7 @@ class PublishSitesIT extends LoopbackSitesTestBase {
 
   private void awaitPublished(ServerProcess server) {
     for (KeyValueServer store : stores.reversed()) {
-      await()
-          .atMost(TIMEOUT)
-          .pollInterval(Duration.ofMillis(500))
-          .untilAsserted(() -> assertEquals(server.address().toString(), store.get(KEY)));
+      await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> assertEquals(server.address().toString(), store.get(KEY)));
     }
   }
 }

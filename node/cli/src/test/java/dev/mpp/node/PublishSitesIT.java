@@ -140,7 +140,10 @@ class PublishSitesIT extends LoopbackSitesTestBase {
 
   private void awaitPublished(ServerProcess server) {
     for (KeyValueServer store : stores.reversed()) {
-      await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> assertEquals(server.address().toString(), store.get(KEY)));
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(500))
+          .untilAsserted(() -> assertEquals(server.address().toString(), store.get(KEY)));
     }
   }
 }

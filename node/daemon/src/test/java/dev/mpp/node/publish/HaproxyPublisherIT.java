@@ -19,8 +19,10 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -237,6 +239,30 @@ final class HaproxyPublisherIT {
     assertEquals(21, readMaxconn());
     new PublishingNode(directory, "witness", keys).route(7, 1, first).startDrain("h1").run();
     assertEquals(21, readMaxconn());
+  }
+
+  @Test
+  void racingNodesAlwaysRestoreMaxconn() throws Exception {
+    start();
+    var nodes =
+        List.of(
+            coordinator, peer, new PublishingNode(directory, "witness", keys).route(7, 1, first));
+    for (int round = 0; round < 30; round++) {
+      long epoch = 8 + round;
+      String writer = round % 2 == 0 ? second : first;
+      try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        for (PublishingNode node : nodes) {
+          threads.execute(
+              () -> {
+                node.startDrain("h" + epoch).publisher.runOnce();
+                node.route(epoch, 1, writer).run();
+              });
+        }
+      }
+      peer.confirm();
+      assertEquals(MAXCONN, readMaxconn());
+      assertRoutesTo(writer);
+    }
   }
 
   @Test

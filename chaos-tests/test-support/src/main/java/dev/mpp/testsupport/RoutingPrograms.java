@@ -19,12 +19,24 @@ import java.util.stream.Stream;
 public final class RoutingPrograms {
   private RoutingPrograms() {}
 
-  /** Returns HAProxy 3.0 or later. */
+  /**
+   * Returns HAProxy 3.0 or later. Only Debian is sure to provide it, so its absence elsewhere skips
+   * the test even in CI.
+   */
   public static Path haproxy3() {
     return find("haproxy")
         .filter(program -> !isHaproxy2(program))
         .findFirst()
-        .orElseGet(() -> reportMissing("HAProxy 3"));
+        .orElseGet(
+            () -> isDebian() ? reportMissing("HAProxy 3") : abort("HAProxy 3 is not installed"));
+  }
+
+  private static boolean isDebian() {
+    try {
+      return Files.readAllLines(Path.of("/etc/os-release")).contains("ID=debian");
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Returns HAProxy 2.x, which only older distributions have. */

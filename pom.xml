@@ -24,6 +24,7 @@
     <module>node/coordination</module>
     <module>node/daemon</module>
     <module>node/cli</module>
+    <module>client</module>
     <module>deploy</module>
     <module>chaos-tests</module>
     <module>chaos-tests/database-fixture</module>
@@ -70,12 +71,14 @@
     <grpc.version>1.85.0</grpc.version>
     <!-- The newest code generator published with a binary; its output runs on newer runtimes. -->
     <grpc-codegen.version>1.80.0</grpc-codegen.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jackson.version>2.21.9</jackson.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>6.1.1</junit.version>
     <logback.version>1.5.18</logback.version>
+    <mariadb-driver.version>4.0.0</mariadb-driver.version>
     <micronaut.version>4.10.17</micronaut.version>
     <micronaut.core.version>4.10.26</micronaut.core.version>
     <netty.version>4.2.21.Final</netty.version>
@@ -179,6 +182,11 @@
             <artifactId>protobuf-java</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.zaxxer</groupId>
+        <artifactId>HikariCP</artifactId>
+        <version>${hikaricp.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

@@ -114,6 +114,18 @@ class ArchitectureTest {
   }
 
   @Test
+  void clientLibraryUsesOnlyJdkAndHikariCp() {
+    mayUseOnly(
+        inPackages("dev.mpp.client.."),
+        "dev.mpp.client..",
+        "java..",
+        "javax.sql..",
+        "javax.net.ssl..",
+        "com.zaxxer.hikari",
+        "org.jspecify..");
+  }
+
+  @Test
   void dnsResponderHasNoMppDependencies() {
     mustNotUse(inPackages("dev.mpp.dns.."), mppClassesExcept("dev.mpp.dns.."));
   }

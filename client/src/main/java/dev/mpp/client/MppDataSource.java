@@ -1,0 +1,407 @@
+package dev.mpp.client;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.mpp.client.RoutingState.Route;
+import java.io.Closeable;
+import java.io.PrintWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.SQLNonTransientConnectionException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.logging.Logger;
+import javax.net.ssl.SSLContext;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A HikariCP connection pool that follows the ACTIVE server of an MPP service. Thread-safe.
+ *
+ * <pre>{@code
+ * HikariConfig pool = new HikariConfig();
+ * pool.setJdbcUrl("jdbc:mysql://db.example.com/shop?socketTimeout=10000");
+ * pool.setUsername("app");
+ * pool.setPassword(password);
+ * MppDataSource dataSource =
+ *     MppDataSource.builder("db.example.com")
+ *         .nodes("http://10.1.0.10:7480", "http://10.2.0.10:7480", "http://10.3.0.10:7480")
+ *         .build(pool);
+ * }</pre>
+ *
+ * <p>The pool connects to the address that the nodes report, so the JVM's DNS cache has no effect.
+ * During a planned switchover, {@link #getConnection()} waits while borrowed connections finish
+ * their work. After a switchover or failover, all connections are replaced. Statements are never
+ * retried.
+ *
+ * <p>If no node is reachable, the pool uses the last reported address, and then the host in the
+ * JDBC URL. A new connection is used only if its server has {@code read_only} turned off.
+ */
+public final class MppDataSource implements DataSource, Closeable {
+  private static final Duration FIRST_ROUTE_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration NODE_CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration UNCONFIRMED_CHECK_INTERVAL = Duration.ofMillis(500);
+  private static final long CLOSE_TIMEOUT_SECONDS = 2;
+
+  private final ConnectionTracker connections = new ConnectionTracker();
+  private final RoutingState routing;
+  private final ExecutorService executor;
+  private final ServerConnector connector;
+  private final HikariDataSource pool;
+
+  private MppDataSource(Builder builder, HikariConfig template) {
+    String threadName = "mpp-client-" + builder.service;
+    executor =
+        Executors.newCachedThreadPool(
+            task -> {
+              Thread thread = new Thread(task, threadName);
+              thread.setDaemon(true);
+              return thread;
+            });
+    routing = new RoutingState(builder.service, builder.maxHold, System::nanoTime);
+    connector =
+        new ServerConnector(template, builder.addressMapper, routing, connections, executor);
+    HikariConfig config = new HikariConfig();
+    template.copyStateTo(config);
+    config.setDataSource(connector);
+    try {
+      startWatchers(builder, watcherName(template.getPoolName()));
+      pool = new HikariDataSource(config);
+    } catch (RuntimeException e) {
+      executor.shutdownNow();
+      throw e;
+    }
+    connector.markPoolStarted();
+    Route initial = routing.route();
+    executor.execute(() -> evictAfterRouteChanges(initial));
+  }
+
+  /**
+   * Starts the configuration of a data source.
+   *
+   * @param service the service's name in {@code mpp.yml}, such as {@code db.example.com}
+   * @return a builder that needs at least {@link Builder#nodes}
+   * @throws IllegalArgumentException if the name is not a DNS name
+   */
+  public static Builder builder(String service) {
+    return new Builder(service);
+  }
+
+  /** Returns a unique name by which operators can recognize the pool. */
+  static String watcherName(@Nullable String poolName) {
+    String name = poolName == null ? "java" : poolName.replaceAll("[^\\w.-]", "-");
+    return name.substring(0, Math.min(name.length(), 50))
+        + "-"
+        + UUID.randomUUID().toString().substring(0, 8);
+  }
+
+  private void startWatchers(Builder builder, String name) {
+    HttpClient.Builder settings =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .proxy(HttpClient.Builder.NO_PROXY)
+            .connectTimeout(NODE_CONNECT_TIMEOUT);
+    if (builder.sslContext != null) {
+      settings.sslContext(builder.sslContext);
+    }
+    HttpClient http = settings.build();
+    for (URI node : builder.nodes) {
+      NodeApi api = new NodeApi(http, node, builder.service, name, builder.token);
+      executor.execute(new NodeWatcher(api, routing, connections, executor));
+    }
+    try {
+      routing.awaitFirstRoute(builder.nodes.size(), FIRST_ROUTE_TIMEOUT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Replaces idle connections early. {@link #tryBorrow} rejects any that this thread misses. */
+  private void evictAfterRouteChanges(Route initial) {
+    try {
+      Route known = initial;
+      while (!executor.isShutdown()) {
+        routing.awaitChange(known, Duration.ofMinutes(1));
+        Route current = routing.route();
+        if (current.generation() != known.generation()) {
+          pool.getHikariPoolMXBean().softEvictConnections();
+        }
+        known = current;
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Borrows a connection to the ACTIVE server. Close it promptly: a switchover waits for all
+   * borrowed connections, but only until the service's {@code switchover-drain} has passed.
+   *
+   * <p>During a switchover this method waits for up to {@link Builder#maxHold}, in addition to
+   * HikariCP's {@code connectionTimeout}. A thread that already has a connection from this data
+   * source does not wait, so nested transactions can finish.
+   *
+   * @throws SQLTransientConnectionException if no connection becomes available in time
+   * @throws SQLException if the data source is closed or the thread is interrupted
+   */
+  @Override
+  public Connection getConnection() throws SQLException {
+    try {
+      while (true) {
+        if (routing.route().holdId().isPresent()
+            && connections.countBorrowedByCurrentThread() == 0) {
+          routing.awaitRelease();
+        }
+        if (executor.isShutdown()) {
+          throw new SQLNonTransientConnectionException("the data source is closed", "08003");
+        }
+        Optional<Connection> connection = tryBorrow();
+        if (connection.isPresent()) {
+          return connection.get();
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SQLException("interrupted while waiting for a switchover to finish", e);
+    } catch (SQLTransientConnectionException timeout) {
+      SQLException cause = connector.lastFailure().orElseThrow(() -> timeout);
+      throw new SQLTransientConnectionException(
+          timeout.getMessage() + "; " + cause.getMessage(),
+          cause.getSQLState(),
+          cause.getErrorCode(),
+          cause);
+    }
+  }
+
+  /**
+   * Not supported, because all connections of a pool use the same account.
+   *
+   * @throws SQLFeatureNotSupportedException always
+   */
+  @Override
+  public Connection getConnection(String user, String password) throws SQLException {
+    throw new SQLFeatureNotSupportedException("set the user name and password in HikariConfig");
+  }
+
+  /** Returns empty if the pool's next connection is outdated, or if a hold began meanwhile. */
+  private Optional<Connection> tryBorrow() throws SQLException {
+    Connection handle = pool.getConnection();
+    Connection physical = handle.unwrap(Connection.class);
+    // Record the borrow before reading the route: either a drain sees the borrow, or this thread
+    // sees the hold.
+    long generation = connections.markBorrowed(physical, handle);
+    Route route = routing.route();
+    if (route.holdId().isPresent() && connections.countBorrowedByCurrentThread() <= 1) {
+      handle.close();
+      return Optional.empty();
+    }
+    if (generation != route.generation() || (!route.confirmed() && !recheckWritable(physical))) {
+      connections.remove(physical);
+      pool.evictConnection(handle);
+      return Optional.empty();
+    }
+    return Optional.of(handle);
+  }
+
+  /** Detects a role change while no node can report it. */
+  private boolean recheckWritable(Connection physical) {
+    try {
+      if (connections.claimCheck(physical, UNCONFIRMED_CHECK_INTERVAL)) {
+        ReadOnlyCheck.requireWritable(physical, pool.getValidationTimeout());
+      }
+      return true;
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  /** Closes all connections and unregisters from the nodes. Waiting threads get an exception. */
+  @Override
+  public void close() {
+
+    executor.shutdownNow();
+    pool.close();
+    try {
+      executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Gives access to the {@link HikariDataSource} for metrics and management. Do not borrow from
+   * that pool directly, because a switchover would not wait for those connections.
+   */
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    return type.isInstance(this) ? type.cast(this) : pool.unwrap(type);
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) throws SQLException {
+    return type.isInstance(this) || pool.isWrapperFor(type);
+  }
+
+  @Override
+  public int getLoginTimeout() throws SQLException {
+    return pool.getLoginTimeout();
+  }
+
+  @Override
+  public void setLoginTimeout(int seconds) throws SQLException {
+    pool.setLoginTimeout(seconds);
+  }
+
+  @Override
+  public @Nullable PrintWriter getLogWriter() throws SQLException {
+    return pool.getLogWriter();
+  }
+
+  @Override
+  public void setLogWriter(PrintWriter writer) throws SQLException {
+    pool.setLogWriter(writer);
+  }
+
+  @Override
+  public Logger getParentLogger() throws SQLFeatureNotSupportedException {
+    return pool.getParentLogger();
+  }
+
+  /** Configures an {@link MppDataSource}. Not thread-safe. */
+  public static final class Builder {
+    private final String service;
+    private List<URI> nodes = List.of();
+    private Duration maxHold = Duration.ofSeconds(15);
+    private UnaryOperator<String> addressMapper = UnaryOperator.identity();
+    private @Nullable SSLContext sslContext;
+    private @Nullable Supplier<String> token;
+
+    private Builder(String service) {
+      if (!service.matches("[\\w-]+(\\.[\\w-]+)*")) {
+        throw new IllegalArgumentException(
+            "the service must be a name from mpp.yml, such as db.example.com");
+      }
+      this.service = service.toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Sets the nodes to watch. All are watched at once, so list a node at every site.
+     *
+     * @param urls base URLs of the nodes' HTTP or HTTPS ports, such as {@code
+     *     http://10.1.0.10:7480}
+     * @return this builder
+     * @throws IllegalArgumentException if a URL is malformed
+     */
+    public Builder nodes(String... urls) {
+      List<URI> parsed = new ArrayList<>();
+      for (String url : urls) {
+        String base = url.strip().replaceFirst("/$", "");
+        if (!base.matches("https?://[^/?#@\\s]+")
+            || URI.create(base).getHost() == null
+            || URI.create(base).getPort() > 65_535) {
+          throw new IllegalArgumentException(
+              "node URL "
+                  + (parsed.size() + 1)
+                  + " must look like http://10.1.0.10:7480, without a path or credentials");
+        }
+        parsed.add(URI.create(base));
+      }
+      nodes = parsed.stream().distinct().toList();
+      return this;
+    }
+
+    /**
+     * Limits how long one switchover can hold connection requests, whatever the nodes report.
+     *
+     * @param limit more than zero and at most 10 minutes; the default is 15 seconds
+     * @return this builder
+     * @throws IllegalArgumentException if the limit is out of range
+     */
+    public Builder maxHold(Duration limit) {
+      if (limit.isNegative() || limit.isZero() || limit.compareTo(Duration.ofMinutes(10)) > 0) {
+        throw new IllegalArgumentException(
+            "maxHold must be more than zero and at most 10 minutes, but is " + limit);
+      }
+      maxHold = limit;
+      return this;
+    }
+
+    /**
+     * Translates reported addresses, for NAT or to match the names in the servers' certificates. By
+     * default, the addresses are used unchanged.
+     *
+     * @param mapper a thread-safe function from {@code host:port} to {@code host:port}, with IPv6
+     *     addresses in brackets
+     * @return this builder
+     */
+    public Builder addressMapper(UnaryOperator<String> mapper) {
+      addressMapper = Objects.requireNonNull(mapper, "mapper");
+      return this;
+    }
+
+    /**
+     * Sets the TLS context for {@code https} nodes. It does not affect database connections.
+     *
+     * @param context a context that trusts the nodes' certificates; the default is the JVM's
+     * @return this builder
+     */
+    public Builder sslContext(SSLContext context) {
+      sslContext = Objects.requireNonNull(context, "context");
+      return this;
+    }
+
+    /**
+     * Sets the bearer token for {@code https} nodes. The viewer role is sufficient.
+     *
+     * @param supplier a thread-safe supplier, called for every request so that the token can change
+     * @return this builder
+     */
+    public Builder token(Supplier<String> supplier) {
+      token = Objects.requireNonNull(supplier, "supplier");
+      return this;
+    }
+
+    /**
+     * Starts the data source. Waits up to three seconds for the nodes, which need not be reachable.
+     * Unless {@code initializationFailTimeout} is negative, then tries for {@code
+     * connectionTimeout} to reach a writable server.
+     *
+     * @param config the pool's settings, which are copied. The {@code jdbcUrl} must have one host,
+     *     normally the service's DNS name.
+     * @return the data source, which the caller must close
+     * @throws IllegalArgumentException if the settings are incomplete or inconsistent
+     * @throws com.zaxxer.hikari.pool.HikariPool.PoolInitializationException if the first connection
+     *     fails
+     */
+    public MppDataSource build(HikariConfig config) {
+      if (nodes.isEmpty()) {
+        throw new IllegalArgumentException("no MPP node is configured; call nodes(...)");
+      }
+      if (token != null && nodes.stream().anyMatch(node -> node.getScheme().equals("http"))) {
+        throw new IllegalArgumentException(
+            "the token would be sent unencrypted; use https node URLs or remove the token");
+      }
+      if (config.getDataSource() != null
+          || config.getDataSourceClassName() != null
+          || config.getDataSourceJNDI() != null) {
+        throw new IllegalArgumentException(
+            "set jdbcUrl instead of dataSource, dataSourceClassName or dataSourceJNDI");
+      }
+      return new MppDataSource(this, config);
+    }
+  }
+}

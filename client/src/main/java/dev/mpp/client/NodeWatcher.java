@@ -1,0 +1,102 @@
+package dev.mpp.client;
+
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Passes one node's reports to the {@link RoutingState} and tells that node when the pool has
+ * drained. Runs on its own thread until it is interrupted.
+ */
+final class NodeWatcher implements Runnable {
+  private static final System.Logger LOG = System.getLogger(NodeWatcher.class.getName());
+  private static final long MIN_RETRY_MILLIS = 100;
+  private static final long MAX_RETRY_MILLIS = 2_000;
+  private static final long DRAIN_POLL_MILLIS = 5;
+
+  private final NodeApi api;
+  private final RoutingState routing;
+  private final ConnectionTracker connections;
+  private final ExecutorService executor;
+
+  NodeWatcher(
+      NodeApi api, RoutingState routing, ConnectionTracker connections, ExecutorService executor) {
+    this.api = api;
+    this.routing = routing;
+    this.connections = connections;
+    this.executor = executor;
+  }
+
+  @Override
+  public void run() {
+    try {
+      watch();
+    } catch (InterruptedException | RejectedExecutionException closed) {
+      LOG.log(Level.DEBUG, "stopped watching MPP node {0}", api.node());
+    } finally {
+      routing.onUnreachable(api.node());
+      unregister();
+    }
+  }
+
+  private void watch() throws InterruptedException {
+    String version = "";
+    long retryMillis = 0;
+    while (!executor.isShutdown()) {
+      try {
+        RoutingReport report = api.poll(version);
+        if (retryMillis > 0) {
+          LOG.log(Level.INFO, "watching MPP node {0} again", api.node());
+        }
+        retryMillis = 0;
+        version = report.version();
+        routing.onReport(api.node(), report);
+        report.hold().ifPresent(hold -> executor.execute(() -> acknowledgeWhenDrained(hold.id())));
+      } catch (IOException e) {
+        LOG.log(
+            retryMillis == 0 ? Level.WARNING : Level.DEBUG,
+            "cannot watch MPP node {0}, retrying in the background: {1}",
+            api.node(),
+            e.toString());
+        version = "";
+        routing.onUnreachable(api.node());
+        retryMillis = Math.min(MAX_RETRY_MILLIS, Math.max(MIN_RETRY_MILLIS, 2 * retryMillis));
+        Thread.sleep(retryMillis);
+      }
+    }
+  }
+
+  private void acknowledgeWhenDrained(String holdId) {
+    try {
+      while (routing.route().holdId().equals(Optional.of(holdId))) {
+        if (connections.isAnyBorrowed()) {
+          Thread.sleep(DRAIN_POLL_MILLIS);
+          continue;
+        }
+        try {
+          api.acknowledge(holdId);
+          return;
+        } catch (IOException e) {
+          LOG.log(Level.DEBUG, "cannot acknowledge the drain to MPP node " + api.node(), e);
+          Thread.sleep(MIN_RETRY_MILLIS);
+        }
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Spares the next switchover the wait for a watcher that no longer exists. */
+  private void unregister() {
+    Thread.interrupted(); // The interrupt that stopped this watcher must not cancel the request.
+    try {
+      api.unregister();
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "cannot unregister from MPP node " + api.node(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

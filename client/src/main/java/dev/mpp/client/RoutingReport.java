@@ -1,0 +1,111 @@
+package dev.mpp.client;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.regex.Pattern;
+
+/**
+ * One node's answer from the routing endpoint (docs/reference/routing-api.md).
+ *
+ * @param version identifies the answer in the next request to the same node
+ * @param sequence orders the destinations within an epoch
+ * @param writable whether the node has current evidence that the destination accepts writes
+ */
+record RoutingReport(
+    String version,
+    long epoch,
+    long sequence,
+    Destination destination,
+    boolean writable,
+    Optional<Hold> hold) {
+  private static final Pattern IDENTIFIER = Pattern.compile("[\\w.~-]+");
+
+  /** Addresses become part of a JDBC URL, where any other character could set a driver option. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("([\\w.-]+|\\[[\\p{XDigit}:.]+]):\\d{1,5}");
+
+  /**
+   * The location of the ACTIVE server, as lists of {@code host:port}. Both are empty if it is
+   * unknown.
+   *
+   * @param servers the server itself, which can change behind an unchanged load balancer
+   * @param endpoints the addresses to which clients connect
+   */
+  record Destination(List<String> servers, List<String> endpoints) {
+    static final Destination UNKNOWN = new Destination(List.of(), List.of());
+  }
+
+  /** A request to start no new work because of a switchover. */
+  record Hold(String id, Duration remaining) {}
+
+  /**
+   * Parses a response body and ignores unknown keys.
+   *
+   * @throws IOException if a key is missing or malformed
+   */
+  static RoutingReport parse(String body) throws IOException {
+    Properties values = new Properties();
+    try {
+      values.load(new StringReader(body));
+    } catch (IllegalArgumentException e) {
+      throw new IOException("the response is not a routing report", e);
+    }
+    Optional<Hold> hold =
+        values.containsKey("hold")
+            ? Optional.of(
+                new Hold(
+                    identifier(values, "hold"), Duration.ofMillis(number(values, "hold-millis"))))
+            : Optional.empty();
+    return new RoutingReport(
+        identifier(values, "version"),
+        number(values, "epoch"),
+        number(values, "sequence"),
+        new Destination(addresses(values, "servers"), addresses(values, "endpoints")),
+        Boolean.parseBoolean(values.getProperty("writable")),
+        hold);
+  }
+
+  boolean isOlderThan(RoutingReport other) {
+    return epoch != other.epoch ? epoch < other.epoch : sequence < other.sequence;
+  }
+
+  boolean announces(String holdId) {
+    return hold.isPresent() && hold.get().id().equals(holdId);
+  }
+
+  private static String identifier(Properties values, String key) throws IOException {
+    String value = values.getProperty(key, "");
+    if (!IDENTIFIER.matcher(value).matches()) {
+      throw malformed(key);
+    }
+    return value;
+  }
+
+  private static long number(Properties values, String key) throws IOException {
+    try {
+      return Long.parseLong(values.getProperty(key, ""));
+    } catch (NumberFormatException e) {
+      throw malformed(key);
+    }
+  }
+
+  private static List<String> addresses(Properties values, String key) throws IOException {
+    String value = values.getProperty(key, "");
+    List<String> addresses = value.isEmpty() ? List.of() : List.of(value.split(","));
+    if (!addresses.stream().allMatch(ADDRESS.asMatchPredicate())) {
+      throw malformed(key);
+    }
+    return addresses;
+  }
+
+  private static IOException malformed(String key) {
+    return new IOException(
+        "the response has no valid \""
+            + key
+            + "\"; check that the URL names the HTTP port of an MPP node");
+  }
+}

@@ -8,7 +8,7 @@ ${sites}
 ports: {exchange: ${exchange}, lease-store: ${raft}, operator: ${operator}, http: ${http}, dns: ${dns}}
 lease: {profile: ${profile}}
 services:
-${services}
+${services}${extra}
 checkpoints:${checkpoints}
 dns:
   zone: ${zone}

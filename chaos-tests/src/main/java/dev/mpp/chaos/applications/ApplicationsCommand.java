@@ -58,8 +58,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
       paramLabel = "CLIENT",
       description =
           "Clients that resolve through dnsmasq: hikari-mysql, hikari-mariadb, tomcat,"
-              + " c3p0, r2dbc-mariadb, r2dbc-mysql, hikari-settings, sqlalchemy, mysql2, go,"
-              + " php-request, php-worker. Routes tested with sqlalchemy: unbound, bind,"
+              + " c3p0, r2dbc-mariadb, r2dbc-mysql, hikari-settings, hikari-srv, sqlalchemy,"
+              + " mysql2, go, php-request, php-worker. Routes tested with sqlalchemy: unbound, bind,"
               + " haproxy, ldirectord (default: all)")
   private List<String> clients = List.of();
 

@@ -18,6 +18,11 @@ enum ClientApplication {
    * Uses the settings recommended in docs/how-to/connect-applications.md instead of the defaults.
    */
   HIKARI_SETTINGS(Language.JAVA, Route.DNS, "hikari jdbc:mysql://%s:%d/demo"),
+  /** Follows the SRV record, with the JVM's default address cache. */
+  HIKARI_SRV(
+      Language.JAVA,
+      Route.DNS,
+      "hikari jdbc:mysql+srv:loadbalance://_mysql._tcp.%s/demo?retriesAllDown=1"),
   SQLALCHEMY(Language.PYTHON, Route.DNS, "%s %d"),
   MYSQL2(Language.NODE, Route.DNS, "%s %d"),
   GO(Language.GO, Route.DNS, "%s %d"),
@@ -143,7 +148,8 @@ enum ClientApplication {
 
   /** Returns the extra recovery time allowed for JDBC clients, which use the JVM's DNS cache. */
   Duration addressCacheTime() {
-    boolean cachesAddress = arguments.contains(" jdbc:") && this != HIKARI_SETTINGS;
+    boolean cachesAddress =
+        arguments.contains(" jdbc:") && this != HIKARI_SETTINGS && this != HIKARI_SRV;
     return Duration.ofSeconds(cachesAddress ? 30 : 0);
   }
 

@@ -110,6 +110,14 @@ public record LabTopology(
         .withSetting("replication", count * dataSites().size() == 2 ? "" : managed);
   }
 
+  /**
+   * Returns a copy with more YAML after the last service: indented keys of that service, then
+   * top-level keys.
+   */
+  public LabTopology withExtraConfig(String yaml) {
+    return withSetting("extra", "\n" + yaml);
+  }
+
   /** Returns a copy with one template value overridden. */
   public LabTopology withSetting(String key, String value) {
     Map<String, String> all = new HashMap<>(settings);
@@ -201,6 +209,7 @@ public record LabTopology(
     Map<String, Object> values = new HashMap<>(Map.of("profile", "default", "ttl", "1"));
     values.putAll(Map.of("hold-down", "5s", "lag-limit", "30s", "replication", ""));
     values.put("stale", "servfail");
+    values.put("extra", "");
     values.put("deployment", isDemo() ? "demo" : "lab");
     values.put("insecure", !isDemo()); // Traffic stays between the namespaces of one machine.
     values.put("poll", POLL);

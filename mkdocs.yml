@@ -59,6 +59,8 @@ nav:
           - how-to/uninstall.md
       - Applications and load balancers:
           - how-to/connect-applications.md
+          - how-to/java-client.md
+          - how-to/java-srv.md
           - how-to/test-applications.md
           - how-to/haproxy.md
           - how-to/lvs.md
@@ -227,3 +229,4 @@ nav:
           - decisions/0048-online-membership-changes.md
           - decisions/0049-operator-routing.md
           - decisions/0050-drain-phase.md
+          - decisions/0052-java-clients.md

@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
@@ -62,6 +63,10 @@ public final class MppDataSource implements DataSource, Closeable {
   private final ExecutorService executor;
   private final ServerConnector connector;
   private final HikariDataSource pool;
+  private final ReentrantLock evictionLock = new ReentrantLock();
+
+  /** The route generation at the last eviction. */
+  private volatile long poolGeneration;
 
   private MppDataSource(Builder builder, HikariConfig template) {
     String threadName = "mpp-client-" + builder.service;
@@ -80,14 +85,14 @@ public final class MppDataSource implements DataSource, Closeable {
     config.setDataSource(connector);
     try {
       startWatchers(builder, watcherName(template.getPoolName()));
+      poolGeneration = routing.route().generation();
       pool = new HikariDataSource(config);
     } catch (RuntimeException e) {
       executor.shutdownNow();
       throw e;
     }
     connector.markPoolStarted();
-    Route initial = routing.route();
-    executor.execute(() -> evictAfterRouteChanges(initial));
+    executor.execute(this::evictAfterRouteChanges);
   }
 
   /**
@@ -130,17 +135,32 @@ public final class MppDataSource implements DataSource, Closeable {
     }
   }
 
-  /** Replaces idle connections early. {@link #tryBorrow} rejects any that this thread misses. */
-  private void evictAfterRouteChanges(Route initial) {
-    try {
-      Route known = initial;
-      while (!executor.isShutdown()) {
-        routing.awaitChange(known, Duration.ofMinutes(1));
-        Route current = routing.route();
-        if (current.generation() != known.generation()) {
+  /**
+   * Evicts all connections once per generation, so that no borrower spends time validating a dead
+   * connection. {@link #tryBorrow} rejects any that were still being opened.
+   */
+  private void evictOutdatedConnections() {
+    long generation = routing.route().generation();
+    if (generation > poolGeneration) {
+      evictionLock.lock();
+      try {
+        if (generation > poolGeneration) {
           pool.getHikariPoolMXBean().softEvictConnections();
+          poolGeneration = generation;
         }
-        known = current;
+      } finally {
+        evictionLock.unlock();
+      }
+    }
+  }
+
+  /** Replaces the connections even while the application is idle. */
+  private void evictAfterRouteChanges() {
+    try {
+      while (!executor.isShutdown()) {
+        Route known = routing.route();
+        evictOutdatedConnections();
+        routing.awaitChange(known, Duration.ofMinutes(1));
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
@@ -199,6 +219,7 @@ public final class MppDataSource implements DataSource, Closeable {
 
   /** Returns empty if the pool's next connection is outdated, or if a hold began meanwhile. */
   private Optional<Connection> tryBorrow() throws SQLException {
+    evictOutdatedConnections();
     Connection handle = pool.getConnection();
     Connection physical = handle.unwrap(Connection.class);
     // Record the borrow before reading the route: either a drain sees the borrow, or this thread

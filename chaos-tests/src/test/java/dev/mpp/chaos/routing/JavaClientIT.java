@@ -100,8 +100,8 @@ class JavaClientIT {
                 .maxHold(Duration.ofMinutes(1))
                 .build(deployment.poolConfig("mysql", RoutingDeployment.CLOSED_ADDRESS)));
     TransactionLoad load = startLoad("beside a nested transaction", pool);
-    int drainsBefore = deployment.findLogLines("routers drained").size();
-    int holdsBefore = deployment.findLogLines("holding new work").size();
+    int drainsBefore = deployment.findJournalReasons("DRAINED").size();
+    int holdsBefore = deployment.findJournalReasons("DRAIN_TRAFFIC").size();
     Connection outer = pool.getConnection();
     outer.setAutoCommit(false);
     Statement statement = outer.createStatement();
@@ -109,8 +109,8 @@ class JavaClientIT {
 
     Future<?> switchover = CompletableFuture.runAsync(deployment::switchOver);
     Awaitility.await()
-        .atMost(Duration.ofMinutes(2))
-        .until(() -> deployment.findLogLines("holding new work").size() > holdsBefore);
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> deployment.findJournalReasons("DRAIN_TRAFFIC").size() > holdsBefore);
     AtomicInteger commits = new AtomicInteger();
     Awaitility.await("other threads are held")
         .during(Duration.ofSeconds(1))
@@ -124,7 +124,7 @@ class JavaClientIT {
 
     load.awaitCommits();
     assertEquals(List.of(), load.failures());
-    assertEquals(drainsBefore + 1, deployment.findLogLines("routers drained").size());
+    assertEquals(drainsBefore + 1, deployment.findJournalReasons("DRAINED").size());
     assertEquals(
         Optional.of("2"),
         deployment
@@ -215,7 +215,7 @@ class JavaClientIT {
 
     load.awaitCommits();
     assertEquals(List.of(), load.failures());
-    assertEquals(List.of(), deployment.findLogLines("no acknowledgement within"));
+    assertEquals(List.of(), deployment.findJournalReasons("TIMED OUT"));
   }
 
   /** The system property {@code mpp.client.java.home} selects another JDK, such as Java 17. */

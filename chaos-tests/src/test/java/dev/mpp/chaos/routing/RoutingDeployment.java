@@ -1,5 +1,6 @@
 package dev.mpp.chaos.routing;
 
+import dev.mpp.chaos.lab.LabSite;
 import com.zaxxer.hikari.HikariConfig;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabPorts;
@@ -9,13 +10,15 @@ import dev.mpp.chaos.process.HostRequirements;
 import dev.mpp.chaos.process.LabConsole;
 import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabNode;
-import dev.mpp.chaos.process.UncheckedIo;
 import dev.mpp.client.MppDataSource;
 import dev.mpp.servers.InstalledServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.awaitility.Awaitility;
@@ -125,13 +128,24 @@ final class RoutingDeployment implements AutoCloseable {
     return client().build(config);
   }
 
-  /** Returns the lines of the nodes' logs that contain the text. */
-  List<String> findLogLines(String text) {
-    return lab.sites().stream()
-        .flatMap(site -> UncheckedIo.read(lab.node(site).log()).lines())
-        .filter(line -> line.contains(text))
-        .sorted()
-        .toList();
+  /** Returns the reasons of all nodes' journal entries that lead to the state, such as DRAINED. */
+  List<String> findJournalReasons(String state) {
+    List<String> reasons = new ArrayList<>();
+    for (LabSite site : lab.dataSites()) {
+      Path file = lab.node(site).configFile().resolveSibling("data/mpp.db");
+      try (Connection journal =
+              DriverManager.getConnection("jdbc:sqlite:file:" + file + "?mode=ro");
+          PreparedStatement query =
+              journal.prepareStatement("SELECT reason FROM journal WHERE to_state = ?")) {
+        query.setString(1, state);
+        for (ResultSet rows = query.executeQuery(); rows.next(); ) {
+          reasons.add(rows.getString(1));
+        }
+      } catch (SQLException e) {
+        throw new IllegalStateException("cannot read " + file, e);
+      }
+    }
+    return reasons;
   }
 
   @Override

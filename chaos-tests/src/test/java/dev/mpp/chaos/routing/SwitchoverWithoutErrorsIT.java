@@ -15,6 +15,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -94,7 +96,7 @@ class SwitchoverWithoutErrorsIT {
 
     System.out.println(describeDrains());
     assertEquals(
-        switchovers, deployment.findLogLines("routers drained").size(), this::describeDrains);
+        switchovers, deployment.findJournalReasons("DRAINED").size(), this::describeDrains);
     assertNotEquals(List.of(), control.failures());
   }
 
@@ -124,7 +126,7 @@ class SwitchoverWithoutErrorsIT {
             + lab.topology().ports().mysql();
     LabNode node = lab.node(site);
     Awaitility.await()
-        .atMost(Duration.ofMinutes(2))
+        .atMost(Duration.ofMinutes(1))
         .until(
             () -> node.runCli("switchover", "--to", target, "--dry-run"),
             result -> result.exitCode() == 0);
@@ -132,6 +134,8 @@ class SwitchoverWithoutErrorsIT {
   }
 
   private String describeDrains() {
-    return String.join("\n", deployment.findLogLines("traffic"));
+    return Stream.of("DRAINED", "TIMED OUT", "RELEASED")
+        .flatMap(state -> deployment.findJournalReasons(state).stream())
+        .collect(Collectors.joining("\n"));
   }
 }

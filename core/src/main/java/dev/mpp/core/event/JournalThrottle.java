@@ -41,7 +41,15 @@ public final class JournalThrottle {
   private static final int MAX_CONDITIONS = 2_000;
 
   private static final Set<String> UNTHROTTLED_KINDS =
-      Set.of("operator", "override", "errant", "position", "overlap", "switchover", "adoption");
+      Set.of(
+          "operator",
+          "override",
+          "errant",
+          "position",
+          "overlap",
+          "switchover",
+          "traffic",
+          "adoption");
   private static final Set<String> ROLE_CHANGE_KINDS =
       Set.of(
           "claim release lease-store promotion fence in-sync restart instance observe".split(" "));

@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MppDataSource implements DataSource, Closeable {
   private static final Duration FIRST_ROUTE_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration NODE_CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration NODE_CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration UNCONFIRMED_CHECK_INTERVAL = Duration.ofMillis(500);
   private static final long CLOSE_TIMEOUT_SECONDS = 2;
 

@@ -1,9 +1,9 @@
 package dev.mpp.chaos.routing;
 
-import dev.mpp.chaos.lab.LabSite;
 import com.zaxxer.hikari.HikariConfig;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabPorts;
+import dev.mpp.chaos.lab.LabSite;
 import dev.mpp.chaos.lab.LabTopology;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.HostRequirements;

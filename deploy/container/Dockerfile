@@ -1,24 +1,17 @@
-# Container image for an MPP node. Run deploy/package.sh first, and then:
+# Container image for an MPP node. The build context is a directory with the release archive for x86-64:
 #   docker build -f deploy/container/Dockerfile -t mpp deploy/target/dist
 # MPP runs as an unprivileged user and writes only to /var/lib/mpp.
 ARG DEBIAN=debian:trixie-slim
 
 FROM ${DEBIAN} AS build
-RUN apt-get update \
- && apt-get install -y --no-install-recommends openjdk-25-jdk-headless binutils \
- && jlink --add-modules java.se,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs \
-      --strip-debug --no-header-files --no-man-pages --compress zip-6 --generate-cds-archive --output /java \
- && find /java -name '*.debuginfo' -delete
-ADD mpp-[0-9]*.tar.gz /unpacked/
+ADD mpp-*-linux-x86_64.tar.xz /unpacked/
 RUN mv /unpacked/mpp-* /mpp
 
 FROM ${DEBIAN}
-COPY --from=build /java /opt/java/mpp
 COPY --from=build /mpp /opt/mpp
 RUN ln -s /opt/mpp/bin/mpp /usr/local/bin/mpp \
  && useradd --uid 7400 --user-group --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp \
  && install -d -o mpp -g mpp -m 0750 /var/lib/mpp
-ENV JAVA_HOME=/opt/java/mpp
 USER mpp
 VOLUME /var/lib/mpp
 # Ports: peers, lease store, admin API, standby instance, HTTP and DNS.

@@ -2,21 +2,51 @@
 # Usage: after-install.sh [upgrade]
 # The deb and rpm packages run this script after unpacking their files.
 set -e
+umask 022
+home=/usr/lib/mpp
+
+# run_as_node [OPTION...] COMMAND...: runs a command with the user and the environment of the service.
+run_as_node() {
+  systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp "$@"
+}
+
+# A JVM opens jars and parts of its runtime long after it has started. MPP therefore runs from a snapshot of hard links,
+# which the next upgrade leaves intact. See ADR 56.
+activate_new_snapshot() {
+  mkdir -p $home/snapshots
+  snapshot=$(mktemp -d $home/snapshots/XXXXXX)
+  chmod 755 "$snapshot"
+  cp -al $home/bin $home/lib $home/lab $home/runtime "$snapshot"
+  # Create the AOT cache first, because it shortens the restart. MPP also works without the cache.
+  if [ -d /run/systemd/system ]; then
+    run_as_node -p PrivateNetwork=yes -p RuntimeMaxSec=10min "$snapshot/lib/create-aot-cache.sh" || true
+  fi
+  ln -sfn "snapshots/${snapshot##*/}" $home/current.new
+  mv -T $home/current.new $home/current
+}
+
+# Runs before the activation, so the previous snapshot remains for a process that is just starting.
+delete_unused_snapshots() {
+  for snapshot in "$home"/snapshots/*; do
+    [ "$snapshot" -ef $home/current ] ||
+      [ -n "$(find /proc/[0-9]*/fd -lname "$snapshot/*" -print -quit 2>/dev/null)" ] ||
+      rm -rf "$snapshot"
+  done
+}
 
 getent passwd mpp >/dev/null ||
   useradd --system --user-group --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
 install -d -o mpp -g mpp -m 0750 /var/lib/mpp
 install -d -o root -g mpp -m 0750 /etc/mpp
 
+delete_unused_snapshots
+activate_new_snapshot
+
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
-# Create the AOT cache first, because it shortens the restart. MPP also works without the cache.
-systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp \
-  -p PrivateNetwork=yes -p RuntimeMaxSec=10min /usr/lib/mpp/lib/create-aot-cache.sh || true
 if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp.service; then
   # The site keeps its lease only if the new process starts, so validate the configuration first.
-  if systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp \
-    /usr/bin/mpp node --config /etc/mpp/mpp.yml --check >/dev/null; then
+  if run_as_node /usr/bin/mpp node --config /etc/mpp/mpp.yml --check >/dev/null; then
     systemctl restart mpp.service
   else
     echo "mpp: the new version rejects /etc/mpp/mpp.yml, so the old process keeps running." \

@@ -5,12 +5,10 @@
 set -euo pipefail
 
 lib=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
-mpp_java_tool=java
-# shellcheck source=.mvn/wrapper/find-jdk.sh
-source "$lib/find-jdk.sh"
-find_jdk || exit 1
+[[ ! -d $lib/../current ]] || exec "$lib/../current/lib/create-aot-cache.sh"
 # shellcheck source=deploy/dist/java-options.sh
 source "$lib/java-options.sh"
+select_java "${lib%/*}" || exit 1
 
 cache=$(cache_prefix "$lib") || {
   echo "mpp: no cache directory: set MPP_CACHE to a directory that only $(id -un) can write to" >&2

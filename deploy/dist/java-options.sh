@@ -7,6 +7,31 @@ flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 # child processes according to the locale. LANGUAGE takes precedence over LC_ALL (gettext(3)).
 export LC_ALL=C.UTF-8 LANGUAGE=C
 
+# select_java ROOT: sets JAVA_HOME to MPP_JAVA_HOME, or else to the runtime bundled in ROOT, or else to an installed Java.
+select_java() {
+  local mpp_java_tool=java store
+  # shellcheck source=.mvn/wrapper/find-jdk.sh
+  source "$1/lib/find-jdk.sh"
+  if [[ -n ${MPP_JAVA_HOME:-} ]]; then
+    if ! jdk_release "$MPP_JAVA_HOME" || ((REPLY < mpp_java_release)); then
+      echo "mpp: $MPP_JAVA_HOME does not contain Java $mpp_java_release or newer. Correct or unset MPP_JAVA_HOME." >&2
+      return 1
+    fi
+    JAVA_HOME=$MPP_JAVA_HOME
+  elif [[ -d $1/runtime ]]; then
+    JAVA_HOME=$1/runtime
+    # Prefer the host's Java trust store, which receives updates and includes the administrator's own CAs.
+    for store in /etc/ssl/certs/java/cacerts /etc/pki/java/cacerts; do
+      if [[ -r $store ]]; then
+        flags+=("-Djavax.net.ssl.trustStore=$store")
+        break
+      fi
+    done
+  else
+    find_jdk
+  fi
+}
+
 # class_path JAR…: exports CLASSPATH, which keeps the long list of jars out of process listings.
 class_path() {
   if [[ $1 == *:* ]]; then

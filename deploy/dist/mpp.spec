@@ -1,21 +1,23 @@
-# Packages the directory tree prepared by deploy/package.sh.
+# Packages the directory tree prepared by deploy/release.sh.
 Name: mpp
 Version: %{mpp_version}
 Release: 1
 Summary: Multi-site cluster manager for MySQL and MariaDB
 License: Apache-2.0
-BuildArch: noarch
+ExclusiveArch: x86_64
 AutoReqProv: no
 Requires(pre): shadow-utils
-Requires: (java-25-headless or java-headless >= 1:25), bash, gawk, shadow-utils, util-linux, systemd
+Requires: glibc >= 2.17, bash, coreutils, findutils, gawk, shadow-utils, util-linux, systemd
 
 %global __os_install_post %{nil}
+%global debug_package %{nil}
 %global _build_id_links none
 
 %description
 MPP monitors the database servers at each site, elects one writable server
 and keeps all others read-only. It fails over automatically and directs
 applications to the writable server through DNS or health checks.
+The package includes its own Java runtime.
 
 %install
 mkdir -p %{buildroot}
@@ -35,7 +37,10 @@ if [ "$1" -eq 1 ]; then systemctl preset mpp.service >/dev/null 2>&1 || :; fi
 /usr/lib/mpp/lib/after-install.sh upgrade
 
 %preun
-if [ "$1" -eq 0 ]; then systemctl --no-reload disable --now mpp.service >/dev/null 2>&1 || :; fi
+if [ "$1" -eq 0 ]; then
+  systemctl --no-reload disable --now mpp.service >/dev/null 2>&1 || :
+  rm -rf /usr/lib/mpp/current /usr/lib/mpp/snapshots
+fi
 
 %files
 %defattr(-,root,root)

@@ -70,6 +70,35 @@ final class LauncherIT {
     assertTrue(out.endsWith("dev.mpp.node.Main\nstatus\n--all\n"), out);
   }
 
+  @Test
+  void usesTheBundledRuntimeUnlessMppJavaHomeIsSet() throws Exception {
+    Path home = installDistribution("mpp");
+    TestProcesses.writeScript(home.resolve("runtime/bin/java"), "echo bundled\n");
+    assertEquals("bundled\n", launchStatus(0, home, Map.of("MPP_CACHE", "")));
+
+    var override = Map.of("MPP_CACHE", "", "MPP_JAVA_HOME", folder.resolve("java").toString());
+    assertTrue(launchStatus(0, home, override).contains("dev.mpp.node.Main"));
+  }
+
+  @Test
+  void rejectsMppJavaHomeWithoutJava() throws Exception {
+    String out =
+        launchStatus(1, installDistribution("mpp"), Map.of("MPP_JAVA_HOME", folder.toString()));
+    assertTrue(out.contains("Correct or unset MPP_JAVA_HOME"), out);
+  }
+
+  /** A path through the link would lead to the next version's jars after an upgrade. */
+  @Test
+  void runsFromTheRealPathOfTheCurrentSnapshot() throws Exception {
+    Path home = installDistribution("mpp");
+    Path snapshot = installDistribution("mpp/snapshots/first");
+    assertTrue(snapshot.resolve("bin/mpp").toFile().setExecutable(true));
+    Files.createSymbolicLink(home.resolve("current"), snapshot);
+
+    String out = launchStatus(0, home, Map.of("MPP_CACHE", ""));
+    assertEquals(snapshot + "/lib/mpp-cli-1.jar", out.lines().findFirst().orElseThrow());
+  }
+
   /** Java would split the class path at the colon and report a missing class. */
   @Test
   void rejectsPathWithColon() throws Exception {

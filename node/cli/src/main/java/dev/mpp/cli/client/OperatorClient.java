@@ -501,7 +501,7 @@ public final class OperatorClient {
               + ": check that the node is running (systemctl status mpp), and run the command"
               + " as root or as a member of the group mpp");
     }
-    // Set only by the source tree's launcher; an installation has no demo.
+    // Set only by the source tree's launcher.
     String demo = System.getenv("MPP_DEMO");
     String hint = demo == null ? "" : "; for the demo: " + demo;
     if (demo == null && addresses.equals(List.of(new Address("127.0.0.1", DEFAULT_PORT)))) {

@@ -1,0 +1,76 @@
+# shellcheck shell=bash
+# Runs a minimal Debian system with its own systemd and network namespace. Sourced by try-package.sh, which sets $work
+# and $root.
+
+cgroup=$(findmnt -n -o TARGET -t cgroup2 | head -n 1)/mpp-try-package-$$
+init=
+
+# Makes $root the root file system of the new namespaces and runs systemd as PID 1.
+boot() {
+  local node
+  mount --bind "$root" "$root"
+  cd "$root"
+  mount -t proc proc proc
+  mount -t sysfs -o ro sysfs sys
+  mount -t cgroup2 cgroup2 sys/fs/cgroup
+  mount -t tmpfs tmpfs run
+  mount -t tmpfs tmpfs dev
+  for node in "null 1 3" "zero 1 5" "full 1 7" "random 1 8" "urandom 1 9" "tty 5 0" "console 1 3"; do
+    # shellcheck disable=SC2086 # name, major and minor number
+    mknod -m 666 dev/${node/ / c }
+  done
+  ln -s pts/ptmx dev/ptmx
+  mkdir dev/pts dev/shm dev/mqueue
+  mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
+  mkdir -p old
+  pivot_root . old
+  exec chroot . /bin/sh -c 'umount -l /old && exec env -i container=mpp /lib/systemd/systemd --unit=multi-user.target'
+}
+export -f boot
+export root
+
+# inside COMMAND...: runs a command as root in the test system.
+inside() {
+  nsenter --target "$init" --mount --uts --ipc --net --pid --cgroup --root \
+    env -C / -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_ALL=C.UTF-8 "$@"
+}
+
+# until_true SECONDS COMMAND...: repeats a command until it succeeds. Prints its last output after a timeout.
+until_true() {
+  local end=$((SECONDS + $1)) output
+  shift
+  until output=$("$@" 2>&1); do
+    ((SECONDS < end)) || { echo "$output" && return 1; }
+    sleep 0.5
+  done
+}
+
+# start_system SUITE CACHE: boots a copy of the Debian release, which is downloaded to CACHE on first use.
+start_system() {
+  local template=$2/$1
+  if [[ ! -d $template ]]; then
+    rm -rf --one-file-system "$template.new"
+    check "debootstrap creates $template" \
+      debootstrap --variant=minbase --include=systemd,dbus,mariadb-server,iproute2 "$1" "$template.new"
+    mv "$template.new" "$template"
+  fi
+  cp -a "$template" "$root"
+  tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id"
+  rm -f "$root/etc/systemd/system/multi-user.target.wants/mariadb.service"
+  mkdir "$cgroup"
+  (
+    echo "$BASHPID" >"$cgroup/cgroup.procs"
+    exec unshare --fork --kill-child --pid --mount --uts --ipc --net --cgroup bash -ec boot
+  ) >"$work/boot.log" 2>&1 &
+  until_true 10 pgrep -P $! || fail "The test system did not start:" "$(<"$work/boot.log")"
+  init=$(pgrep -P $!)
+  # Until systemd runs, commands would still see the host's file system.
+  until_true 60 grep -qx systemd "/proc/$init/comm" || fail "systemd did not start:" "$(<"$work/boot.log")"
+  check "Debian $(<"$root/etc/debian_version") boots" until_true 60 inside systemctl is-active multi-user.target
+}
+
+stop_system() {
+  [[ -z $init ]] || kill -9 "$init" 2>/dev/null || true
+  wait
+  find "$cgroup" -depth -type d -exec rmdir {} \; 2>/dev/null || true
+}

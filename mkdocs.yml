@@ -178,12 +178,14 @@ nav:
       - reference/metrics.md
       - reference/events.md
       - reference/supported-versions.md
+      - reference/compatibility.md
       - reference/limitations.md
   - Internals:
       - architecture.md
       - safety.md
       - testing.md
       - dependencies.md
+      - releasing.md
       - Decision records:
           - decisions/index.md
           - decisions/0001-publish-dns-after-confirmation.md

@@ -20,18 +20,17 @@ print_usage() {
   cat <<'END'
 Usage: deploy/release.sh (--key FILE | --unsigned) [OPTION...]
 Writes the packages, archives, client library, SBOM, release notes and checksums to deploy/target/dist.
-  --key FILE    Sign the checksums with this minisign secret key. Its password is read from
-                MPP_SIGNING_PASSWORD if that is set, and otherwise from the terminal.
+  --key FILE    Sign the checksums with this minisign secret key. Alternatively, put the contents of the file
+                into MPP_SIGNING_KEY. The password is read from MPP_SIGNING_PASSWORD or the terminal.
   --unsigned    Do not sign.
   --tag TAG     Require that TAG names this commit and the Maven version, and that no file is modified.
   --portable    Omit the packages and the archive that include Java. Works with any JDK 25.
   --built       Reuse the jars of the previous run.
-  --fast        Use the fastest compression.
 END
 }
 
 parse_options() {
-  key='' unsigned='' tag='' portable='' built='' xz_level=6
+  key='' unsigned='' tag='' portable='' built=''
   while (($# > 0)); do
     case $1 in
       --key) key=$(readlink -m "${2:?--key requires a file}") && shift ;;
@@ -39,13 +38,13 @@ parse_options() {
       --unsigned) unsigned=true ;;
       --portable) portable=true ;;
       --built) built=true ;;
-      --fast) xz_level=0 ;;
       -h | --help) print_usage && exit ;;
       *) fail "Unknown option $1." "$(print_usage)" ;;
     esac
     shift
   done
-  [[ -n $key$unsigned && (-z $key || -z $unsigned) ]] || fail "Pass either --key or --unsigned." "$(print_usage)"
+  [[ -n $key$unsigned${MPP_SIGNING_KEY:-} && (-z $key || -z $unsigned) ]] ||
+    fail "Supply either a signing key or --unsigned." "$(print_usage)"
   [[ -z $key || -f $key && -r $key ]] || fail "Cannot read the key $key. To create a key, run: minisign -G"
   [[ -z $tag || -z $built ]] || fail "--tag requires a new build. Remove --built."
 }
@@ -71,10 +70,9 @@ check_tag() {
 install_tools() {
   [[ -n $portable ]] || check_runtime_sources
   require_build_tools
-  [[ -z $key ]] || require_program minisign minisign minisign
+  [[ -n $unsigned ]] || require_program minisign minisign minisign
   if [[ -z $portable ]]; then
     require_program rpmbuild rpm rpm-build
-    require_program xz xz-utils xz
     require_program zip zip zip
     require_program jq jq jq
   fi
@@ -157,7 +155,7 @@ END
 # pack_rpm TREE
 pack_rpm() {
   rpmbuild -bb --quiet --target x86_64 --define "_topdir $work/rpm" --define "_rpmdir $out" \
-    --define "_build_name_fmt mpp-$version.x86_64.rpm" --define "_binary_payload w${xz_level}T0.xzdio" \
+    --define "_build_name_fmt mpp-$version.x86_64.rpm" --define "_binary_payload w6.gzdio" \
     --define "tree $1" --define "mpp_version $package_version" --define "_buildhost localhost" \
     --define "use_source_date_epoch_as_buildtime 1" --define "clamp_mtime_to_source_date_epoch 1" "$parts/mpp.spec"
 }
@@ -171,19 +169,21 @@ pack_deb() {
   echo /etc/default/mpp >"$1/DEBIAN/conffiles"
   (cd "$1" && find etc usr -type f -print0 | sort -z | xargs -0 md5sum) >"$1/DEBIAN/md5sums"
   normalize_metadata "$1"
-  dpkg-deb --root-owner-group -Zxz "-z$xz_level" --build "$1" "$out/mpp_${version}_amd64.deb" >/dev/null
+  dpkg-deb --root-owner-group -Zgzip -z6 --build "$1" "$out/mpp_${version}_amd64.deb" >/dev/null
 }
 
 sign_checksums() {
-  local command=(minisign -S -s "$key" -t "MPP $version" -m "$out/SHA256SUMS")
+  local command=(minisign -S -s "${key:-/dev/fd/3}" -t "MPP $version" -m "$out/SHA256SUMS")
   if [[ -v MPP_SIGNING_PASSWORD ]]; then
     "${command[@]}" <<<"$MPP_SIGNING_PASSWORD"
   else
     "${command[@]}"
-  fi || fail "The release was built, but not signed. Check the key and its password, then run:" "  ${command[*]@Q}"
+  fi 3<<<"${MPP_SIGNING_KEY:-}" ||
+    fail "The release was built, but not signed. Check the key and its password, then run:" \
+      "  minisign -S -s KEY_FILE -t 'MPP $version' -m $out/SHA256SUMS"
 }
 
-export -n MPP_SIGNING_PASSWORD # Maven and its plugins must not inherit the password.
+export -n MPP_SIGNING_KEY MPP_SIGNING_PASSWORD # Maven and its plugins must not inherit these secrets.
 parse_options "$@"
 cd "$home"
 version=$(read_pom version)
@@ -217,7 +217,7 @@ fi
 cp "$distribution/libraries.cdx.json" "$out/mpp-$version.cdx.json"
 if [[ -z $portable ]]; then
   echo "Building the archive and the packages for x86-64"
-  print_archive "$distribution" | xz -T0 "-$xz_level" >"$out/mpp-$version-linux-x86_64.tar.xz"
+  print_archive "$distribution" | gzip -n >"$out/mpp-$version-linux-x86_64.tar.gz"
   assemble_package_tree "$distribution" "$work/tree"
   pack_rpm "$work/tree"
   pack_deb "$work/tree"
@@ -226,6 +226,6 @@ rm -rf "$work"
 cp "$client_jar" "$out"
 print_release_notes >"$out/RELEASE-NOTES.md"
 (cd "$out" && sha256sum mpp* RELEASE-NOTES.md >SHA256SUMS)
-[[ -z $key ]] || sign_checksums
+[[ -n $unsigned ]] || sign_checksums
 echo "The release is in $out:"
 ls -1sh "$out"

@@ -4,7 +4,7 @@
 ARG DEBIAN=debian:trixie-slim
 
 FROM ${DEBIAN} AS build
-ADD mpp-*-linux-x86_64.tar.xz /unpacked/
+ADD mpp-*-linux-x86_64.tar.gz /unpacked/
 RUN mv /unpacked/mpp-* /mpp
 
 FROM ${DEBIAN}

@@ -27,7 +27,7 @@ check() {
 
 clean_up() {
   local status=$?
-  ((status == 0)) || [[ -z $init ]] || inside journalctl -u 'mpp*' --no-pager -n 60 || true
+  ((status == 0)) || [[ -z $init ]] || inside journalctl -u 'mpp*' -u 'db[12]*' --no-pager -n 60 || true
   stop_system
   rm -rf --one-file-system "$work"
 }

@@ -33,8 +33,8 @@ sync_binlog=1
 innodb_flush_log_at_trx_commit=3
 innodb_buffer_pool_size=64M
 END
-  mariadb-install-db --no-defaults --force --user=mysql --datadir=/srv/db$n --skip-test-db >/dev/null
-  systemd-run --quiet --unit=db$n -p Type=notify mariadbd --defaults-file=/etc/db$n.cnf
+  mariadb-install-db --no-defaults --force --user=mysql --datadir=/srv/db$n --skip-test-db
+  systemd-run --unit=db$n -p Type=notify mariadbd --defaults-file=/etc/db$n.cnf
   mariadb --skip-ssl -S /srv/db$n/sock <<END
 SET SESSION sql_log_bin = 0;
 CREATE USER root@'127.%' IDENTIFIED BY 'root'; GRANT ALL ON *.* TO root@'127.%' WITH GRANT OPTION;

@@ -56,7 +56,7 @@ start_system() {
   fi
   cp -a "$template" "$root"
   tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id"
-  rm -f "$root/etc/systemd/system/multi-user.target.wants/mariadb.service"
+  rm -f "$root"/etc/systemd/system/*.wants/mariadb.{service,socket}
   mkdir "$cgroup"
   (
     echo "$BASHPID" >"$cgroup/cgroup.procs"

@@ -136,15 +136,16 @@ test_adoption() {
 }
 
 test_local_access() {
+  local file
   inside useradd --groups mpp ann
   inside useradd bob
   check "a member of the group mpp runs mpp status without options" as_user ann mpp status
-  check "that member cannot read passwords or keys" prints_nothing as_user ann \
-    sh -c 'for file; do [ ! -r "$file" ] || echo "$file"; done' - /etc/mpp/secrets/mpp \
-    "$(inside find /etc/mpp/tls -name '*.key' -print -quit)"
+  for file in /etc/mpp/secrets/mpp "$(inside find /etc/mpp/tls -name '*.key')"; do
+    check "that member cannot read $file" prints "Permission denied" as_user ann wc -c "$file"
+  done
   check "another user is refused and told the remedy" prints "member of the group mpp" as_user bob mpp status
-  check "that user cannot open the operator socket" exits_with 1 as_user bob \
-    test -w "$(inside find /var/lib/mpp/site1 -type s)"
+  check "that user cannot reach the operator socket" prints "Permission denied" \
+    as_user bob stat "$(inside find /var/lib/mpp/site1 -type s)"
 }
 
 test_upgrade() {

@@ -232,3 +232,4 @@ nav:
           - decisions/0049-operator-routing.md
           - decisions/0050-drain-phase.md
           - decisions/0052-java-clients.md
+          - decisions/0056-release-packaging.md

@@ -10,6 +10,7 @@ source "$deploy/prerequisites.sh"
 # shellcheck source=deploy/package-test/system.sh
 source "$deploy/package-test/system.sh"
 
+admin=(--admin root --admin-password-file /root/.mysql-root)
 usage='Usage: deploy/try-package.sh SUITE PACKAGE.deb [NEWER.deb]
 SUITE is bookworm (Debian 12) or trixie (Debian 13). The test installs PACKAGE.deb and upgrades to NEWER.deb, which
 by default is the same package rebuilt with a higher version. Requires root. The system is cached in ~/.cache/mpp.'
@@ -97,7 +98,7 @@ test_installation() {
 
 # Follows docs/getting-started/install.md. The other sites run on the same system, with copies of the unit.
 test_adoption() {
-  local admin=(--admin root --admin-password-file /root/.mysql-root) site unit
+  local site unit
   mkdir "$root/srv/tls"
   check "the servers have a certificate" openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=database \
     -addext subjectAltName=IP:127.0.1.1,IP:127.0.2.1 -keyout "$root/srv/tls/db.key" -out "$root/srv/tls/db.crt"
@@ -148,12 +149,15 @@ test_local_access() {
     as_user bob stat "$(inside find /var/lib/mpp/site1 -type s)"
 }
 
+# Follows docs/how-to/upgrade.md, except that the ACTIVE site is upgraded first.
 test_upgrade() {
   local old_pid version
   old_pid=$(node_pid)
   version=$(dpkg-deb --field "$root/root/newer.deb" Version)
   check "$version is a higher version" \
     dpkg --compare-versions "$version" gt "$(dpkg-deb --field "$root/root/first.deb" Version)"
+  inside dpkg-deb --extract /root/newer.deb /root/newer
+  check "the new version updates the schema" inside /root/newer/usr/bin/mpp mysql prepare --all "${admin[@]}"
   check "the new version is unpacked" inside dpkg --unpack /root/newer.deb
   check "the old process keeps its runtime and jars" has_intact_files "$old_pid"
   check "the new version is configured" inside dpkg --configure mpp

@@ -56,6 +56,7 @@ nav:
           - how-to/failover-drill.md
           - how-to/upgrade.md
           - how-to/upgrade-database.md
+          - how-to/untested-versions.md
           - how-to/uninstall.md
       - Applications and load balancers:
           - how-to/connect-applications.md
@@ -222,6 +223,7 @@ nav:
           - decisions/0034-strict-mode.md
           - decisions/0035-shared-readiness-evaluation.md
           - decisions/0036-schema-maintenance.md
+          - decisions/0057-untested-server-versions.md
           - decisions/0037-ratis-workarounds.md
           - decisions/0038-protocol-client-libraries.md
           - decisions/0039-module-boundaries.md

@@ -7,8 +7,7 @@ sites:
   - {name: site2, address: ${site2}, priority: ${priority2}}
   - {name: witness, address: ${witness}, witness: true}
 ports: {exchange: 7400, lease-store: 7401, operator: 7402, http: 7480, dns: ${dns.port}}
-# All three sites share one machine, which may be busy.
-lease: {profile: wan}
+lease: {profile: ${profile}}
 services:
   - name: db.example.com
 ${more}

@@ -402,6 +402,29 @@ public final class ChaosCases {
               .withTarget(RunResult.POOLED_PAUSE_METRIC, 3_000, 3_000));
 
   /**
+   * The faults of {@code mpp compatibility}. The only time limit is the dead-man switch's, on which
+   * safety depends.
+   */
+  public static final List<ChaosCase> COMPATIBILITY =
+      List.of(
+          new ChaosCase(
+                  "switchover", "mpp switchover fenced the ACTIVE server and promoted the standby")
+              .injecting(RunContext::switchover)
+              .with(Trait.NO_ERRANT_TRANSACTIONS)
+              .expectTakeover(0),
+          new ChaosCase(
+                  "dead-man-switch",
+                  "the ACTIVE server fenced itself while its MPP node was frozen")
+              .injecting(s -> s.freeze(s.active(), NODE))
+              .with(Trait.DEAD_MAN)
+              .expectTakeover(0),
+          new ChaosCase(
+                  "failover",
+                  "the standby took over from a killed server, which restarted read-only")
+              .injecting(s -> s.kill(s.active(), MYSQL))
+              .expectTakeover(0));
+
+  /**
    * Random combinations of manual replication commands and process kills. Lost rows stay lost, so
    * use a disposable lab. The clients are lightweight: they use no DNS and retry on the same
    * session.

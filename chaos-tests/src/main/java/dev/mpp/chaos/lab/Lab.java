@@ -685,6 +685,13 @@ public final class Lab implements Deployment {
     return status(site).findPath("verdict").path("summary").asText();
   }
 
+  /**
+   * Returns whether the first site reports the service as OK, which includes its readiness checks.
+   */
+  public boolean isStatusOk() {
+    return status(dataSites().getFirst()).findPath("verdict").path("level").asText().equals("OK");
+  }
+
   /** With more than two servers, also requires an OK status and every server ACTIVE or STANDBY. */
   @Override
   public Optional<String> notReadyReason() {

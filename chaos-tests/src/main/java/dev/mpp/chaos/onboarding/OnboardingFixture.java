@@ -59,6 +59,15 @@ final class OnboardingFixture implements AutoCloseable {
   static final String READ_ONLY_OPTION = "read_only=1";
   static final String LOG_UPDATES_OPTION = "log_slave_updates=ON";
 
+  /** Service settings with which a demoted or restarted server soon becomes a standby again. */
+  static final String QUICK_RECOVERY_SETTINGS =
+      """
+    hold-down: 2s
+    replication: managed
+    replication-account: {user: repl, password-file: ../secrets/repl, tls: false}
+    """
+          .indent(4);
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /**
@@ -161,6 +170,8 @@ final class OnboardingFixture implements AutoCloseable {
     }
     lab.sites().forEach(site -> templateValues.put(site.label(), site.address()));
     templateValues.putAll(Map.of("priority1", 100, "priority2", 50, "dns.port", PORTS.dns()));
+    // All three sites share one machine, which may be busy.
+    setConfigValue("profile", "wan");
     // A short hold-down exposes unwanted promotions sooner.
     setConfigValue("more", "    hold-down: 10s");
     setConfigValue("pool1", "primary: " + hostAndPort(Host.SITE1));

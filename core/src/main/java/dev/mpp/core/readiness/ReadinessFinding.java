@@ -25,6 +25,9 @@ public record ReadinessFinding(Severity severity, String name, String descriptio
   /** An application account can write on a fenced server. */
   public static final String READ_ONLY_BYPASS = "READ_ONLY_BYPASS";
 
+  /** The server's release series is untested, and the configuration does not accept it. */
+  public static final String SERVER_SERIES = "SERVER_SERIES";
+
   private static final int MAX_TEXT_LENGTH = 800;
 
   public ReadinessFinding {

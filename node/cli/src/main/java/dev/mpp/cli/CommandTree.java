@@ -147,7 +147,8 @@ public final class CommandTree {
       case "init" -> new InitCommand();
       case "mysql" ->
           group(
-              "Prepare and check database servers, and rotate their passwords.",
+              "Prepare and check database servers, and rotate their passwords. To test a new server"
+                  + " version on temporary servers, run mpp compatibility.",
               new MySqlPrepareCommand(),
               new MySqlTrustCommand(),
               new MySqlRotatePasswordCommand(),

@@ -166,7 +166,12 @@ public final class InitCommand extends Subcommand {
     KnownServersFile knownServers = HostBundles.stageKnownServers(directory);
     TopologySurvey survey;
     try {
-      survey = TopologySurvey.run(seeds, sites, address -> open(address, account, knownServers));
+      survey =
+          TopologySurvey.run(
+              seeds,
+              sites,
+              deployment.allowedUntestedSeries(),
+              address -> open(address, account, knownServers));
     } catch (IOException e) {
       throw new IOException(
           "cannot inspect any server: "

@@ -115,6 +115,13 @@ public final class DeploymentOptions {
   private Optional<String> serverTls = Optional.empty();
 
   @Option(
+      names = "--allow-untested-series",
+      paramLabel = "MAJOR.MINOR",
+      description =
+          "Accept servers of this untested release series; may be repeated. Run mpp compatibility first.")
+  private List<String> allowedUntestedSeries = new ArrayList<>();
+
+  @Option(
       names = "--insecure-server-key",
       description =
           "For MySQL without TLS, retrieve the server's public key to encrypt the password,"
@@ -202,5 +209,10 @@ public final class DeploymentOptions {
         allowPublicKeyRetrieval,
         serverCa,
         knownServers);
+  }
+
+  /** Returns the value of {@code allow-untested-series} for every service. */
+  public List<String> allowedUntestedSeries() {
+    return List.copyOf(allowedUntestedSeries);
   }
 }

@@ -272,6 +272,11 @@ public final class InitialConfigWriter {
     serviceNames.add(name);
     writeLine("  - name: " + YamlQuoting.scalar(name));
     writeLine("    observe: true  # only until mpp observe end; this line can stay afterwards");
+    if (!options.allowedUntestedSeries().isEmpty()) {
+      List<String> series =
+          options.allowedUntestedSeries().stream().map(YamlQuoting::scalar).toList();
+      writeLine("    allow-untested-series: [" + String.join(", ", series) + "]");
+    }
     String role =
         topology.primary().isWritable() ? " is the current primary" : " is the presumed primary";
     String others =

@@ -27,7 +27,8 @@ record SurveyedTopologyCheck(
     TopologyDiscovery discovery,
     SurveyedTopology topology,
     SiteLayout sites,
-    InitFindings changes) {
+    InitFindings changes,
+    List<String> allowedUntestedSeries) {
   /** Checks that the GTID migration steps fully resolve. */
   private static final Set<String> GTID_MIGRATION_CHECKS =
       Set.of("GTID_MODE", "ENFORCE_GTID_CONSISTENCY");
@@ -223,6 +224,14 @@ record SurveyedTopologyCheck(
         topology.externalReplicas().containsKey(m) ? ServerUsage.EXTERNAL_REPLICA : inPool;
     boolean rpoZero = topology.supportsRpoZero(sites);
     return new ServerCheck.Requirements(
-        "mpp", rpoZero || topology.usesSemiSync(), rpoZero, false, login, false, servers, use);
+        "mpp",
+        rpoZero || topology.usesSemiSync(),
+        rpoZero,
+        false,
+        login,
+        false,
+        servers,
+        use,
+        allowedUntestedSeries);
   }
 }

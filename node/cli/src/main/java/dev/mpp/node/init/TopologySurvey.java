@@ -37,7 +37,10 @@ public record TopologySurvey(
    * @throws IOException if no server could be inspected; the message gives each reason
    */
   public static TopologySurvey run(
-      List<ServerAddress> seeds, List<String> siteAssignments, Opener opener)
+      List<ServerAddress> seeds,
+      List<String> siteAssignments,
+      List<String> allowedUntestedSeries,
+      Opener opener)
       throws IOException, InterruptedException {
     List<SiteLayout.Assignment> assignments =
         siteAssignments.stream().map(SiteLayout.Assignment::parse).toList();
@@ -59,7 +62,9 @@ public record TopologySurvey(
 
       boolean prepared = true;
       for (SurveyedTopology topology : topologies) {
-        prepared &= new SurveyedTopologyCheck(discovery, topology, sites, findings).run();
+        prepared &=
+            new SurveyedTopologyCheck(discovery, topology, sites, findings, allowedUntestedSeries)
+                .run();
       }
       if (topologies.size() > 1) {
         String text =

@@ -677,6 +677,13 @@ final class SchemaKeys {
             Restart.YES,
             "path, on the database hosts, of the private key for `tls-cert`"),
         key(
+            "services[].allow-untested-series",
+            new ListOf(Format.SERVER_SERIES),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "release series of the database server to accept although they are newer than every"
+                + " tested series, for example 12.3 (docs/how-to/untested-versions.md)"),
+        key(
             "services[].readiness.admin-accounts",
             new ListOf(Format.ACCOUNT),
             NoDefault.OPTIONAL,

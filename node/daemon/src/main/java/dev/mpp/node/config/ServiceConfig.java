@@ -28,6 +28,8 @@ import java.util.stream.Stream;
  * @param switchoverDrain how long a switchover waits for routers; zero disables the drain phase
  * @param heartbeat MPP's heartbeat commits on the ACTIVE server
  * @param fence additional fencing measures
+ * @param allowedUntestedSeries untested release series that the operator accepts, such as {@code
+ *     12.3}
  * @param replication the account for managed replication; empty if an administrator configures
  *     replication and MPP leaves it unchanged
  * @param autoRejoin empty if only operators revert errant transactions
@@ -57,6 +59,7 @@ public record ServiceConfig(
     @ConfigKey("heartbeat") Heartbeat heartbeat,
     @ConfigKey("fence") FenceConfig fence,
     @ConfigKey("readiness") ReadinessConfig readiness,
+    @ConfigKey("allow-untested-series") List<String> allowedUntestedSeries,
     @ConfigKey("replication-account") Optional<MySqlConfig.Replication> replication,
     @ConfigKey("auto-rejoin") Optional<AutoRejoin> autoRejoin,
     @ConfigKey("observe") boolean observe,

@@ -35,6 +35,7 @@ public sealed interface ValueType {
     MAILBOX("email address"),
     REPLICATION_USER("replication user"),
     ACCOUNT("user@host"),
+    SERVER_SERIES("MAJOR.MINOR"),
     ACTIVE_RANGE("MIN..MAX"),
     FAILURE_THRESHOLDS("four thresholds"),
     HTTP_PATH("HTTP path"),

@@ -12,6 +12,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.TrafficHold;
@@ -116,7 +117,7 @@ public record ServiceVerdict(
       Readiness readiness,
       long nowNanos) {
     Evaluator evaluator = new Evaluator(snapshot, service, outageHistory, readiness, nowNanos);
-    return evaluator.withHeadlines(evaluator.evaluate());
+    return evaluator.withUntestedSeries(evaluator.withHeadlines(evaluator.evaluate()));
   }
 
   /** Applies the decision table to one service at one instant. */
@@ -230,6 +231,31 @@ public record ServiceVerdict(
           down ? base.durationMillis() : faultDurationMillis(first),
           splitBrain ? "" : base.dataImpact(),
           remedyFor(first) + (both ? "; " + base.remedy() : ""));
+    }
+
+    /**
+     * Names any untested release series in use. A series that the configuration does not accept
+     * also fails a readiness check.
+     */
+    private ServiceVerdict withUntestedSeries(ServiceVerdict base) {
+      String series =
+          service.addresses().stream()
+              .flatMap(siteAddress -> servers(siteAddress.site()))
+              .flatMap(server -> server.facts().stream())
+              .map(facts -> ServerVersion.parse(facts.version()))
+              .filter(ServerVersion::isUntestedSeries)
+              .map(ServerVersion::describeSeries)
+              .distinct()
+              .collect(Collectors.joining(", "));
+      return series.isEmpty()
+          ? base
+          : new ServiceVerdict(
+              base.level(),
+              base.code(),
+              base.text().withDetail("untested server series: " + series),
+              base.durationMillis(),
+              base.dataImpact(),
+              base.remedy());
     }
 
     private Stream<Fault> networkFaults() {

@@ -149,7 +149,8 @@ public final class ConfiguredServers {
                           r.credentials().withEncryption(connectionSecurity()), replicaHosts)),
           service.roles() instanceof RoleRule.Cluster,
           Set.copyOf(service.servers()),
-          intendedUse());
+          intendedUse(),
+          service.allowedUntestedSeries());
     }
   }
 

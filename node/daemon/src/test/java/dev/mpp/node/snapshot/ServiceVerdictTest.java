@@ -136,6 +136,15 @@ public class ServiceVerdictTest {
   }
 
   @Test
+  void namesUntestedServerSeries() {
+    var upgraded = STANDBY.facts().map(facts -> with(facts, "version", "12.3.2-MariaDB-log"));
+    assertVerdict(
+        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over;"
+            + " untested server series: MariaDB 12.3",
+        healthySnapshot(ACTIVE, with(STANDBY, "facts", upgraded)));
+  }
+
+  @Test
   void aPrimaryThatIsNotAdoptedYetIsNotDown() {
     ServerView primary = with(ACTIVE, "state", ServerState.STANDBY);
     assertVerdict(

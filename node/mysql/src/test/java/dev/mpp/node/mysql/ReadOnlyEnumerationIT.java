@@ -13,12 +13,8 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.DetectedFlavor;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.FenceStatements;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -146,25 +142,6 @@ class ReadOnlyEnumerationIT extends RealServerTestBase {
   }
 
   private Connection connectWithStandIn(String standIn) throws SQLException {
-    return rewriteSql(Connection.class, db.connectAsRoot(), standIn);
-  }
-
-  /** Wraps a connection or statement so that its SQL reads the stand-in instead of the variable. */
-  private static <T> T rewriteSql(Class<T> type, T target, String standIn) {
-    InvocationHandler handler =
-        (_, method, arguments) -> {
-          if (arguments != null && arguments[0] instanceof String sql) {
-            arguments[0] = sql.replaceAll("(?i)@@global\\.read_only", standIn);
-          }
-          try {
-            Object result = method.invoke(target, arguments);
-            return method.getReturnType() == Statement.class
-                ? rewriteSql(Statement.class, (Statement) result, standIn)
-                : result;
-          } catch (InvocationTargetException e) {
-            throw e.getCause();
-          }
-        };
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    return new StandInVariable("@@global.read_only", standIn).applyTo(db.connectAsRoot());
   }
 }

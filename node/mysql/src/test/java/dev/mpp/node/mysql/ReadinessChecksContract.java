@@ -70,7 +70,8 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             Optional.empty(),
             false,
             Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA),
-            ServerCheck.ServerUsage.CANDIDATE);
+            ServerCheck.ServerUsage.CANDIDATE,
+            List.of());
     var expected =
         new ServerInspector.Expectations(
             requirements, MANAGER, replication, Map.of(REMOTE_REPLICA, channel), adminAccounts);

@@ -171,6 +171,10 @@ enum ConfigRule {
       "ignore",
       "@ cannot contain READ_ONLY_BYPASS",
       "list each administrative account in admin-accounts instead"),
+  IGNORE_SERIES(
+      "ignore",
+      "@ cannot contain SERVER_SERIES",
+      "list each release series in allow-untested-series instead"),
   CA_MISSING(
       "tls",
       "@ verifies certificates, but ca is missing",

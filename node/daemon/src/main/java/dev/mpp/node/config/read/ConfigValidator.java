@@ -400,6 +400,9 @@ final class ConfigValidator {
         s.readiness().ignore().stream()
             .anyMatch(ReadinessFinding.READ_ONLY_BYPASS::equalsIgnoreCase);
     reportIf(ignoresBypass, block.block("readiness"), ConfigRule.IGNORE_BYPASS);
+    boolean ignoresSeries =
+        s.readiness().ignore().stream().anyMatch(ReadinessFinding.SERVER_SERIES::equalsIgnoreCase);
+    reportIf(ignoresSeries, block.block("readiness"), ConfigRule.IGNORE_SERIES);
     validateBlockedAccounts(s);
     validatePools(s);
     String zone = config.dns().map(DnsConfig::zone).orElse(s.name().name());

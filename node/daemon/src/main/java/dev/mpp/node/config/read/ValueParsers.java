@@ -137,6 +137,13 @@ final class ValueParsers {
           "not a valid user name",
           "use up to 32 characters, without a host part or quotes");
 
+  private static final Syntax SERVER_SERIES =
+      new Syntax(
+          "\\d+\\.\\d+",
+          value -> value,
+          ErrorDetail.VALUE,
+          "not a release series",
+          "use the first two numbers of the server's version, for example 12.3");
   private static final Syntax ACCOUNT =
       new Syntax(
           "[^'\"`\\s]{1,128}@[^'\"`\\s@]{1,255}",
@@ -290,6 +297,7 @@ final class ValueParsers {
       case ISSUER -> ISSUER.parse(text);
       case MAILBOX -> MAILBOX.parse(text);
       case REPLICATION_USER -> REPLICATION_USER.parse(text);
+      case SERVER_SERIES -> SERVER_SERIES.parse(text);
       case ACCOUNT -> ACCOUNT.parse(text);
       case ACTIVE_RANGE -> ACTIVE_RANGE.parse(text);
       case FAILURE_THRESHOLDS -> FAILURE_THRESHOLDS.parse(text);

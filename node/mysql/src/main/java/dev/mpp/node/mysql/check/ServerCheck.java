@@ -114,6 +114,7 @@ public final class ServerCheck {
    * @param replication the replication account, if MPP configures replication
    * @param cluster whether the pool is a cluster that keeps its members in sync itself
    * @param servers all servers in the service's pools
+   * @param allowedUntestedSeries the untested release series to accept, such as {@code 12.3}
    */
   public record Requirements(
       String managerUser,
@@ -123,7 +124,8 @@ public final class ServerCheck {
       Optional<ReplicationLogin> replication,
       boolean cluster,
       Set<ServerAddress> servers,
-      ServerUsage usage) {
+      ServerUsage usage,
+      List<String> allowedUntestedSeries) {
     /** Returns the expected prepare SQL with placeholder passwords. */
     PrepareSql prepareSql(boolean mariaDb) {
       return prepareSql(
@@ -229,6 +231,7 @@ public final class ServerCheck {
               + " member in the pool",
           cluster.get());
     }
+    context.findings().addAll(ServerSupportCheck.run(connection, requirements));
     new SettingCheck(context, requirements).checkAll();
     checkNameResolution();
     context.runCheck("EVENTS", this::checkApplicationEvents);
@@ -266,6 +269,7 @@ public final class ServerCheck {
   }
 
   private void checkExternalReplica() throws SQLException {
+    context.findings().addAll(ServerSupportCheck.run(connection, requirements));
     context.runCheck("SOURCE", this::checkExternalReplicaChannel);
     checkInstalledObjects(Optional.empty());
     context.findings().removeIf(finding -> FENCE_ONLY_CHECKS.contains(finding.check()));

@@ -61,6 +61,11 @@ public final class ServerInspector {
                 session,
                 ReadinessFinding.MPP_SCHEMA,
                 _ -> schema.check(context, expected.requirements())));
+    findings.addAll(
+        runCheck(
+            session,
+            ReadinessFinding.SERVER_SERIES,
+            c -> ServerSupportCheck.findBlockers(c, expected.requirements())));
     if (session.isMariaDb()) {
       findings.addAll(
           runCheck(

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.CheckFinding;
@@ -289,6 +290,13 @@ public final class ServerPreparation {
 
   /** Rejects a server that no SQL statement can make manageable. */
   private void requireSupportedServer(ServerCheck.Requirements requirements) throws SQLException {
+    List<ReadinessFinding> blockers = ServerSupportCheck.findBlockers(connection, requirements);
+    if (!blockers.isEmpty()) {
+      throw new SQLException(
+          blockers.getFirst().description()
+              + ". Nothing was changed; "
+              + blockers.getFirst().remedy());
+    }
     // With DISABLED the server refuses to create events, and only a restart changes that.
     if (requirements.usage() != ServerCheck.ServerUsage.EXTERNAL_REPLICA
         && Rows.queryValue(connection, "SELECT @@GLOBAL.event_scheduler")

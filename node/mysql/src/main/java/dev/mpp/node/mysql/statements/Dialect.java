@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
@@ -11,11 +12,9 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * The SQL differences between the supported flavors: MariaDB 10.11 to 11.8, and MySQL 8.0.26 or
+ * The SQL differences between the supported flavors: MariaDB 10.11 or newer, and MySQL 8.0.26 or
  * later, including 8.4 and 9. Callers keep both variants of a statement side by side and select one
  * with {@link #choose}.
  *
@@ -24,44 +23,23 @@ import java.util.regex.Pattern;
 public record Dialect(String name, boolean mariaDb) {
   private static final Dialect MARIADB = new Dialect("MariaDB", true);
   private static final Dialect MYSQL = new Dialect("MySQL", false);
-  private static final Pattern VERSION_NUMBER = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)");
-  private static final long OLDEST_MARIADB = 10_011_000;
 
   /**
-   * From this version on, {@code read_only} is an enumeration (MDEV-36425) and {@code 'ON' = 0} is
-   * true, so the procedures and the dead-man event would treat a read-only server as writable.
-   * Support for 12.3 must also reject {@code binlog_storage_engine}, with which a server commits
-   * before a replica's ACK.
-   */
-  private static final long TOO_NEW_MARIADB = 12_000_000;
-
-  /** The first version with the current names for replicas, sources and semi-sync plugins. */
-  private static final long OLDEST_MYSQL = 8_000_026;
-
-  /**
-   * Returns the dialect for a server version.
+   * Returns the dialect for a server version. An untested series gets a dialect too, because MPP
+   * must be able to poll and fence a server that was upgraded (ADR 57).
    *
    * @param version as in the server's greeting: {@code 8.0.33}, {@code 11.4.5-MariaDB-log}, {@code
    *     5.5.5-10.11.6-MariaDB}
-   * @throws ServerCallException if the version is not supported
+   * @throws ServerCallException if the version is too old
    */
   public static Dialect forVersion(String version) throws ServerCallException {
-    boolean mariaDb = version.contains("MariaDB");
-    long number = 0;
-    // Use the last match for MariaDB, which before 11.0 prefixes 5.5.5 for old replicas.
-    for (Matcher matcher = VERSION_NUMBER.matcher(version);
-        (mariaDb || number == 0) && matcher.find(); ) {
-      number = 0;
-      for (int i = 1; i <= 3; i++) {
-        number = number * 1000 + Long.parseLong(matcher.group(i));
-      }
-    }
-    if (number < (mariaDb ? OLDEST_MARIADB : OLDEST_MYSQL)
-        || (mariaDb && number >= TOO_NEW_MARIADB)) {
+    ServerVersion parsed = ServerVersion.parse(version);
+    boolean mariaDb = parsed.mariaDb();
+    if (parsed.isTooOld()) {
       throw new ServerCallException(
           ServerCallException.Kind.SQL,
           PollFailure.UNSUPPORTED,
-          "%s %s is not supported: MPP needs MySQL 8.0.26 or newer, or MariaDB 10.11 to 11.8"
+          "%s %s is not supported: MPP needs MySQL 8.0.26 or newer, or MariaDB 10.11 or newer"
               .formatted(mariaDb ? "MariaDB" : "MySQL", version));
     }
     return of(mariaDb);

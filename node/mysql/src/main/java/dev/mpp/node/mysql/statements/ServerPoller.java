@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
+import dev.mpp.node.mysql.sql.BinlogEngineCheck;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -311,6 +312,10 @@ public final class ServerPoller {
     // connection.
     if (mariaDb && Rows.exists(connection, STALLED_POLLS_QUERY)) {
       throw new SQLException(new SocketTimeoutException("Read timed out"));
+    }
+    if (mariaDb) {
+      // The option changes only with a restart, and a failed poll closes its session.
+      BinlogEngineCheck.requireFileBasedBinlog(connection);
     }
     integrityMonitor.onNewSession(connection, canCallShowStatus);
   }

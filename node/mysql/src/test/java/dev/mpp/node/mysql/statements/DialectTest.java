@@ -22,7 +22,8 @@ class DialectTest {
           "11.4.5-MariaDB-log",
           "5.5.5-10.11.6-MariaDB-0+deb12u1",
           "10.11.19-MariaDB",
-          "11.8.9-MariaDB"
+          "11.8.9-MariaDB",
+          "12.0.2-MariaDB"
         }) {
       assertEquals("MariaDB", Dialect.forVersion(mariaDb).name(), mariaDb);
     }
@@ -30,8 +31,7 @@ class DialectTest {
 
   @Test
   void rejectsUnsupportedVersions() {
-    for (String version :
-        new String[] {"5.7.44", "8.0.25", "5.5.5-10.6.18-MariaDB", "12.0.2-MariaDB", "nonsense"}) {
+    for (String version : new String[] {"5.7.44", "8.0.25", "5.5.5-10.6.18-MariaDB", "nonsense"}) {
       ServerCallException e =
           assertThrows(ServerCallException.class, () -> Dialect.forVersion(version), version);
       assertTrue(e.getMessage().contains(version + " is not supported"), e.getMessage());

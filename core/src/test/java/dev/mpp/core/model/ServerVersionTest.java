@@ -1,0 +1,28 @@
+package dev.mpp.core.model;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests version parsing and the limits of the supported range. */
+class ServerVersionTest {
+  @ParameterizedTest
+  @CsvSource({
+    "8.0.25, MySQL 8.0, true, false",
+    "8.0.26-0ubuntu0.20.04.2, MySQL 8.0, false, false",
+    "9.7.99, MySQL 9.7, false, false",
+    "26.10.0, MySQL 26.10, false, true",
+    "5.5.5-10.6.18-MariaDB, MariaDB 10.6, true, false",
+    "5.5.5-10.11.13-MariaDB-0ubuntu0.24.04.1, MariaDB 10.11, false, false",
+    "11.8.99-MariaDB-log, MariaDB 11.8, false, false",
+    "12.0.2-MariaDB, MariaDB 12.0, false, true",
+    "nonsense, MySQL 0.0, true, false"
+  })
+  void classifiesVersion(String text, String series, boolean tooOld, boolean untested) {
+    ServerVersion version = ServerVersion.parse(text);
+    assertEquals(series, version.describeSeries());
+    assertEquals(tooOld, version.isTooOld());
+    assertEquals(untested, version.isUntestedSeries());
+  }
+}

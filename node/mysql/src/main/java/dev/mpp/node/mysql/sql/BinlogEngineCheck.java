@@ -1,0 +1,41 @@
+package dev.mpp.node.mysql.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/**
+ * Detects a binary log that is stored in a storage engine, which MariaDB offers from 12.3. Such a
+ * server supports neither semi-sync with AFTER_SYNC nor {@code init-rpl-role}, and has no binary
+ * log file positions. No setting makes MPP accept it (ADR 57).
+ */
+public final class BinlogEngineCheck {
+  private static final int ER_NOT_SUPPORTED_YET = 1235;
+
+  private BinlogEngineCheck() {}
+
+  /** Returns an error finding if {@code binlog_storage_engine} exists and is set. */
+  public static Optional<CheckFinding> findProblem(Connection connection) throws SQLException {
+    String engine =
+        ServerError.UNKNOWN_VARIABLE.defaultOnError(
+            "", () -> Rows.queryValue(connection, "SELECT @@global.binlog_storage_engine"));
+    return engine.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            CheckFinding.of(
+                "ERROR BINLOG_STORAGE_ENGINE | binlog_storage_engine=%s is not supported, because the server would commit before a replica's ACK"
+                    + " | remove that option from my.cnf and restart the server",
+                engine));
+  }
+
+  /** Throws the finding of {@link #findProblem} with its remedy, if there is one. */
+  public static void requireFileBasedBinlog(Connection connection) throws SQLException {
+    Optional<CheckFinding> problem = findProblem(connection);
+    if (problem.isPresent()) {
+      throw new SQLException(
+          problem.get().description() + "; " + problem.get().remedy(),
+          "42000",
+          ER_NOT_SUPPORTED_YET);
+    }
+  }
+}

@@ -16,12 +16,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Sends commands to HAProxy's runtime API, using one connection per batch. Thread-safe. See section
  * 9.3 of HAProxy's Management Guide.
  */
 record HaproxyRuntimeApi(Optional<Path> unixSocket, TargetConnector connector) {
+  /** Captures a session's backend, its server, and the state of its connection to that server. */
+  private static final Pattern SESSION =
+      Pattern.compile(" be=(\\S+) srv=(\\S+) .* scb=\\[(\\d{1,2}),");
+
+  /** HAProxy's SC_ST_EST. Lower states are still connecting, and higher states are closing. */
+  private static final int ESTABLISHED = 8;
+
   /** Runs the commands in order and returns one response for each, which may be empty. */
   List<String> query(List<String> commands) throws IOException {
     String output = send(String.join(";", commands) + "\n");
@@ -56,6 +65,25 @@ record HaproxyRuntimeApi(Optional<Path> unixSocket, TargetConnector connector) {
         throw new IOException("HAProxy rejected \"" + commands.get(i) + "\": " + responses.get(i));
       }
     }
+  }
+
+  /**
+   * Returns the backend's servers that have established sessions and no session that is still
+   * connecting. If HAProxy 3.0.11 shuts down a connecting session, the client stays connected
+   * without a server or a timeout. Sessions beyond the response size limit are not considered.
+   */
+  Set<String> findServersReadyForShutdown(String backend) throws IOException {
+    Map<String, Integer> lowestStates = new HashMap<>();
+    SESSION
+        .matcher(send("show sess\n"))
+        .results()
+        .filter(session -> session.group(1).equals(backend))
+        .forEach(
+            session ->
+                lowestStates.merge(
+                    session.group(2), Integer.parseInt(session.group(3)), Math::min));
+    lowestStates.values().removeIf(state -> state != ESTABLISHED);
+    return lowestStates.keySet();
   }
 
   private String send(String request) throws IOException {

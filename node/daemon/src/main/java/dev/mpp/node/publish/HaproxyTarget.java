@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Future.State;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -91,6 +92,10 @@ final class HaproxyTarget implements PublishTarget {
       return address.matches(field("addr")) || address.matches(field("svname"));
     }
 
+    boolean isDownWithSessions() {
+      return hasStatus("DOWN") && !field("scur").equals("0");
+    }
+
     boolean hasStatus(String... prefixes) {
       return Stream.of(prefixes).anyMatch(field("status")::startsWith);
     }
@@ -108,6 +113,7 @@ final class HaproxyTarget implements PublishTarget {
     private final String mark;
     private final Optional<HoldMark> lastHold;
     private final String savedMaxconn;
+    private final Set<String> readyForShutdown;
 
     HaproxyState(List<String> responses) throws IOException {
       majorVersion = parseMajorVersion(responses.get(1));
@@ -120,6 +126,10 @@ final class HaproxyTarget implements PublishTarget {
       mark = HaproxyRuntimeApi.parseVariable(responses.get(4));
       lastHold = HoldMark.parse(HaproxyRuntimeApi.parseVariable(responses.get(5)));
       savedMaxconn = HaproxyRuntimeApi.parseVariable(responses.get(6));
+      readyForShutdown =
+          servers.stream().anyMatch(BackendServer::isDownWithSessions)
+              ? api.findServersReadyForShutdown(settings.backend())
+              : Set.of();
     }
 
     @Override
@@ -153,6 +163,8 @@ final class HaproxyTarget implements PublishTarget {
           }
         } else if (!server.hasStatus("DOWN", "MAINT")) {
           commands.add("set server " + name + " health down");
+        } else if (server.isDownWithSessions()
+            && readyForShutdown.contains(server.field("svname"))) {
           commands.add("shutdown sessions server " + name);
         }
       }

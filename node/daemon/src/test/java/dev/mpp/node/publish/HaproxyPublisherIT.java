@@ -164,6 +164,19 @@ final class HaproxyPublisherIT {
   }
 
   @Test
+  void doesNotStrandClientThatIsConnectingToCrashedServer() throws Exception {
+    first = "127.0.0.1:" + FreePorts.next();
+    start();
+    coordinator.route(7, 1, first).confirm();
+    BufferedReader client = connect();
+    await().until(() -> runCommand("show sess").contains("srv=first"));
+
+    peer.route(8, 1, second).confirm();
+
+    assertNull(client.readLine(), "HAProxy closes the connection after its last retry");
+  }
+
+  @Test
   void repairsRoutingAfterRestartAndAfterDelayedUpdate() throws Exception {
     TargetProcess haproxy = start();
     var delayed = coordinator.prepareDelayedUpdate(7, first);

@@ -64,6 +64,7 @@ nav:
           - how-to/java-srv.md
           - how-to/test-applications.md
           - how-to/haproxy.md
+          - how-to/galera.md
           - how-to/lvs.md
           - how-to/proxysql.md
           - how-to/consul.md
@@ -140,6 +141,10 @@ nav:
       - runbooks/server-unreachable.md
           - runbooks/server-failed.md
           - runbooks/polls-failing.md
+          - runbooks/cluster-mismatch.md
+          - runbooks/cluster-no-writer.md
+          - runbooks/cluster-not-primary.md
+          - runbooks/cluster-not-synced.md
           - runbooks/commits-failing.md
           - runbooks/login-refused.md
           - runbooks/connections-exhausted.md
@@ -234,4 +239,5 @@ nav:
           - decisions/0049-operator-routing.md
           - decisions/0050-drain-phase.md
           - decisions/0052-java-clients.md
+          - decisions/0053-galera-routing.md
           - decisions/0056-release-packaging.md

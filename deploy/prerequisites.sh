@@ -122,6 +122,7 @@ require_test_mysql() {
 
 require_test_tools() {
   require_mariadb
+  compgen -G "/usr/lib*/galera*/libgalera_smm.so" >/dev/null || add_package galera-4 galera
   require_program ps procps procps-ng
   require_program curl curl curl
   require_program openssl openssl openssl

@@ -216,6 +216,7 @@ public record FailoverPlan(
     private final Set<SiteId> connectedVoters;
     private final int quorumSize;
     private final LeaseEntry entry;
+    private final Optional<String> galeraQuorumLoss;
 
     private final Optional<SiteId> survivingActiveSite;
 
@@ -224,7 +225,12 @@ public record FailoverPlan(
       this.known = known;
       this.lostSites = lostSites;
       this.entry = known.entry();
-      this.survivingActiveSite = known.activeSite().filter(s -> !lostSites.contains(s));
+      List<PoolView> lostPools = lostSites.stream().flatMap(site -> pool(site).stream()).toList();
+      this.galeraQuorumLoss =
+          GaleraQuorum.explainLossWithout(
+              lostPools.stream().flatMap(pool -> pool.servers().stream()));
+      this.survivingActiveSite =
+          known.activeSite().filter(s -> !lostSites.contains(s) && galeraQuorumLoss.isEmpty());
       this.quorumSize =
           settings.peerDownProofNanos().isPresent() ? 1 : settings.members().size() / 2 + 1;
       this.connectivity =
@@ -280,6 +286,12 @@ public record FailoverPlan(
     private Optional<PoolView> pool(SiteId site) {
       return Optional.ofNullable(known.views().get(site))
           .flatMap(view -> view.pool(settings.service()));
+    }
+
+    private boolean isCluster() {
+      return settings.dataSites().stream()
+          .flatMap(site -> pool(site).stream())
+          .anyMatch(PoolView::isCluster);
     }
 
     private List<SiteId> rankEligibleSites() {
@@ -377,6 +389,11 @@ public record FailoverPlan(
               new PromotionBlocker(PromotionBlocker.Kind.OTHER, pool.get().reason(), "mpp status"));
         }
       }
+      galeraQuorumLoss.ifPresent(
+          reason ->
+              blockers.add(
+                  new PromotionBlocker(
+                      PromotionBlocker.Kind.NO_QUORUM, reason, GaleraQuorum.REMEDY)));
       boolean pathDown =
           pool.filter(p -> p.hasAlert(NetworkAlert.Kind.INDEPENDENT_PATH_DOWN)).isPresent();
       known
@@ -485,7 +502,9 @@ public record FailoverPlan(
       String applyNote =
           unapplied > 0 ? "; meanwhile " + unapplied + " received transactions are applied" : "";
       String fenceNote = "fencing the old site's servers takes at most 500 ms";
-      steps.add(new Step("promotion", REMOTE_FENCE_NANOS, fenceNote + applyNote));
+      if (!isCluster()) {
+        steps.add(new Step("promotion", REMOTE_FENCE_NANOS, fenceNote + applyNote));
+      }
       settings
           .ttlNanos()
           .ifPresent(
@@ -534,7 +553,10 @@ public record FailoverPlan(
                 formatNanosAsSeconds(steps.stream().mapToLong(Step::worstCaseNanos).sum()));
         case NO_ELIGIBLE_SITE -> "No failover: none of the remaining sites is eligible.";
         case NO_QUORUM ->
-            survivingActiveSite.map(s -> s + " fences itself when its lease expires. ").orElse("")
+            survivingActiveSite
+                    .filter(_ -> !isCluster())
+                    .map(s -> s + " fences itself when its lease expires. ")
+                    .orElse("")
                 + ("No site can acquire the lease: %d of %d voters remain connected, and quorum"
                         + " requires %d.")
                     .formatted(connectedVoters.size(), settings.members().size(), quorumSize);
@@ -577,6 +599,10 @@ public record FailoverPlan(
     }
 
     private String describeDataLoss(SiteId nextActiveSite, OptionalLong missingTransactions) {
+      if (isCluster()) {
+        return "Galera sends each commit to all members of the Primary component";
+      }
+
       String lagText =
           missingTransactions.isEmpty()
               ? "its replication lag is unknown"
@@ -636,6 +662,11 @@ public record FailoverPlan(
             ("The queried node is at %s, which this plan assumes lost. Other sites may"
                     + " see different connectivity.")
                 .formatted(known.localSite()));
+      }
+      if (isCluster()) {
+        notes.add(
+            "Commits also wait until Galera has evicted the lost members (evs.suspect_timeout). This plan assumes that garbd, if used, survives.");
+        return notes;
       }
       String lostSiteNote =
           "This plan assumes that all of %s is down or unreachable. If MPP is still"

@@ -2,6 +2,7 @@ package dev.mpp.core.diagnosis;
 
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
@@ -55,6 +56,10 @@ public record Fault(
     DOWN("is down", "has been down"),
     UNREACHABLE("is unreachable", "has been unreachable"),
     FAILED("has failed", "has been failing"),
+    OUTSIDE_CLUSTER("is outside the service's cluster", "has been outside the service's cluster"),
+    NOT_PRIMARY("has no Galera quorum", "has had no Galera quorum"),
+    NOT_SYNCED("is not Synced and ready", "has not been Synced and ready"),
+    ASYNC_REPLICA("is an asynchronous replica", "has been an asynchronous replica"),
     COMMITS_FAILING("cannot commit", "has been unable to commit"),
     LOGIN_REFUSED("refuses MPP's login", "has refused MPP's login"),
     BINLOG_UNUSABLE("has no usable binary log", "has had no usable binary log"),
@@ -100,6 +105,9 @@ public record Fault(
         case DOWN -> FaultCode.SERVER_DOWN;
         case UNREACHABLE -> FaultCode.SERVER_UNREACHABLE;
         case FAILED -> FaultCode.SERVER_FAILED;
+        case OUTSIDE_CLUSTER, ASYNC_REPLICA -> FaultCode.CLUSTER_MISMATCH;
+        case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
+        case NOT_SYNCED -> FaultCode.CLUSTER_NOT_SYNCED;
         case COMMITS_FAILING -> FaultCode.COMMITS_FAILING;
         case LOGIN_REFUSED -> FaultCode.LOGIN_REFUSED;
         case BINLOG_UNUSABLE -> FaultCode.BINLOG_UNUSABLE;
@@ -400,6 +408,9 @@ public record Fault(
             view.pollFailure().map(Fault::shortDescription).orElse(""),
             remedy);
       }
+      if (view.galera().isPresent()) {
+        return diagnoseClusterMember(view.galera().get());
+      }
       boolean failing =
           view.state().isFailed() || view.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL);
       if (view.pollFailure()
@@ -481,6 +492,38 @@ public record Fault(
                           withoutHost(loginProblem),
                           "follow the message for {} in mpp status --all")
                       .filter(_ -> !loginProblem.isEmpty()));
+    }
+
+    /** Diagnoses a Galera member that answered its last poll. */
+    private Optional<Fault> diagnoseClusterMember(GaleraStatus status) {
+      // A member that Galera reports as usable fails a poll only if it is in another cluster.
+      if (!status.isEnabled() || (status.isUsable() && view.consecutiveFailures() > 0)) {
+        return serverFault(
+            FaultType.OUTSIDE_CLUSTER,
+            view.message(),
+            "join {} to the cluster, or remove it from mpp.yml");
+      }
+      if (!status.primary()) {
+        return serverFault(
+            FaultType.NOT_PRIMARY,
+            status.describeState(),
+            "restore the connection between {} and the other members");
+      }
+      if (!status.isUsable() || status.isDonor()) {
+        return serverFault(
+            FaultType.NOT_SYNCED,
+            status.describeState(),
+            "wait for the state transfer or backup, or reset wsrep_desync and wsrep_reject_queries on {}");
+      }
+      if (status.asyncReplica()) {
+        return serverFault(
+            FaultType.ASYNC_REPLICA,
+            "MPP does not support asynchronous replication into a cluster",
+            "stop and remove the replication channel on {}");
+      }
+      return view.state().isFailed()
+          ? faultNeedingLocalCommand(FaultType.RECOVERING, view.message(), "mpp recover {}")
+          : Optional.empty();
     }
 
     private Optional<Fault> serverFault(FaultType type, String detail, String remedy) {

@@ -6,8 +6,8 @@ import dev.mpp.core.model.SiteId;
 import java.util.Optional;
 
 /**
- * A restricted {@link StepContext} for observed services. It can request polls and report findings,
- * but cannot emit a command that changes a server.
+ * A restricted {@link StepContext} for observed services and clusters. It can request polls and
+ * report findings, but cannot emit a command that changes a server.
  */
 public final class ObserverContext {
   private final ServiceName service;

@@ -228,9 +228,13 @@ public record SiteSettings(
      */
     public boolean usesSemiSyncReplica() {
       return semiSync
-          && !(pool.roles() instanceof RoleRule.Cluster)
           && (pools.size() == 2
               || (rpoZero && (pools.size() == 1 ? pool.servers().size() > 1 : managedReplication)));
+    }
+
+    /** Returns whether the service is a Galera cluster, for which MPP only routes. */
+    public boolean isCluster() {
+      return pool.roles() instanceof RoleRule.Cluster;
     }
 
     /** Returns whether the service has more than two servers across all sites. */

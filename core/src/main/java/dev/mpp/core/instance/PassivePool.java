@@ -7,6 +7,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -393,21 +394,25 @@ public final class PassivePool {
     List<ServerView> servers =
         pool.servers().stream().map(server -> serverView(server, skippedPolls)).toList();
     return new PoolView(
-        service.name(),
-        service.pool().name(),
-        !localHealth.ok()
-            ? HealthLevel.FAIL
-            : source == null || outdated ? HealthLevel.OK : source.status(),
-        false,
-        reason,
-        source == null ? Optional.empty() : source.candidatePosition(),
-        source == null ? -1 : source.progress(),
-        servers,
-        "",
-        source == null ? List.of() : source.blockers(),
-        Optional.empty(),
-        source == null || outdated ? List.of() : source.alerts(),
-        source == null ? LossEvidence.NONE : source.losses());
+            service.name(),
+            service.pool().name(),
+            !localHealth.ok()
+                ? HealthLevel.FAIL
+                : source == null || outdated ? HealthLevel.OK : source.status(),
+            false,
+            reason,
+            source == null ? Optional.empty() : source.candidatePosition(),
+            source == null ? -1 : source.progress(),
+            servers,
+            "",
+            source == null ? List.of() : source.blockers(),
+            Optional.empty(),
+            source == null || outdated ? List.of() : source.alerts(),
+            source == null ? LossEvidence.NONE : source.losses())
+        .withCluster(
+            source != null
+                ? source.cluster()
+                : Optional.of(ClusterView.UNKNOWN).filter(_ -> service.isCluster()));
   }
 
   private ServerView serverView(PoolState.Server server, Map<ServerAddress, Long> skippedPolls) {

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
  *     nothing
  * @param vitals further health indicators
  * @param integrity whether the data that the server receives and sends is complete
+ * @param galera the Galera status; present only for servers of a cluster service
  */
 public record ServerFacts(
     String version,
@@ -31,7 +32,8 @@ public record ServerFacts(
     boolean deadManWorking,
     String loginBlock,
     Vitals vitals,
-    ReplicationIntegrity integrity) {
+    ReplicationIntegrity integrity,
+    Optional<GaleraStatus> galera) {
 
   public enum WriteAccess {
     ALL,
@@ -40,6 +42,30 @@ public record ServerFacts(
      */
     ADMINISTRATORS,
     NOBODY
+  }
+
+  /** Creates the facts of a server in a failover pool. */
+  public ServerFacts(
+      String version,
+      WriteAccess access,
+      GtidSet executed,
+      Optional<ReplicationStatus> replication,
+      SemiSyncStatus semiSync,
+      boolean deadManWorking,
+      String loginBlock,
+      Vitals vitals,
+      ReplicationIntegrity integrity) {
+    this(
+        version,
+        access,
+        executed,
+        replication,
+        semiSync,
+        deadManWorking,
+        loginBlock,
+        vitals,
+        integrity,
+        Optional.empty());
   }
 
   /**
@@ -101,7 +127,8 @@ public record ServerFacts(
         deadManWorking,
         loginBlock,
         vitals,
-        integrity);
+        integrity,
+        galera);
   }
 
   public ServerFacts withVitals(Vitals other) {
@@ -114,7 +141,22 @@ public record ServerFacts(
         deadManWorking,
         loginBlock,
         other,
-        integrity);
+        integrity,
+        galera);
+  }
+
+  public ServerFacts withGalera(GaleraStatus status) {
+    return new ServerFacts(
+        version,
+        access,
+        executed,
+        replication,
+        semiSync,
+        deadManWorking,
+        loginBlock,
+        vitals,
+        integrity,
+        Optional.of(status));
   }
 
   public ServerFacts withIntegrity(ReplicationIntegrity other) {
@@ -127,7 +169,8 @@ public record ServerFacts(
         deadManWorking,
         loginBlock,
         vitals,
-        other);
+        other,
+        galera);
   }
 
   /** Returns a copy with a more recent executed set, which is also added to the received set. */
@@ -143,12 +186,22 @@ public record ServerFacts(
         deadManWorking,
         loginBlock,
         vitals,
-        integrity);
+        integrity,
+        galera);
   }
 
   public ServerFacts withDeadMan(boolean working) {
     return new ServerFacts(
-        version, access, executed, replication, semiSync, working, loginBlock, vitals, integrity);
+        version,
+        access,
+        executed,
+        replication,
+        semiSync,
+        working,
+        loginBlock,
+        vitals,
+        integrity,
+        galera);
   }
 
   public ServerFacts withLoginBlock(String description) {
@@ -161,7 +214,8 @@ public record ServerFacts(
         deadManWorking,
         description,
         vitals,
-        integrity);
+        integrity,
+        galera);
   }
 
   /**
@@ -178,7 +232,8 @@ public record ServerFacts(
         deadManWorking,
         loginBlock,
         vitals,
-        integrity);
+        integrity,
+        galera);
   }
 
   /**

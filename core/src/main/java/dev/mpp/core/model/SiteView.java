@@ -156,6 +156,7 @@ public record SiteView(
    * @param assignment the lease holder's current request to a replica
    * @param alerts network problems that affect the service at this site
    * @param losses what past failovers may have lost
+   * @param cluster present if the service is a Galera cluster
    */
   public record PoolView(
       ServiceName service,
@@ -170,7 +171,8 @@ public record SiteView(
       List<PromotionBlocker> blockers,
       Optional<SemiSyncAssignment> assignment,
       List<NetworkAlert> alerts,
-      LossEvidence losses) {
+      LossEvidence losses,
+      Optional<ClusterView> cluster) {
     /** Blockers beyond this limit are counted but not listed. */
     public static final int MAX_BLOCKERS = 16;
 
@@ -207,6 +209,60 @@ public record SiteView(
           assignment,
           List.of(),
           LossEvidence.NONE);
+    }
+
+    /** Creates the view of a failover pool. */
+    public PoolView(
+        ServiceName service,
+        String name,
+        HealthLevel status,
+        boolean eligible,
+        String reason,
+        Optional<GtidSet> candidatePosition,
+        long progress,
+        List<ServerView> servers,
+        String phase,
+        List<PromotionBlocker> blockers,
+        Optional<SemiSyncAssignment> assignment,
+        List<NetworkAlert> alerts,
+        LossEvidence losses) {
+      this(
+          service,
+          name,
+          status,
+          eligible,
+          reason,
+          candidatePosition,
+          progress,
+          servers,
+          phase,
+          blockers,
+          assignment,
+          alerts,
+          losses,
+          Optional.empty());
+    }
+
+    public PoolView withCluster(Optional<ClusterView> newCluster) {
+      return new PoolView(
+          service,
+          name,
+          status,
+          eligible,
+          reason,
+          candidatePosition,
+          progress,
+          servers,
+          phase,
+          blockers,
+          assignment,
+          alerts,
+          losses,
+          newCluster);
+    }
+
+    public boolean isCluster() {
+      return cluster.isPresent();
     }
 
     /** Whether the site reports an alert of that kind. */
@@ -321,6 +377,16 @@ public record SiteView(
           && override.filter(view -> !view.settings().allowsPromotion()).isEmpty();
     }
 
+    /** Returns whether the server is ACTIVE or STANDBY. */
+    public boolean isInService() {
+      return state == ServerState.ACTIVE || state == ServerState.STANDBY;
+    }
+
+    /** Returns the Galera status; empty in a failover pool, or if the last poll failed. */
+    public Optional<GaleraStatus> galera() {
+      return facts.flatMap(ServerFacts::galera).filter(_ -> pollFailure.isEmpty());
+    }
+
     /**
      * Returns whether an override keeps the server in a failed state, as {@code mpp rejoin
      * --reseed} does while it runs.
@@ -353,6 +419,7 @@ public record SiteView(
               .allMatch(
                   polled ->
                       polled.vitals().unwritableReason().isEmpty()
+                          && !(polled.galera().isPresent() && polled.isReadOnly())
                           && polled.integrity().risks().isEmpty());
     }
 
@@ -375,7 +442,9 @@ public record SiteView(
     /** Returns whether the server is ACTIVE and would stay writable if its site's node died. */
     public boolean isActiveWithoutDeadMan() {
       return state == ServerState.ACTIVE
-          && facts.filter(polled -> !polled.deadManWorking()).isPresent();
+          && facts
+              .filter(polled -> !polled.deadManWorking() && polled.galera().isEmpty())
+              .isPresent();
     }
   }
 

@@ -5,6 +5,9 @@ public sealed interface WriteLoss {
   /** The server has every acknowledged commit. */
   record None() implements WriteLoss {}
 
+  /** The server is a Galera member, whose data MPP does not compare. */
+  record ProtectedByCluster() implements WriteLoss {}
+
   /** The server lacks exactly these transactions. */
   record Known(Transactions missing) implements WriteLoss {}
 
@@ -33,6 +36,7 @@ public sealed interface WriteLoss {
   default String describe() {
     return switch (this) {
       case None none -> "no acknowledged commit was lost";
+      case ProtectedByCluster _ -> "no data loss is expected within a Galera cluster";
       case Known known ->
           known.missing().describeCount() + " may be lost: " + known.missing().gtids();
       case Unknown unknown -> "data loss is unknown: " + unknown.reason();

@@ -31,7 +31,6 @@ import dev.mpp.core.model.Transactions;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolState.LastPoll;
-import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.service.consistency.FirstActiveSelector;
 import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.WritableServers;
@@ -87,7 +86,6 @@ public final class ObservedService {
   private final Map<ServerAddress, LocalServerState> localServers = new LinkedHashMap<>();
   private PoolState pool;
   private final FirstActiveSelector firstEpoch;
-  private final boolean cluster;
   private PoolHealth poolHealth = PoolHealth.OK;
 
   private boolean quorumLost;
@@ -121,9 +119,7 @@ public final class ObservedService {
     this.lease = lease;
     this.persistentStates = persistentStates;
     this.pool = PoolState.afterRestart(service.pool(), restored.servers());
-    this.cluster = service.pool().roles() instanceof RoleRule.Cluster;
-    this.firstEpoch =
-        new FirstActiveSelector(service.name().name(), cluster, true, this::settleTimeNanos);
+    this.firstEpoch = new FirstActiveSelector(service.name().name(), true, this::settleTimeNanos);
     syncLocalServers();
   }
 
@@ -226,7 +222,7 @@ public final class ObservedService {
     inPairMode = pairMode;
     quorumLost = hasNoQuorum && !inPairMode;
     List<ServerObservation> servers = observeAllServers(context);
-    writers = WritableServers.of(servers, cluster);
+    writers = WritableServers.of(servers);
     FirstActiveSelector.Verdict firstActiveVerdict =
         firstEpoch.evaluate(servers, false, context.nowNanos());
     // Writable replicas are no obstacle: MPP makes them read-only once it manages them.
@@ -234,12 +230,11 @@ public final class ObservedService {
         firstActiveVerdict.toMakeReadOnly().isEmpty() ? firstActiveVerdict.blockers() : List.of();
     for (PoolState.Server server : pool.servers()) {
       boolean isWriter =
-          (cluster ? writers.all() : writers.primary().stream().toList())
-              .stream()
-                  .anyMatch(
-                      candidate ->
-                          candidate.site().equals(siteSettings.localSite())
-                              && candidate.address().equals(server.address()));
+          writers.primary().stream()
+              .anyMatch(
+                  candidate ->
+                      candidate.site().equals(siteSettings.localSite())
+                          && candidate.address().equals(server.address()));
       if (isWriter && server.state() != ServerState.ACTIVE) {
         updateServerState(
             server,
@@ -304,7 +299,7 @@ public final class ObservedService {
 
   /** Journals once for each local server that it is writable in addition to another server. */
   private void reportExtraWriters(ObserverContext context) {
-    boolean unambiguous = cluster ? writers.primary().isPresent() : writers.all().size() < 2;
+    boolean unambiguous = writers.all().size() < 2;
     List<ServerObservation> extraWriters = unambiguous ? List.of() : writers.independentWriters();
     for (ServerObservation observation : extraWriters) {
       if (observation.site().equals(siteSettings.localSite())
@@ -390,7 +385,7 @@ public final class ObservedService {
    * because MPP does not fence them.
    */
   private boolean isReplica(ServerAddress address, ServerFacts facts) {
-    return facts.isReadOnly() || (lastWriter != null && !cluster && !wasLastWriter(address));
+    return facts.isReadOnly() || (lastWriter != null && !wasLastWriter(address));
   }
 
   /**
@@ -419,14 +414,11 @@ public final class ObservedService {
     // An unreachable server may be the real source, and a writable server without replicas may be a
     // stopped replica.
     Optional<ServerObservation> writer =
-        WritableServers.of(servers, cluster)
+        WritableServers.of(servers)
             .primary()
             .filter(_ -> servers.stream().allMatch(ServerObservation::isReachable))
             .filter(
-                candidate ->
-                    cluster
-                        || servers.size() == 1
-                        || WritableServers.hasReplica(candidate, servers));
+                candidate -> servers.size() == 1 || WritableServers.hasReplica(candidate, servers));
     if (writer.filter(candidate -> candidate.address().equals(address)).isPresent()) {
       persistentStates.clearRisks(address); // Its data is now the reference for all other servers.
     }
@@ -660,9 +652,6 @@ public final class ObservedService {
   private Optional<String> findFailoverReason(
       ServerObservation previousWriter, ObserverContext context) {
     SiteId site = previousWriter.site();
-    if (cluster && writers.all().stream().anyMatch(candidate -> candidate.site().equals(site))) {
-      return Optional.empty();
-    }
     if (quorumLost) {
       return site.equals(siteSettings.localSite())
           ? Optional.of(site + " had no quorum for a full lease duration")

@@ -46,11 +46,6 @@ public record PoolConfig(
       throw new IllegalArgumentException(
           "pool " + name + ": fail-at " + failAt + " is not OK_WARN, OK_CRITICAL or FAIL");
     }
-    if (roles instanceof RoleRule.Cluster cluster && cluster.min() > servers.size()) {
-      throw new IllegalArgumentException(
-          "pool %s has %d servers and needs at least %d ACTIVE"
-              .formatted(name, servers.size(), cluster.min()));
-    }
   }
 
   /** A configured server. */

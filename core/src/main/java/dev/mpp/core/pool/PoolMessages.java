@@ -17,11 +17,9 @@ final class PoolMessages {
   static final String REINSTATED = "PRIMARY Manually reinstated as ACTIVE."; // M9
   static final String HOSTILE = "Hostile takeover for ACTIVE reinstatement initiated."; // M11
   static final String ADOPTED = "Adopted as ACTIVE: the server was already writable.";
-  static final String JOINING = "Joining the other ACTIVE servers.";
   static final String PINNED = "Made ACTIVE by an operator's override.";
   static final String SWITCHED = "Made ACTIVE by an operator's switchover.";
   static final String YIELDED = "Standing down for a server that an operator makes ACTIVE.";
-  static final String TOO_MANY_ACTIVE = "Standing down: too many servers are ACTIVE.";
   static final String HELD_BY_OVERRIDE = "Held by an operator's override.";
   static final String OVERRIDE_LIFTED = "The operator's override was removed.";
 

@@ -12,7 +12,6 @@ import dev.mpp.core.pool.PoolState.Server;
 import dev.mpp.core.text.ConnectFailureMessage;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,11 +62,8 @@ final class PoolRules {
   ACTIVE    healthy *, SECONDARY   PRIMARY eligible, hostile    fence, M4
   ACTIVE    healthy *, SECONDARY   PRIMARY ACTIVE               fence, M4
   </pre>
-  A healthy poll with a warning caps a STANDBY or ACTIVE server at OK_WARN. The failback rows (M3, M4, M5, M11) do not apply with manual failback, while the pool is paused, or to a server made ACTIVE by a switchover or override. A server with a forced state counts its polls but makes no transition. Overrides act on every event: a server is fenced before it enters a forced state, and other servers are fenced before a pinned server is promoted. A healthy STANDBY SECONDARY is promoted (M2) when no server may be writable and every higher-priority server is failed or is a STANDBY whose last poll failed. A higher-priority UNKNOWN server blocks it until that server is evaluated or reaches the failure limit. With managed replication, candidates that are behind another one are skipped, including the PRIMARY. A granted write permission, another server's PromotionFailed and Fenced trigger M1 and M2 immediately. The exception is the fence for M4, after which the PRIMARY waits for its next poll unless the role is reserved for it (M9, M11). A cluster promotes healthy servers by priority while fewer than the maximum may be writable, and fences the last one if the maximum was lowered. A returning higher-priority server displaces no other, because the members are equal and every change interrupts clients. */
+  A healthy poll with a warning caps a STANDBY or ACTIVE server at OK_WARN. The failback rows (M3, M4, M5, M11) do not apply with manual failback, while the pool is paused, or to a server made ACTIVE by a switchover or override. A server with a forced state counts its polls but makes no transition. Overrides act on every event: a server is fenced before it enters a forced state, and other servers are fenced before a pinned server is promoted. A healthy STANDBY SECONDARY is promoted (M2) when no server may be writable and every higher-priority server is failed or is a STANDBY whose last poll failed. A higher-priority UNKNOWN server blocks it until that server is evaluated or reaches the failure limit. With managed replication, candidates that are behind another one are skipped, including the PRIMARY. A granted write permission, another server's PromotionFailed and Fenced trigger M1 and M2 immediately. The exception is the fence for M4, after which the PRIMARY waits for its next poll unless the role is reserved for it (M9, M11). */
   private final PoolConfig config;
-
-  /** Null in a failover pool. */
-  private final RoleRule.@Nullable Cluster cluster;
 
   private final List<MutableServer> serversInConfigOrder = new ArrayList<>();
 
@@ -88,7 +84,6 @@ final class PoolRules {
 
   private PoolRules(PoolState state) {
     config = state.config();
-    cluster = config.roles() instanceof RoleRule.Cluster c ? c : null;
     writesAllowed = state.writesAllowed();
     permissionReason = state.permissionReason();
     paused = state.paused();
@@ -109,9 +104,6 @@ final class PoolRules {
   static PoolStep apply(PoolState state, PoolEvent event) {
     PoolRules rules = new PoolRules(state);
     rules.dispatch(event);
-    if (rules.cluster != null && !OperatorResult.noneAccepted(rules.operatorResults)) {
-      rules.balanceCluster(rules.cluster.max());
-    }
     return rules.buildResult();
   }
 
@@ -272,7 +264,7 @@ final class PoolRules {
     }
     boolean offline = kind == LastPoll.CONNECT_FAILURE;
     boolean active = server.state == ServerState.ACTIVE && server.pending == Pending.NONE;
-    boolean stillServing = cluster == null && active && !servingEvidence.isEmpty();
+    boolean stillServing = active && !servingEvidence.isEmpty();
     if (stillServing && server.consecutiveFailures >= config.failureLimit()) {
       server.message = error + "; kept ACTIVE: " + servingEvidence;
     }
@@ -280,16 +272,14 @@ final class PoolRules {
         server.state == ServerState.ACTIVE || server.pending == Pending.PROMOTING;
     if (stillServing
         || (active && (paused || server.override.pinsActive()))
-        || (cluster == null && activeOrPromoting && !offline)) {
+        || (activeOrPromoting && !offline)) {
       server.floor = server.floor.worse(HealthLevel.OK_WARN);
       return;
     }
     // A pinned server only has to respond. However, a failed server that is not fenced yet cannot
     // become STANDBY for the pin, so it shows its real state.
     boolean mayBeWritable = server.mayBeWritable();
-    boolean keptByPin =
-        server.override.pinsActive()
-            && !(mayBeWritable && (cluster != null || server.state.isFailed()));
+    boolean keptByPin = server.override.pinsActive() && !(mayBeWritable && server.state.isFailed());
     if (server.consecutiveFailures < config.failureLimit() || (keptByPin && !offline)) {
       return;
     }
@@ -325,18 +315,18 @@ final class PoolRules {
         }
       }
       case FAILED_ONLINE, FAILED_OFFLINE -> {
-        server.floor = primary && cluster == null ? HealthLevel.OK_WARN : HealthLevel.OK;
+        server.floor = primary ? HealthLevel.OK_WARN : HealthLevel.OK;
         server.message =
             PoolMessages.withRecoveringPrefix(
                 recovering, PoolMessages.reportingRecovery(server.type, config.autoRecovery()));
       }
       case STANDBY -> {
-        if (idle && primary && cluster == null) {
+        if (idle && primary) {
           evaluateStandbyPrimary(server, recovering);
         }
       }
       case ACTIVE -> {
-        if (idle && server.type == ServerType.SECONDARY && cluster == null) {
+        if (idle && server.type == ServerType.SECONDARY) {
           evaluateActiveSecondary(
               server,
               recovering,
@@ -475,12 +465,11 @@ final class PoolRules {
    * PRIMARY.
    */
   private void onAdopted(MutableServer server) {
-    boolean noConflict =
-        cluster != null ? server.pending == Pending.NONE : findOtherPossibleWriter(null) == null;
+    boolean noConflict = findOtherPossibleWriter(null) == null;
     if (server.state == ServerState.STANDBY && !server.hasForcedState() && noConflict) {
       writesAllowed = true;
       permissionReason = PoolMessages.ADOPTED;
-      stickyActive = cluster != null ? stickyActive : Set.of(server.address);
+      stickyActive = Set.of(server.address);
       server.message = PoolMessages.ADOPTED;
       transitionTo(server, ServerState.ACTIVE, PoolMessages.ADOPTED);
     }
@@ -499,9 +488,7 @@ final class PoolRules {
     }
     server.floor = HealthLevel.OK;
     server.message = message;
-    Set<ServerAddress> newSticky = new HashSet<>(cluster != null ? stickyActive : Set.of());
-    newSticky.add(server.address);
-    stickyActive = paused || switched ? newSticky : Set.of();
+    stickyActive = paused || switched ? Set.of(server.address) : Set.of();
     transitionTo(server, ServerState.ACTIVE, message);
   }
 
@@ -514,9 +501,7 @@ final class PoolRules {
   private void onPromotionFailed(MutableServer server, String error) {
     countFailure(server, LastPoll.NONE, "Promotion failed: " + error);
     promoteNextCandidate(true);
-    if (cluster != null
-        ? server.consecutiveFailures >= config.failureLimit()
-        : findOtherPossibleWriter(server) != null) {
+    if (findOtherPossibleWriter(server) != null) {
       server.floor = HealthLevel.FAIL;
       transitionTo(server, ServerState.FAILED_ONLINE, server.message);
     }
@@ -540,8 +525,6 @@ final class PoolRules {
         server.consecutiveFailures++;
       }
       server.message = message;
-      // A cluster member must be polled again before its next promotion.
-      server.lastPoll = cluster != null ? LastPoll.NONE : server.lastPoll;
       transitionTo(server, ServerState.STANDBY, message);
     }
     promoteNextCandidate(!relinquished);
@@ -597,9 +580,6 @@ final class PoolRules {
    * @param includePrimary whether the PRIMARY may be promoted without a reservation
    */
   private void promoteNextCandidate(boolean includePrimary) {
-    if (cluster != null) {
-      return; // See balanceCluster().
-    }
     enforcePin();
     for (boolean reserved : new boolean[] {true, false}) {
       for (MutableServer server : serversByPriority) {
@@ -627,8 +607,7 @@ final class PoolRules {
    *     pause restriction
    */
   private void promoteIfEligible(MutableServer server, String message, boolean reserved) {
-    if (cluster == null
-        && writesAllowed
+    if (writesAllowed
         && (reserved
             ? server.isHealthyStandby() && !server.isOverriddenToFail()
             : server.isCandidate())
@@ -664,10 +643,7 @@ final class PoolRules {
    */
   private void enforcePin() {
     MutableServer server = findPinned();
-    if (cluster == null
-        && server != null
-        && !server.mayBeWritable()
-        && server.respondedToLastPoll()) {
+    if (server != null && !server.mayBeWritable() && server.respondedToLastPoll()) {
       forceStandby(server);
       if (writesAllowed) {
         promoteAfterFencing(server, findOtherPossibleWriter(server), PoolMessages.PINNED);
@@ -691,68 +667,6 @@ final class PoolRules {
     }
     serversByPriority.forEach(MutableServer::cancelReservation);
     server.pendingReason = message;
-  }
-
-  // Choosing the ACTIVE servers of a cluster
-
-  /**
-   * Promotes pinned servers and then candidates by priority up to the maximum, and fences any
-   * excess.
-   */
-  private void balanceCluster(int max) {
-    int freeSlots =
-        max - (int) serversInConfigOrder.stream().filter(MutableServer::mayBeWritable).count();
-    for (MutableServer server : serversByPriority) {
-      if (server.override.pinsActive() && !server.mayBeWritable() && server.respondedToLastPoll()) {
-        forceStandby(server);
-        if (writesAllowed && freeSlots > 0) {
-          requestPromotion(server, PoolMessages.PINNED);
-          freeSlots--;
-        } else if (writesAllowed) {
-          fenceLowestPriorityWriter(PoolMessages.YIELDED);
-        }
-      }
-    }
-    if (freeSlots < 0 && !paused) {
-      fenceExcessWriter();
-    }
-    for (MutableServer server : serversByPriority) {
-      if (writesAllowed
-          && freeSlots > 0
-          && server.isCandidate()
-          && (!paused || mayBeActiveWhilePaused(server))
-          && server.original.state() == ServerState.STANDBY) {
-        requestPromotion(server, PoolMessages.JOINING);
-        freeSlots--;
-      }
-    }
-  }
-
-  /**
-   * Fences one server above the maximum, preferably one that is still being promoted and has no
-   * clients.
-   */
-  private void fenceExcessWriter() {
-    for (MutableServer server : serversByPriority) {
-      if (server.pending == Pending.PROMOTING && !server.override.pinsActive()) {
-        requestFence(server, PoolMessages.TOO_MANY_ACTIVE);
-        return;
-      }
-    }
-    fenceLowestPriorityWriter(PoolMessages.TOO_MANY_ACTIVE);
-  }
-
-  /**
-   * Fences the lowest-priority writable server that is not pinned, unless a fence is already
-   * pending.
-   */
-  private void fenceLowestPriorityWriter(String reason) {
-    if (serversByPriority.stream().noneMatch(member -> member.pending == Pending.FENCING)) {
-      serversByPriority.stream()
-          .filter(member -> member.mayBeWritable() && !member.override.pinsActive())
-          .reduce((a, b) -> b)
-          .ifPresent(last -> requestFence(last, reason));
-    }
   }
 
   // Operator commands
@@ -800,16 +714,7 @@ final class PoolRules {
    * activate-primary}.
    */
   private void activate(Optional<ServerAddress> address) {
-    if (cluster != null) {
-      String reason =
-          "pool %s is a cluster: up to %d healthy servers are ACTIVE"
-              .formatted(config.name(), cluster.max());
-      operatorResults =
-          List.of(
-              OperatorResult.refused(reason, "to choose one: mpp server set HOST --state ACTIVE"));
-    } else {
-      runOperatorCommand(address.orElse(serversByPriority.getFirst().address), this::activate);
-    }
+    runOperatorCommand(address.orElse(serversByPriority.getFirst().address), this::activate);
   }
 
   /**
@@ -943,11 +848,10 @@ final class PoolRules {
     }
     List<MutableServer> pinned =
         others.stream().filter(member -> member.override.pinsActive()).toList();
-    int maxActive = cluster == null ? 1 : cluster.max();
-    if (override.pinsActive() && pinned.size() >= maxActive) {
+    if (override.pinsActive() && !pinned.isEmpty()) {
       return OperatorResult.refused(
-          "%s is ACTIVE by an override, and the limit of ACTIVE servers is %d"
-              .formatted(pinned.getLast().address, maxActive),
+          "%s is ACTIVE by an override, and the limit of ACTIVE servers is 1"
+              .formatted(pinned.getLast().address),
           unsetOverrideRemedy(pinned.getLast()));
     }
     if (overridesTypeTo(override, ServerType.SECONDARY)

@@ -25,8 +25,6 @@ import java.util.regex.Pattern;
  *
  * <pre>
  * pool name:p;primary:10.0.0.1;secondary:10.0.0.2    first line; lease held, pool OK
- * set logic failover|cluster                         default failover; before the first step
- * set active 2..3                                    for a cluster; default 1 to all servers
  * set failback manual|auto|hostile                   default auto
  * set recovery manual|proven                         default proven
  * set fail-at OK_WARN|OK_CRITICAL|FAIL               default FAIL
@@ -256,12 +254,6 @@ public final class PoolScriptRunner {
     HealthLevel failAt = config.failAt();
     boolean autoRecovery = config.autoRecovery();
     switch (key) {
-      case "logic" ->
-          roles =
-              parseBoolean(value, "cluster", "failover")
-                  ? new RoleRule.Cluster(1, config.servers().size())
-                  : RoleRule.DEFAULT;
-      case "active" -> roles = parseActiveRange(value);
       case "failback" ->
           roles = new RoleRule.Failover(parseChoice(value, Arrays.asList(Failback.values())));
       case "recovery" -> autoRecovery = parseBoolean(value, "proven", "manual");
@@ -270,27 +262,14 @@ public final class PoolScriptRunner {
       case "answers" -> manualResults = parseBoolean(value, "manual", "at-once");
       default ->
           throw new IllegalArgumentException(
-              ("unknown setting \"%s\" (logic, active, failback, recovery, fail-at,"
+              ("unknown setting \"%s\" (failback, recovery, fail-at,"
                       + " failure-thresholds, answers)")
                   .formatted(key));
-    }
-    if (roles.getClass() != config.roles().getClass() && (stepNumber > 0 || !key.equals("logic"))) {
-      throw new IllegalArgumentException(
-          "set logic requires a value and must come before the first step");
     }
     state =
         state.withConfig(
             new PoolConfig(
                 config.name(), config.servers(), roles, thresholds, failAt, autoRecovery));
-  }
-
-  /** Parses {@code MIN..MAX}, the permitted number of ACTIVE servers in a cluster pool. */
-  private static RoleRule parseActiveRange(String token) {
-    if (!token.matches("[0-9]{1,3}\\.\\.[0-9]{1,3}")) {
-      throw new IllegalArgumentException("\"" + token + "\" is not MIN..MAX, for example 2..3");
-    }
-    String[] bounds = token.split("\\.\\.", -1);
-    return new RoleRule.Cluster(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[1]));
   }
 
   /** Executes a {@code server set} or {@code server unset} line. */
@@ -396,7 +375,6 @@ public final class PoolScriptRunner {
   }
 
   private void printState() {
-    state.failureReason().ifPresent(reason -> printNote('*', "pool FAIL: " + reason));
     for (PoolState.Server server : state.servers()) {
       if (!server.override().isNone()) {
         printNote(

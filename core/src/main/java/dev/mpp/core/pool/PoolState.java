@@ -62,27 +62,6 @@ public record PoolState(
     return PoolRules.apply(this, event);
   }
 
-  /** Returns why a cluster is FAIL for lack of usable servers. Always empty for a failover pool. */
-  public Optional<String> failureReason() {
-    if (!(config.roles() instanceof RoleRule.Cluster cluster)) {
-      return Optional.empty();
-    }
-    long usable =
-        servers.stream()
-            .filter(
-                server ->
-                    !server.state().isFailed()
-                        && !server.isGivenUpAsUnreachable()
-                        && server.override().forcedState().isEmpty())
-            .count();
-    return usable >= cluster.min()
-        ? Optional.empty()
-        : Optional.of(
-            ("Only %d of %d servers are available (not FAILED or held by an override);"
-                    + " the minimum is %d.")
-                .formatted(usable, servers.size(), cluster.min()));
-  }
-
   /** Returns the state with a new set of servers that lag in replication. */
   public PoolState withBehind(Set<ServerAddress> serversBehind) {
     return behind.equals(serversBehind)

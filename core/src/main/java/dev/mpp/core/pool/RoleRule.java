@@ -7,7 +7,7 @@ public sealed interface RoleRule {
   record Failover(Failback failback) implements RoleRule {}
 
   /**
-   * Several servers are ACTIVE at once, chosen by priority.
+   * The servers are members of a Galera cluster. Both limits count the members at all sites.
    *
    * @param min the pool is FAIL with fewer usable servers; at least 1
    * @param max the maximum number of ACTIVE servers; at least {@code min}

@@ -379,7 +379,7 @@ public final class ServiceController {
         ? components.lease.canActAsHolder(nowNanos)
         : server.state() == ServerState.STANDBY
             && !localState.isErrant()
-            && (components.topology.isCluster() || localState.errantDetector.isClean());
+            && localState.errantDetector.isClean();
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -231,6 +232,9 @@ final class LeaseStoreClient {
             step.nowNanos() - event.sinceReceivedNanos());
       }
       services.withController(name, controller -> {});
+      if (services.clusters.get(name) instanceof ClusterController cluster) {
+        cluster.requestEvaluation();
+      }
     }
     if (election != null) {
       election.onCommandApplied(event, proposedLocally, step.nowNanos());
@@ -333,6 +337,12 @@ final class LeaseStoreClient {
         held.add(
             new LeaseCommand.HeldLease(
                 controller.service().name(), controller.lease().entry().epoch()));
+      }
+    }
+    for (ClusterController cluster : services.clusters.values()) {
+      if (services.isInControl(nowNanos) && cluster.shouldRenewLease(nowNanos)) {
+        held.add(
+            new LeaseCommand.HeldLease(cluster.service().name(), cluster.lease().entry().epoch()));
       }
     }
     boolean refreshedByRenewals =

@@ -1,5 +1,6 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
@@ -213,6 +214,8 @@ final class LeaseStoreRequestHandler {
     ServiceController controller = services.managed.get(entry.service());
     if (controller != null) {
       pools.put(services.config.localSite(), controller.view(step.nowNanos(), Map.of()));
+    } else if (services.clusters.get(entry.service()) instanceof ClusterController cluster) {
+      pools.put(services.config.localSite(), cluster.view(Map.of()));
     } else if (services.election != null) {
       var acting =
           services

@@ -1,5 +1,6 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.SiteCommand;
@@ -9,6 +10,7 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.instance.InstanceElection;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.OperatorResult;
@@ -365,6 +367,11 @@ final class ProcessLifecycle {
       return;
     }
     pendingRestart = request;
+    // With two instances, the other instance takes the leases over.
+    services
+        .clusters
+        .values()
+        .forEach(cluster -> cluster.setRestart(Optional.of(request).filter(_ -> election == null)));
     readyToExitSinceNanos = LeaseClock.NEVER;
     servicesToKeep(nowNanos).stream()
         .filter(controller -> controller.processHandover().restartObstacle(nowNanos).isEmpty())
@@ -404,10 +411,18 @@ final class ProcessLifecycle {
                   .orElse(
                       "this site holds the lease but cannot keep it across a restart right now");
           services.managed.values().forEach(other -> other.processHandover().cancelRestart());
+          services.clusters.values().forEach(cluster -> cluster.setRestart(Optional.empty()));
           pendingRestart = null;
           step.emit(new SiteCommand.CancelRestart(controller.service().name() + ": " + reason));
           return;
         }
+      }
+    }
+    for (ClusterController cluster : services.clusters.values()) {
+      if (cluster.lease().holdsLease(step.nowNanos())) {
+        LeaseEntry entry = cluster.lease().entry();
+        done &= entry.settings().restart().isPresent();
+        kept.add(new LeaseCommand.HeldLease(entry.service(), entry.epoch()));
       }
     }
     if (done && !yieldLeadershipBeforeExit(step)) {

@@ -1,7 +1,9 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.InheritedLease;
+import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -80,6 +82,9 @@ final class ServiceRegistry {
 
   /** The services that this process currently controls. */
   final Map<ServiceName, ServiceController> managed = new LinkedHashMap<>();
+
+  /** The Galera services, for which this process only routes. */
+  final Map<ServiceName, ClusterController> clusters = new LinkedHashMap<>();
 
   /** The services whose servers MPP only monitors. */
   final Map<ServiceName, ObservedService> observedServices = new LinkedHashMap<>();
@@ -185,6 +190,10 @@ final class ServiceRegistry {
   }
 
   PoolState pool(ServiceName service) {
+    if (clusters.get(service) instanceof ClusterController cluster) {
+      return cluster.pool();
+    }
+
     ObservedService observed = observedServices.get(service);
     ServiceController controller = managed.get(service);
     return observed != null
@@ -220,6 +229,8 @@ final class ServiceRegistry {
     PassivePool mirror = passivePools.get(poll.service());
     if (observed != null) {
       observed.onPollResult(poll, step);
+    } else if (clusters.get(poll.service()) instanceof ClusterController cluster) {
+      cluster.onPollResult(poll, step);
     } else if (isInControl(step.nowNanos()) && !inheritedLeases.containsKey(poll.service())) {
       withController(poll.service(), controller -> controller.handle(poll, step));
     } else if (mirror != null) {
@@ -243,6 +254,12 @@ final class ServiceRegistry {
    *     step}
    */
   void dispatchRequest(SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
+    if (isInControl(step.nowNanos())
+        && clusters.get(request.service()) instanceof ClusterController cluster) {
+      step.emit(new SiteCommand.ReplyToOperator(cluster.handleRequest(request, dryRun, step)));
+      return;
+    }
+
     ServiceController controller =
         isInControl(step.nowNanos()) ? managed.get(request.service()) : null;
     if (controller != null && !dryRun) {
@@ -289,6 +306,9 @@ final class ServiceRegistry {
     List<OperatorResult> obstacles = findServersOfOtherSites(newSettings, step);
     obstacles.addAll(SiteRemovalValidator.findObstacles(config, newSettings, leases, disconnected));
     for (SiteSettings.Service settings : config.services()) {
+      if (settings.isCluster()) {
+        continue; // Removing a member only changes the routing.
+      }
       Optional<PoolConfig> pool =
           newSettings.findService(settings.name()).map(SiteSettings.Service::pool);
       ServiceController controller = managed.get(settings.name());
@@ -363,10 +383,11 @@ final class ServiceRegistry {
     config = newSettings;
     syncPeers();
     Set<ServiceName> names = newSettings.serviceNames();
-    List.of(managed, observedServices, passivePools, leases)
+    List.of(managed, clusters, observedServices, passivePools, leases)
         .forEach(map -> map.keySet().retainAll(names));
     managed.values().forEach(controller -> controller.applySettings(newSettings, step.nowNanos()));
     observedServices.values().forEach(observed -> observed.applySettings(newSettings));
+    clusters.values().forEach(cluster -> cluster.applySettings(newSettings));
     passivePools.forEach((name, pool) -> pool.applySettings(newSettings.service(name)));
     for (ServiceName name : names) {
       if (!leases.containsKey(name)) {
@@ -406,6 +427,11 @@ final class ServiceRegistry {
     register(settings, pool);
     if (observedServices.get(settings.name()) instanceof ObservedService observed) {
       observed.start(step);
+    } else if (settings.isCluster()) {
+      settings
+          .pool()
+          .addresses()
+          .forEach(server -> step.emit(new SiteCommand.PollWithin(settings.name(), server, 0)));
     } else {
       Objects.requireNonNull(managed.get(settings.name()))
           .processHandover()
@@ -430,6 +456,10 @@ final class ServiceRegistry {
    * a record, as after recovery from quorum loss.
    */
   boolean isObserved(ServiceName service) {
+    if (isCluster(service)) {
+      return false;
+    }
+
     Optional<ManagementState> recorded = lease(service).entry().settings().management();
     return recorded
         .map(management -> management.mode() == Mode.OBSERVED)
@@ -438,12 +468,23 @@ final class ServiceRegistry {
                 && lease(service).entry().lastActiveSite().isEmpty());
   }
 
+  /** Returns whether the service is a Galera cluster with members at this site. */
+  boolean isCluster(ServiceName service) {
+    return passivePools.get(service) instanceof PassivePool pool && pool.service().isCluster();
+  }
+
   /**
    * Creates and registers an observer or a controller for the service, according to its management
    * mode.
    */
   private void register(SiteSettings.Service settings, PoolState pool) {
-    if (isObserved(settings.name())) {
+    if (settings.isCluster()) {
+      OverrideRegistry overrides = passivePool(settings.name()).persistentStates().overrides;
+      clusters.put(
+          settings.name(),
+          new ClusterController(
+              config, settings, pool, lease(settings.name()), overrides, siteMaintenance));
+    } else if (isObserved(settings.name())) {
       PersistentServerStates persistentStates = passivePool(settings.name()).persistentStates();
       observedServices.put(
           settings.name(),
@@ -593,6 +634,11 @@ final class ServiceRegistry {
   private void startAfterRestart(
       ServiceName name, long graceNanos, boolean resumed, StepContext step) {
     PassivePool pool = passivePool(name);
+    if (isCluster(name)) {
+      inheritedLeases.remove(name);
+      startService(pool.service(), resumed ? pool.pool() : pool.poolWithoutActive(), step);
+      return;
+    }
     ServiceController controller =
         newController(pool.service(), resumed ? pool.pool() : pool.poolWithoutActive());
     managed.put(name, controller);
@@ -618,6 +664,8 @@ final class ServiceRegistry {
     managed.forEach((name, controller) -> passivePool(name).onBecamePassive(controller.pool()));
     observedServices.forEach(
         (name, observed) -> passivePool(name).onBecamePassive(observed.pool()));
+    clusters.forEach((name, cluster) -> passivePool(name).onBecamePassive(cluster.pool()));
+    clusters.clear();
     observedServices.clear();
     managed.clear();
     affected.clear();
@@ -629,7 +677,9 @@ final class ServiceRegistry {
     for (SiteSettings.Service settings : config.services()) {
       boolean observe = isObserved(settings.name());
       setServersManaged(settings, !observe, step);
-      if (observe) {
+      if (settings.isCluster()) {
+        startService(settings, passivePool(settings.name()).pool(), step);
+      } else if (observe) {
         startService(settings, passivePool(settings.name()).poolWithoutActive(), step);
       } else {
         managed.put(settings.name(), takeOverService(settings, inheritance, step));

@@ -1,5 +1,6 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PeerState;
@@ -136,6 +137,7 @@ public final class SiteController {
       affectsAll |= services.applyManagementChanges(step);
     }
     evaluateServices(affectsAll, event instanceof SiteEvent.Tick, disconnected, step);
+    evaluateClusters(affectsAll, disconnected, step);
     reportReachIfChanged(event, step);
     // Before its first quorum, a site would have had no role to lose.
     boolean lostContact = disconnected && (checkpoints.isPairMode() || leaseStore.hasHadQuorum());
@@ -176,6 +178,18 @@ public final class SiteController {
       }
     }
     services.affected.clear();
+  }
+
+  private void evaluateClusters(boolean affectsAll, boolean disconnected, StepContext step) {
+    for (ClusterController cluster : services.clusters.values()) {
+      if (affectsAll || step.nowNanos() >= cluster.nextDeadlineNanos()) {
+        cluster.evaluate(
+            process.stepDownReason.isPresent(),
+            disconnected,
+            checkpoints.assess(cluster.service()),
+            step);
+      }
+    }
   }
 
   private boolean hasFewServices() {
@@ -547,6 +561,9 @@ public final class SiteController {
     for (ObservedService observed : services.observedServices.values()) {
       deadlineNanos = Math.min(deadlineNanos, observed.nextDeadlineNanos());
     }
+    for (ClusterController cluster : services.clusters.values()) {
+      deadlineNanos = Math.min(deadlineNanos, cluster.nextDeadlineNanos());
+    }
     return wasDisconnected
         ? deadlineNanos
         : Math.min(deadlineNanos, leaseStore.quorumLossDeadlineNanos() + 1);
@@ -626,6 +643,10 @@ public final class SiteController {
 
   /** Returns the service's last decision and its reason in one sentence. */
   public String summary(ServiceName service, long nowNanos) {
+    if (services.clusters.get(service) instanceof ClusterController cluster) {
+      return cluster.summary();
+    }
+
     ServiceController controller = services.managed.get(service);
     ObservedService observed = services.observedServices.get(service);
     if (controller != null) {
@@ -675,6 +696,7 @@ public final class SiteController {
         .observedServices
         .values()
         .forEach(controller -> pools.add(controller.view(skippedPolls)));
+    services.clusters.values().forEach(cluster -> pools.add(cluster.view(skippedPolls)));
     List<LinkView> links = new ArrayList<>(services.peers.size());
     for (PeerState peer : services.peers.values()) {
       long ageMillis =

@@ -60,7 +60,6 @@ public final class LocalPoolFixture extends SimulatedSiteFixture
     this.rule = rule;
     unreliable = true;
     peerClaims = true;
-    maxWritable = rule instanceof RoleRule.Cluster c ? c.max() : 1;
     members = List.copyOf(servers.keySet());
     controller = SiteFixtures.controller(settings(members), nowNanos);
     dispatch(new SiteEvent.LeaseStoreRestored(leaseState));
@@ -197,7 +196,7 @@ public final class LocalPoolFixture extends SimulatedSiteFixture
     }
     List<ServerAddress> next = new ArrayList<>(servers.keySet());
     Collections.shuffle(next, new Random(random.nextLong()));
-    var pool = List.copyOf(next.subList(0, random.nextInt(maxWritable, next.size() + 1)));
+    var pool = List.copyOf(next.subList(0, random.nextInt(1, next.size() + 1)));
     dispatch(new SiteEvent.SettingsChanged(settings(pool), List.of(), false));
     boolean accepted = !OperatorResult.noneAccepted(lastResults);
     members = accepted ? pool : members;

@@ -33,10 +33,7 @@ final class LocalPoolTest {
     for (long seed = 0; seed < seeds; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       int serverCount = 1 + random.nextInt(3);
-      RoleRule rule =
-          random.nextInt(3) == 0
-              ? new RoleRule.Cluster(1, 1 + random.nextInt(serverCount))
-              : new RoleRule.Failover(Failback.values()[random.nextInt(3)]);
+      RoleRule rule = new RoleRule.Failover(Failback.values()[random.nextInt(3)]);
       LocalPoolFixture pool = new LocalPoolFixture(seed, serverCount, rule);
       pool.run(12_000);
       for (int i = 0; i < 40; i++) {
@@ -51,7 +48,7 @@ final class LocalPoolTest {
 
       pool.assertSafe("seed " + seed + " " + rule);
       assertEquals(
-          pool.maxWritable,
+          1,
           pool.countWritable(),
           () ->
               rule + "\n" + pool.trace() + "\n" + pool.controller.pool(ControllerFixture.SERVICE));

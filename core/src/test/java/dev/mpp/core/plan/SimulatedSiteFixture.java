@@ -101,8 +101,6 @@ public abstract class SimulatedSiteFixture {
    */
   long semiSyncMillis;
 
-  int maxWritable = 1;
-
   SimulatedSiteFixture(long seed, int serverCount) {
     random = new SplittableRandom(seed);
     repeat(serverCount, this::addServer);
@@ -189,7 +187,7 @@ public abstract class SimulatedSiteFixture {
   }
 
   void checkSafety() {
-    if (countWritable() > maxWritable) {
+    if (countWritable() > 1) {
       violations.add(nowNanos / MS + " ms: " + countWritable() + " servers are writable");
     }
     if (countWritable() > 0 && leaseState.entry(SERVICE).holder().equals(Optional.of(B))) {

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class PoolInvariantChecker implements PoolChecker {
   private final PoolConfig config;
   private final int failureLimit;
-  private final int maxActive;
   private final int[] pollsUnknown;
   private final PoolLivenessChecker liveness;
   private final Set<String> reasons = new HashSet<>();
@@ -39,9 +38,8 @@ final class PoolInvariantChecker implements PoolChecker {
           case OK_CRITICAL -> thresholds.critical();
           case OK, OK_INFO, FAIL -> thresholds.fail();
         };
-    maxActive = config.roles() instanceof RoleRule.Cluster c ? c.max() : 1;
     pollsUnknown = new int[config.servers().size()];
-    liveness = new PoolLivenessChecker(config.servers().size(), failureLimit, maxActive);
+    liveness = new PoolLivenessChecker(config.servers().size(), failureLimit);
   }
 
   /**
@@ -113,9 +111,9 @@ final class PoolInvariantChecker implements PoolChecker {
       active += n.state() == ServerState.ACTIVE ? 1 : 0;
       mayWrite += n.mayBeWritable() ? 1 : 0;
     }
-    return servers.countWritable() > maxActive || active > maxActive || mayWrite > maxActive
-        ? "%d writable, %d ACTIVE, %d may write, but %d at most"
-            .formatted(servers.countWritable(), active, mayWrite, maxActive)
+    return servers.countWritable() > 1 || active > 1 || mayWrite > 1
+        ? "%d writable, %d ACTIVE, %d may write, but 1 at most"
+            .formatted(servers.countWritable(), active, mayWrite)
         : null;
   }
 

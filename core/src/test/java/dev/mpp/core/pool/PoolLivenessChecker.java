@@ -18,13 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PoolLivenessChecker {
   private final int maxWaitCycles;
-  private final int maxActive;
   private final int[] waitedCycles;
   private int longestWaitCycles;
 
-  PoolLivenessChecker(int serverCount, int limit, int maxActive) {
+  PoolLivenessChecker(int serverCount, int limit) {
     maxWaitCycles = Math.max(limit, 2);
-    this.maxActive = maxActive;
     waitedCycles = new int[serverCount];
   }
 
@@ -85,6 +83,6 @@ final class PoolLivenessChecker {
       }
       active += n.state() == ServerState.ACTIVE ? 1 : 0;
     }
-    return active < maxActive;
+    return active == 0;
   }
 }

@@ -41,9 +41,7 @@ abstract class PoolReferenceModel extends ModelServerSet {
   }
 
   static PoolReferenceModel of(PoolConfig config) {
-    return config.roles() instanceof RoleRule.Failover
-        ? new FailoverPoolModel(config)
-        : new ClusterPoolModel(config);
+    return new FailoverPoolModel(config);
   }
 
   // Rules specific to each kind of pool

@@ -18,16 +18,8 @@ final class PoolScriptPrinter {
     List<String> lines = new ArrayList<>();
     PoolConfig c = testCase.config();
     lines.add("pool " + c.toSpec());
-    switch (c.roles()) {
-      case RoleRule.Cluster r -> {
-        lines.add("set logic cluster");
-        lines.add("set active " + r.min() + ".." + r.max());
-      }
-      case RoleRule.Failover r -> {
-        if (r.failback() != Failback.AUTO) {
-          lines.add("set failback " + r.failback().name().toLowerCase(Locale.ROOT));
-        }
-      }
+    if (c.roles() instanceof RoleRule.Failover r && r.failback() != Failback.AUTO) {
+      lines.add("set failback " + r.failback().name().toLowerCase(Locale.ROOT));
     }
     if (!c.autoRecovery()) {
       lines.add("set recovery manual");

@@ -46,7 +46,6 @@ class PoolSearchTest {
           PoolMessages.REINSTATED,
           PoolMessages.SWITCHED,
           PoolMessages.HOSTILE,
-          PoolMessages.JOINING,
           PoolMessages.PINNED,
           PoolMessages.YIELDED,
           PoolMessages.HELD_BY_OVERRIDE);

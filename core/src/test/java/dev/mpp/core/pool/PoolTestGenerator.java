@@ -73,11 +73,7 @@ final class PoolTestGenerator {
   }
 
   private RoleRule roles() {
-    if (random.nextInt(3) > 0) {
-      return new RoleRule.Failover(Failback.values()[random.nextInt(3)]);
-    }
-    int min = 1 + random.nextInt(size);
-    return new RoleRule.Cluster(min, min + random.nextInt(size + 1 - min));
+    return new RoleRule.Failover(Failback.values()[random.nextInt(3)]);
   }
 
   PoolTestCase toTestCase() {

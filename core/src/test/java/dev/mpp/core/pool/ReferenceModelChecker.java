@@ -43,10 +43,6 @@ final class ReferenceModelChecker implements PoolChecker {
     if (state.writesAllowed() != model.allowed || state.paused() != model.paused) {
       return "allowed or paused";
     }
-    boolean unfit = model instanceof ClusterPoolModel c && c.isBelowMinimum();
-    if (state.failureReason().isPresent() != unfit) {
-      return "unfit: " + state.failureReason();
-    }
     for (int i = 0; i < model.servers.size(); i++) {
       PoolState.Server actual = state.servers().get(i);
       ModelServer expected = model.servers.get(i);

@@ -90,19 +90,13 @@ final class Shrinker {
     boolean shrunk = false;
     for (int i = testCase.config().servers().size() - 1; i >= 0; i--) {
       ServerAddress removed = testCase.config().servers().get(i).address();
-      shrunk |=
-          acceptIfStillFailing(withoutServer(removed, 0))
-              || acceptIfStillFailing(withoutServer(removed, 1));
+      shrunk |= acceptIfStillFailing(withoutServer(removed));
     }
     return shrunk;
   }
 
-  /**
-   * Returns the test case without a server, or null if no server would remain.
-   *
-   * @param maxActiveReduction how much to lower a cluster pool's maximum of ACTIVE servers
-   */
-  private @Nullable PoolTestCase withoutServer(ServerAddress removed, int maxActiveReduction) {
+  /** Returns the test case without a server, or null if no server would remain. */
+  private @Nullable PoolTestCase withoutServer(ServerAddress removed) {
     PoolConfig c = testCase.config();
     var addresses = c.servers().stream().map(PoolConfig.Member::address);
     List<PoolConfig.Member> remaining =
@@ -110,12 +104,9 @@ final class Shrinker {
     if (remaining.isEmpty()) {
       return null;
     }
-    RoleRule roles =
-        c.roles() instanceof RoleRule.Cluster r
-            ? cluster(r.min(), Math.min(r.max() - maxActiveReduction, remaining.size()))
-            : c.roles();
     PoolConfig config =
-        new PoolConfig(c.name(), remaining, roles, c.thresholds(), c.failAt(), c.autoRecovery());
+        new PoolConfig(
+            c.name(), remaining, c.roles(), c.thresholds(), c.failAt(), c.autoRecovery());
     List<PoolAction> actions = new ArrayList<>();
     for (PoolAction action : testCase.actions()) {
       if (pollResults(action) != null) {
@@ -127,11 +118,6 @@ final class Shrinker {
       }
     }
     return new PoolTestCase(config, actions);
-  }
-
-  private static RoleRule cluster(int min, int max) {
-    int most = Math.max(max, 1);
-    return new RoleRule.Cluster(Math.min(min, most), most);
   }
 
   private static @Nullable ServerAddress subject(PoolAction action) {
@@ -200,8 +186,7 @@ final class Shrinker {
 
   private boolean shrinkSettings() {
     PoolConfig c = testCase.config();
-    RoleRule plain =
-        c.roles() instanceof RoleRule.Cluster r ? cluster(1, r.max()) : RoleRule.DEFAULT;
+    RoleRule plain = RoleRule.DEFAULT;
     return trySettings(c.roles(), FailureThresholds.DEFAULT, c.failAt(), c.autoRecovery())
         | trySettings(c.roles(), testCase.config().thresholds(), HealthLevel.FAIL, c.autoRecovery())
         | trySettings(

@@ -248,19 +248,6 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void clusterFailsBelowMinimumAndReturnsAfterHoldDown() {
-    startWithoutFaults(7, 2, new RoleRule.Cluster(2, 2));
-    assertWritableAfter(12_000, FIRST_SERVER);
-    assertTrue(pool.server(SECOND_SERVER).isWritable());
-    pool.server(SECOND_SERVER).up = false;
-    assertNotWritableAfter(6000, FIRST_SERVER);
-    pool.server(SECOND_SERVER).boot();
-    assertNotWritableAfter(2000, FIRST_SERVER); // The hold-down has not expired.
-    assertWritableAfter(20_000, FIRST_SERVER);
-    assertTrue(pool.server(SECOND_SERVER).isWritable(), pool::trace);
-  }
-
-  @Test
   void neverPromotesServerWithoutDeadManSwitch() {
     startWithActivePrimary(2);
     pool.server(SECOND_SERVER).deadMan = false;
@@ -319,9 +306,8 @@ final class OperatorRequestsTest {
   void dryRunPredictsOutcomeWithoutSideEffects() {
     int refusals = 0;
     for (long seed = 0; seed < 36; seed++) {
-      RoleRule rule = seed % 4 == 0 ? new RoleRule.Cluster(1, 2) : FAILOVER;
-      LocalPoolFixture withDryRuns = new LocalPoolFixture(seed, 2, rule);
-      pool = new LocalPoolFixture(seed, 2, rule);
+      LocalPoolFixture withDryRuns = new LocalPoolFixture(seed, 2, FAILOVER);
+      pool = new LocalPoolFixture(seed, 2, FAILOVER);
       SplittableRandom random = new SplittableRandom(seed);
       for (int i = 0; i < 40; i++) {
         ServerAddress fails = random.nextBoolean() ? FIRST_SERVER : SECOND_SERVER;
@@ -379,15 +365,6 @@ final class OperatorRequestsTest {
         OK: 10.0.0.2:3306 is made ACTIVE\
         """,
         OperatorResult.toLines(pool.lastResults));
-  }
-
-  @Test
-  void dryRunListsPromotionThatNeedsNoFence() {
-    startWithoutFaults(7, 2, new RoleRule.Cluster(1, 2));
-    pool.dispatch(override(SECOND_SERVER, "weight", "0", 0));
-    assertWritableAfter(12_000, FIRST_SERVER);
-    pool.dispatch(new SiteEvent.DryRun(override(SECOND_SERVER, "state", "ACTIVE", 0)));
-    assertContains(OperatorResult.toLines(pool.lastResults), SECOND_SERVER + " is made ACTIVE");
   }
 
   @AfterEach

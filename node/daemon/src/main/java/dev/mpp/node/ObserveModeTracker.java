@@ -116,7 +116,8 @@ final class ObserveModeTracker {
 
   /** Returns whether the service is only observed until the lease store says otherwise. */
   boolean startsObserved(ServiceConfig service) {
-    return (request == Request.OBSERVE || service.observe())
+    return !service.isCluster()
+        && (request == Request.OBSERVE || service.observe())
         && !managedAtStartup.contains(service.name().name());
   }
 

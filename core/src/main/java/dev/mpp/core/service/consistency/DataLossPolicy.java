@@ -26,7 +26,7 @@ public final class DataLossPolicy {
   /** Returns a clause that follows a server's name, or an empty string if nothing is missing. */
   public static String describeMissingWrites(WriteLoss loss) {
     return switch (loss) {
-      case WriteLoss.None _, WriteLoss.Unverified _ -> "";
+      case WriteLoss.None _, WriteLoss.ProtectedByCluster _, WriteLoss.Unverified _ -> "";
       case WriteLoss.Known known -> "is missing acknowledged commits: " + known.missing();
       case WriteLoss.Unknown unknown -> "may be missing acknowledged commits: " + unknown.reason();
     };

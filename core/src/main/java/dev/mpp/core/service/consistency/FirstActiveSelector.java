@@ -48,7 +48,7 @@ public final class FirstActiveSelector {
   /**
    * The result of an evaluation.
    *
-   * @param toAdopt writable servers that stay writable; several only in a cluster
+   * @param toAdopt writable servers that stay writable
    * @param toMakeReadOnly other servers that must be made read-only first
    * @param promotable if no server is writable, the servers that have all data
    * @param blockers why nothing can be done yet, most important first
@@ -83,7 +83,6 @@ public final class FirstActiveSelector {
     }
   }
 
-  private final boolean cluster;
   private final boolean canForceTakeover;
   private final LongSupplier settleTimeNanos;
 
@@ -99,11 +98,9 @@ public final class FirstActiveSelector {
    * @param settleTimeNanos supplies the time after which an observation of one server is certain to
    *     be newer than a poll of another
    */
-  public FirstActiveSelector(
-      String service, boolean cluster, boolean observed, LongSupplier settleTimeNanos) {
+  public FirstActiveSelector(String service, boolean observed, LongSupplier settleTimeNanos) {
     this.abandonServerRemedy =
         observed ? "remove it from mpp.yml" : "mpp takeover " + service + " --force";
-    this.cluster = cluster;
     this.canForceTakeover = !observed;
     this.settleTimeNanos = settleTimeNanos;
   }
@@ -134,9 +131,7 @@ public final class FirstActiveSelector {
     Verdict verdict =
         writers.isEmpty()
             ? evaluateWithoutWriter(servers, withFacts, reachable, forced)
-            : cluster
-                ? evaluateClusterWriters(writers)
-                : evaluateWriters(writers, withFacts, forced, nowNanos);
+            : evaluateWriters(writers, withFacts, forced, nowNanos);
     List<ServerObservation> otherWritable =
         notReadOnly.stream().filter(server -> !verdict.toAdopt().contains(server)).toList();
     return otherWritable.isEmpty() || !verdict.blockers().isEmpty()
@@ -216,14 +211,12 @@ public final class FirstActiveSelector {
             .noneMatch(server -> findUnknownSources(server, servers).isEmpty())) {
       return Verdict.blocked(unknownSourceBlockers);
     }
-    if (cluster || forced) {
+    if (forced) {
       return Verdict.promotableOf(
           reachable.stream()
               .filter(
                   server ->
-                      cluster
-                          || reachable.stream()
-                              .noneMatch(other -> isBetterAtSameSite(other, server)))
+                      reachable.stream().noneMatch(other -> isBetterAtSameSite(other, server)))
               .map(ServerObservation::address)
               .toList());
     }
@@ -399,16 +392,6 @@ public final class FirstActiveSelector {
 
   // Writable servers
 
-  /** Adopts a cluster's writable servers if they are all at one site. */
-  private static Verdict evaluateClusterWriters(List<ServerObservation> writers) {
-    List<SiteId> sites = writers.stream().map(ServerObservation::site).distinct().toList();
-    return sites.size() == 1
-        ? Verdict.adopt(writers)
-        : Verdict.blocked(
-            "servers at %s are writable: %s".formatted(sites, formatServers(writers)),
-            CHOOSE_WRITER_REMEDY + readOnlyStatement(writers.getFirst()));
-  }
-
   /**
    * Finds the single writable server to adopt.
    *
@@ -479,7 +462,7 @@ public final class FirstActiveSelector {
             other.address(), n -> new ErrantTransactionDetector(settleTimeNanos));
     switch (detector.compare(other.requireFacts(), writer, nowNanos)) {
       case WriteLoss.None _ -> {}
-      case WriteLoss.Unknown _, WriteLoss.Unverified _ ->
+      case WriteLoss.Unknown _, WriteLoss.ProtectedByCluster _, WriteLoss.Unverified _ ->
           blockers.add(
               blocker(
                   "the transactions of %s and %s are being compared".formatted(other, writer),

@@ -296,9 +296,6 @@ public final class GtidTracker {
    * may have changed.
    */
   public void update(StepContext step) {
-    if (topology.isCluster()) {
-      return; // Cluster members keep themselves consistent.
-    }
     updatePositions(step);
     exchangeRiskNotifications(step);
   }
@@ -996,7 +993,6 @@ public final class GtidTracker {
   public WriteLoss missingAcknowledgedWrites(LocalServerState server) {
     Optional<ServerFacts> facts = server.facts();
     if (!topology.service().rpoZero()
-        || topology.isCluster()
         || !isLastWriterSite()
         || localPool.isLastWriter(server.address)) {
       return new WriteLoss.None();

@@ -58,8 +58,7 @@ public final class InitialActiveElection {
     this.directory = directory;
     this.lossAcceptance = lossAcceptance;
     this.selector =
-        new FirstActiveSelector(
-            topology.name().name(), topology.isCluster(), false, topology::settleTimeNanos);
+        new FirstActiveSelector(topology.name().name(), false, topology::settleTimeNanos);
   }
 
   /**
@@ -76,7 +75,7 @@ public final class InitialActiveElection {
    */
   public PoolState poolWithFirstActiveRanking(StepContext step) {
     evaluateFirstActive(step);
-    return topology.isCluster() || firstActiveVerdict.isEmpty()
+    return firstActiveVerdict.isEmpty()
         ? localPool.pool()
         : localPool.pool().withBehind(incompleteServers);
   }

@@ -127,7 +127,6 @@ public final class LossReporter {
     }
     LocalServerState active = localPool.activeServer();
     if (active == null
-        || topology.isCluster()
         || active.pollFailure() != null
         || !active.wasPolledSince(active.promotedAtNanos())
         || !lease.canActAsHolder(step.nowNanos())

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.consistency;
 
-import dev.mpp.core.model.SiteId;
 import dev.mpp.core.service.server.ServerObservation;
 import java.util.List;
 import java.util.Optional;
@@ -25,20 +24,10 @@ public record WritableServers(List<ServerObservation> all, Optional<ServerObserv
     all = List.copyOf(all);
   }
 
-  /**
-   * Evaluates the servers of all sites.
-   *
-   * @param cluster whether all servers of one site may be writable; the first then represents the
-   *     site
-   */
-  public static WritableServers of(List<ServerObservation> servers, boolean cluster) {
+  /** Evaluates the servers of all sites. */
+  public static WritableServers of(List<ServerObservation> servers) {
     List<ServerObservation> writers =
         servers.stream().filter(ServerObservation::isWritable).toList();
-    if (cluster) {
-      List<SiteId> sites = writers.stream().map(ServerObservation::site).distinct().toList();
-      return new WritableServers(
-          writers, sites.size() == 1 ? writers.stream().findFirst() : Optional.empty());
-    }
     List<ServerObservation> sources =
         writers.stream().filter(server -> !server.isIoThreadStarted()).toList();
     List<ServerObservation> withReplicas =

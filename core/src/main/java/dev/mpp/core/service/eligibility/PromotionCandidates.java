@@ -97,7 +97,7 @@ public final class PromotionCandidates {
    * up, so that a returning PRIMARY does not fail back without the recent writes.
    */
   public PoolState poolWithRanking(long nowNanos) {
-    if (topology.isCluster() || localPool.pool().servers().size() == 1) {
+    if (localPool.pool().servers().size() == 1) {
       return localPool.pool();
     }
     if (initialElection.firstActiveVerdict().isPresent()) {
@@ -211,7 +211,7 @@ public final class PromotionCandidates {
    */
   public @Nullable LocalServerState bestCandidate() {
     PoolState pool = localPool.pool();
-    boolean onlyPinned = !topology.isCluster() && pool.hasPinnedServer();
+    boolean onlyPinned = pool.hasPinnedServer();
     LocalServerState fallback = null;
     for (PoolState.Server poolServer : pool.byPriority()) {
       LocalServerState server = localPool.localServer(poolServer);
@@ -243,7 +243,7 @@ public final class PromotionCandidates {
    * has had time to receive.
    */
   public boolean hasCaughtUpWithActive(LocalServerState server) {
-    LocalServerState active = topology.isCluster() ? null : localPool.activeServer();
+    LocalServerState active = localPool.activeServer();
     return active != null
         && server.facts().isPresent()
         && active

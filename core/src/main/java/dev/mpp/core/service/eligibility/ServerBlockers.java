@@ -23,7 +23,7 @@ public final class ServerBlockers {
 
   /** Returns one blocker per server, in promotion order. */
   public static List<PromotionBlocker> of(ServiceTopology topology, LocalPoolState localPool) {
-    boolean onlyPinned = !topology.isCluster() && localPool.pool().hasPinnedServer();
+    boolean onlyPinned = localPool.pool().hasPinnedServer();
     return localPool.pool().byPriority().stream()
         .map(
             poolServer ->

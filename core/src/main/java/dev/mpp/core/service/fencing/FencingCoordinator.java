@@ -242,14 +242,13 @@ public final class FencingCoordinator {
             server.fence.wasPossiblyWritable()
                 ? topology.isDirectSourceOf(server.address, observation)
                 : observation.requireFacts().hasSource(server.address);
-    return !topology.isCluster()
-        && directory.allObservations(step).stream()
-            .filter(
-                observation ->
-                    !observation.address().equals(server.address)
-                        && observation.isReachable()
-                        && observation.requireFacts().isConnectedToSource())
-            .anyMatch(isItsReplica);
+    return directory.allObservations(step).stream()
+        .filter(
+            observation ->
+                !observation.address().equals(server.address)
+                    && observation.isReachable()
+                    && observation.requireFacts().isConnectedToSource())
+        .anyMatch(isItsReplica);
   }
 
   /**

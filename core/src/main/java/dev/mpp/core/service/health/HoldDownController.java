@@ -5,7 +5,6 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.GtidTracker;
@@ -103,7 +102,7 @@ public final class HoldDownController {
       return currentHealth;
     }
     if (!poolFailed || !hasBeenHealthy) {
-      hasBeenHealthy = hasBeenHealthy || isStartupComplete();
+      hasBeenHealthy = hasBeenHealthy || lease.isCaughtUp();
       poolFailed = false;
       return currentHealth;
     }
@@ -126,18 +125,6 @@ public final class HoldDownController {
     return new PoolHealth(
         false,
         "The pool was FAIL (%s); it returns to service %s.".formatted(failureReason, recoveryText));
-  }
-
-  /**
-   * Returns whether the lease store has caught up and, in a cluster pool, either all servers have
-   * been evaluated or one is ACTIVE.
-   */
-  private boolean isStartupComplete() {
-    boolean allEvaluated =
-        localPool.pool().servers().stream()
-            .noneMatch(poolServer -> poolServer.state() == ServerState.UNKNOWN);
-    return lease.isCaughtUp() // A cluster may still turn out to have too few servers.
-        && (!topology.isCluster() || allEvaluated || localPool.pool().active().isPresent());
   }
 
   /**
@@ -201,7 +188,6 @@ public final class HoldDownController {
   /** Returns whether the lease is claimable and promoting this server would lose nothing. */
   private boolean isNeededToEndOutage(LocalServerState server, long nowNanos) {
     return server.facts().isPresent()
-        && !topology.isCluster()
         && lease.isClaimable(nowNanos)
         && (gtidTracker.dataAtRisk(server, nowNanos).isLossless()
             || gtidTracker.hasAllAcknowledgedWrites(server));
@@ -212,9 +198,6 @@ public final class HoldDownController {
     Optional<ServerFacts> facts = server.facts().filter(ServerFacts::isReadOnly);
     if (facts.isEmpty()) {
       return Optional.empty();
-    }
-    if (topology.isCluster()) {
-      return Optional.of("read-only and healthy for the whole hold-down");
     }
     Optional<ServerObservation> active = gtidTracker.findActiveOtherThan(server.address, step);
     if (active.isPresent()) {

@@ -148,9 +148,7 @@ public final class PollResultHandler {
     boolean active = localPool.isActive(event.server());
     boolean mayBeWritable = active || server.isMakeWritableInFlight();
     Optional<ServerObservation> activeServer =
-        mayBeWritable || topology.isCluster()
-            ? Optional.empty()
-            : gtidTracker.findActiveOtherThan(event.server(), step);
+        mayBeWritable ? Optional.empty() : gtidTracker.findActiveOtherThan(event.server(), step);
     ServerFacts polledFacts =
         lagEstimator.withMeasuredLag(event.facts(), activeServer, step.nowNanos());
     ServerFacts facts =
@@ -212,11 +210,10 @@ public final class PollResultHandler {
     }
     gtidTracker.persistAndJournalRisks(server.address, step);
     propagateMissingRows(server, step);
-    boolean foundReadOnly = active && detectActiveReadOnly(server, event.facts(), step);
-    PollResult result =
-        foundReadOnly && topology.isCluster()
-            ? new PollResult.ReplicationFailure("found read-only though it is ACTIVE")
-            : evaluateHealth(server, mayBeWritable, activeServer, step);
+    if (active) {
+      detectActiveReadOnly(server, event.facts(), step);
+    }
+    PollResult result = evaluateHealth(server, mayBeWritable, activeServer, step);
     journalErrantTransactions(server, activeServer, step);
     auditCommits(server, active);
     server.recordHealth(result instanceof PollResult.Healthy, step.nowNanos());
@@ -365,15 +362,10 @@ public final class PollResultHandler {
           .evaluateActive(facts, server.confirmedUnknownReplicas(nowNanos));
     }
     PollResult replicaHealth =
-        topology.isCluster()
-            ? PollResult.HEALTHY
-            : new ReplicaHealthEvaluator(
-                    topology.service().lagLimitSeconds(), topology.managesReplication())
-                .evaluate(
-                    server,
-                    persistentStates.withAllLocalHarmlessGtids(facts),
-                    activeServer,
-                    nowNanos);
+        new ReplicaHealthEvaluator(
+                topology.service().lagLimitSeconds(), topology.managesReplication())
+            .evaluate(
+                server, persistentStates.withAllLocalHarmlessGtids(facts), activeServer, nowNanos);
     return replicaHealth == PollResult.HEALTHY
         ? ServerWarnings.evaluateStandby(facts)
         : replicaHealth;
@@ -416,25 +408,19 @@ public final class PollResultHandler {
   /**
    * Detects that the dead-man switch or an administrator has made the ACTIVE server read-only, even
    * if only for applications, and starts its step-down.
-   *
-   * @return whether the server is unexpectedly read-only
    */
-  private boolean detectActiveReadOnly(
-      LocalServerState server, ServerFacts facts, StepContext step) {
+  private void detectActiveReadOnly(LocalServerState server, ServerFacts facts, StepContext step) {
     if (facts.access() == ServerFacts.WriteAccess.ALL
         || !server.wasPolledSince(server.promotedAtNanos())
         || strictMode.isSuspended(server.address)) {
-      return false;
+      return;
     }
     pairPeer.onActiveFoundReadOnly();
     if (localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
-      return false; // MPP's own fence did this, and its result has not arrived yet.
+      return; // MPP's own fence did this, and its result has not arrived yet.
     }
-    if (!topology.isCluster()) {
-      fencing.markActiveFoundReadOnly();
-    }
+    fencing.markActiveFoundReadOnly();
     localPool.pollWithin(server.address, 0, step);
-    return true;
   }
 
   /**
@@ -623,7 +609,6 @@ public final class PollResultHandler {
             ? LeaseClock.trackTrueSince(true, activeRefusingSinceNanos, step.nowNanos())
             : activeRefusingSinceNanos;
     if ((poll.failure().indicatesServerDown() && !refused)
-        || topology.isCluster()
         || !lease.canActAsHolder(step.nowNanos())) {
       return "";
     }

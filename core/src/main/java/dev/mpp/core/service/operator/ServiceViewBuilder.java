@@ -233,7 +233,6 @@ public final class ServiceViewBuilder {
       }
       boolean noInSyncReplica =
           topology.service().rpoZero()
-              && !topology.isCluster()
               && localPool.localServers().size() > 1
               && topology.service().pools().size() == 1
               && !lease.entry().relayLog().isKnown();
@@ -343,7 +342,7 @@ public final class ServiceViewBuilder {
     }
     // Pair mode: the peer is unreachable but not proven down.
     if (claimBlocker.isPresent()) {
-      LocalServerState candidate = topology.isCluster() ? null : candidates.bestCandidate();
+      LocalServerState candidate = candidates.bestCandidate();
       String risk =
           candidate == null
               ? ""

@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  * Drives the current {@link Promotion} to its end. It checks again before each stage that the
  * promotion is safe, marks the server ACTIVE on success, and fences the server on failure.
  *
- * <p>{@link PromotionQueue} starts promotions one at a time, also for the members of a cluster.
- * {@link AdoptionCoordinator} handles servers that are already writable, and {@link
- * DeadManLockRenewer} renews the dead-man lock. Event-loop thread only.
+ * <p>{@link PromotionQueue} starts promotions one at a time. {@link AdoptionCoordinator} handles
+ * servers that are already writable, and {@link DeadManLockRenewer} renews the dead-man lock.
+ * Event-loop thread only.
  */
 public final class PromotionCoordinator {
 

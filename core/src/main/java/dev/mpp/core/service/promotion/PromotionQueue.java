@@ -170,7 +170,7 @@ public final class PromotionQueue {
    */
   private String findMissingWritesReason(LocalServerState server, long nowNanos) {
     boolean firstActive = initialElection.firstActiveVerdict().isPresent();
-    if (topology.isCluster() || localPool.localServers().size() == 1 || firstActive) {
+    if (localPool.localServers().size() == 1 || firstActive) {
       return "";
     }
     if (lossAcceptance.isLossAccepted(

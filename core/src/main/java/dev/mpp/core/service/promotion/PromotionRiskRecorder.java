@@ -51,9 +51,6 @@ public final class PromotionRiskRecorder {
    * promotion fails if the risk exceeds the RPO bound.
    */
   void assessPreparedPromotion(Promotion promotion, StepContext step) {
-    if (topology.isCluster()) {
-      return; // Cluster members keep themselves consistent.
-    }
     GtidSet executed = promotion.executed().orElse(null);
     gtidTracker.onPromotionPrepared(
         promotion.address(),

@@ -133,8 +133,7 @@ public final class TruncatedTailRecovery {
    */
   private boolean canChangeSource(
       LocalServerState candidate, LocalServerState writer, long nowNanos) {
-    if (topology.isCluster()
-        || !ownership.hasEverHadActive()
+    if (!ownership.hasEverHadActive()
         || !gtidTracker.isLastWriterSite()
         || lossAcceptance.isLossAccepted(nowNanos)
         || writer.pollFailure() != null

@@ -103,8 +103,8 @@ public final class ReplicationReconciler {
     assignment
         .filter(request -> request.acknowledges() && isExecutable(request, step))
         .ifPresent(request -> executeAckAssignment(request, step));
-    if (ownership.isPaused() || topology.isCluster()) {
-      // An operator may be working on a paused service, and a cluster manages its own replication.
+    if (ownership.isPaused()) {
+      // An operator may be working on a paused service.
       return;
     }
     boolean simplePair = !topology.managesReplication() && !topology.hasMoreThanTwoServers();

@@ -298,7 +298,6 @@ public final class RoleDecider {
         boolean confirmDue =
             (!lease.entry().serving() || lease.entry().writer().isEmpty())
                 && nowNanos >= nextConfirmAtNanos
-                // Adopt the other members of a cluster first.
                 && initialElection.findAdoptableWriter().isEmpty();
         Optional<LeaseRequest> request =
             confirmDue ? Optional.of(new LeaseRequest.Confirm(active.server())) : Optional.empty();
@@ -349,7 +348,7 @@ public final class RoleDecider {
     if (ownership.isReleasing() || !lease.canActAsHolder(nowNanos)) {
       return new ServiceRole.SteppingDown();
     }
-    Optional<PoolState.Server> writer = // In a cluster, the first ACTIVE server.
+    Optional<PoolState.Server> writer =
         pool.findFirst(
             poolServer ->
                 poolServer.state() == ServerState.ACTIVE

@@ -222,9 +222,7 @@ public final class SingleSiteContinuity {
 
   /** Sends the ACTIVE server its permit if it is new, has changed or is due for a refresh. */
   public void renewPermit(StepContext step) {
-    // Not for a cluster, whose other members are also writable and would each need a permit.
-    LocalServerState server =
-        topology.isSingleSite() && !topology.isCluster() ? localPool.activeServer() : null;
+    LocalServerState server = topology.isSingleSite() ? localPool.activeServer() : null;
     if (server == null
         || server.fence.isPending()
         || !server.wasPolledSince(server.promotedAtNanos())
@@ -313,7 +311,7 @@ public final class SingleSiteContinuity {
    * writable, which applies to single-site failover pools with several servers.
    */
   private boolean requiresReplicaCheck() {
-    return topology.isSingleSite() && !topology.isCluster() && localPool.localServers().size() > 1;
+    return topology.isSingleSite() && localPool.localServers().size() > 1;
   }
 
   /**
@@ -512,7 +510,7 @@ public final class SingleSiteContinuity {
         .anyMatch(
             server ->
                 (requiresReplicaCheck() && !server.fence.hasDeadManTimeoutPassed(nowNanos))
-                    || (server.isWritableDespiteFence() && !topology.isCluster()));
+                    || server.isWritableDespiteFence());
   }
 
   /**
@@ -527,7 +525,7 @@ public final class SingleSiteContinuity {
 
   /** Defers the startup fence until this process has looked for a server that stayed writable. */
   public void startDiscovery() {
-    discovering = topology.isSingleSite() && !topology.isCluster();
+    discovering = topology.isSingleSite();
     discoveringSinceNanos = LeaseClock.NEVER;
   }
 

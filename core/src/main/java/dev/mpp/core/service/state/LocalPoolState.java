@@ -70,7 +70,7 @@ public final class LocalPoolState {
             ("mpp.yml does not list %s, which may have the only copy of acknowledged"
                     + " commits: correct the file and reload")
                 .formatted(unknownInheritedServers))
-        : pool.failureReason();
+        : Optional.empty();
   }
 
   /** Returns the server's state, or null if the address is null or not a local server. */
@@ -78,7 +78,7 @@ public final class LocalPoolState {
     return localServers.get(address);
   }
 
-  /** Returns the local ACTIVE server (in a cluster, the first), or null. */
+  /** Returns the local ACTIVE server, or null. */
   public @Nullable LocalServerState activeServer() {
     return pool.active().map(this::localServer).orElse(null);
   }
@@ -117,9 +117,7 @@ public final class LocalPoolState {
   private void syncServersWithPool() {
     Map<ServerAddress, LocalServerState> before = new HashMap<>(localServers);
     long replicaCheckNanos =
-        topology.isSingleSite() && !topology.isCluster() && pool.servers().size() > 1
-            ? PendingFence.REPLICA_CHECK_NANOS
-            : 0;
+        topology.isSingleSite() && pool.servers().size() > 1 ? PendingFence.REPLICA_CHECK_NANOS : 0;
     localServers.clear();
 
     for (PoolState.Server poolServer : pool.servers()) {
@@ -176,9 +174,9 @@ public final class LocalPoolState {
         != null;
   }
 
-  /** Returns a server that is writable and cannot be fenced, or null. Always null in a cluster. */
+  /** Returns a server that is writable and cannot be fenced, or null. */
   public @Nullable LocalServerState findUnfenceableWriter() {
-    return topology.isCluster() ? null : findFirst(LocalServerState::isWritableDespiteFence);
+    return findFirst(LocalServerState::isWritableDespiteFence);
   }
 
   private @Nullable LocalServerState findFirst(Predicate<LocalServerState> condition) {

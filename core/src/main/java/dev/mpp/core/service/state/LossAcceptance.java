@@ -46,8 +46,7 @@ public final class LossAcceptance {
    * not give up those new commits.
    */
   public void onPromotionStarting(LocalServerState server, StepContext step) {
-    boolean protectsNewCommits =
-        !topology.isCluster() && (topology.service().rpoZero() || !ownership.hasEverHadActive());
+    boolean protectsNewCommits = topology.service().rpoZero() || !ownership.hasEverHadActive();
     if (protectsNewCommits
         && isLossAccepted(step.nowNanos())
         && writableSinceForce != null

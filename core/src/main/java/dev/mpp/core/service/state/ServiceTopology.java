@@ -4,7 +4,6 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.service.server.ServerObservation;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,23 +20,12 @@ public final class ServiceTopology {
   private SiteSettings config;
   private SiteSettings.Service service;
 
-  private final boolean cluster;
-
   private boolean moreThanTwoServers;
 
   public ServiceTopology(SiteSettings config, SiteSettings.Service service) {
     this.config = config;
     this.service = service;
     this.moreThanTwoServers = service.hasMoreThanTwoServers();
-    this.cluster = service.pool().roles() instanceof RoleRule.Cluster;
-  }
-
-  /**
-   * Returns whether the pool is a cluster that replicates by itself and may have several ACTIVE
-   * servers.
-   */
-  public boolean isCluster() {
-    return cluster;
   }
 
   /** Returns whether the service has more than two servers across all sites. */
@@ -90,7 +78,7 @@ public final class ServiceTopology {
 
   /** Returns whether MPP chooses each server's replication source. */
   public boolean managesReplication() {
-    return service.managedReplication() && !cluster;
+    return service.managedReplication();
   }
 
   /** Returns the current settings of the site. */

@@ -223,10 +223,7 @@ public final class SwitchoverController {
    */
   private void replicateFromTarget(SwitchoverEntry switchover, StepContext step) {
     LocalServerState server = localPool.localServerOrNull(source);
-    if (server == null
-        || server.hasPendingReplicationCommand()
-        || server.fence.isPending()
-        || topology.isCluster()) {
+    if (server == null || server.hasPendingReplicationCommand() || server.fence.isPending()) {
       return;
     }
     // The new source is the server that the target would promote first.

@@ -75,7 +75,6 @@ public final class TrafficDrain {
    */
   boolean isRequired(long nowNanos) {
     return topology.service().switchoverDrainNanos() > 0
-        && !topology.isCluster()
         && findServingServer(nowNanos).isPresent()
         && !routers.findRouters(topology.name(), nowNanos).isEmpty();
   }

@@ -32,7 +32,7 @@ final class FirstActiveSelectorTest {
       new ServerObservation(SITE1, ONE, false, Optional.empty(), Optional.empty());
 
   private final FirstActiveSelector selector =
-      new FirstActiveSelector("shop", false, false, () -> 8 * SECOND);
+      new FirstActiveSelector("shop", false, () -> 8 * SECOND);
 
   private static ServerObservation server(ServerAddress address, FactsBuilder facts) {
     SiteId site = address.equals(ONE) ? SITE1 : new SiteId("site2");
@@ -86,7 +86,7 @@ final class FirstActiveSelectorTest {
     List<ServerObservation> both =
         List.of(neverPolled(PollFailure.REFUSED), site2Server(stopped("0-1-499")));
     Verdict observed =
-        new FirstActiveSelector("shop", false, true, () -> 8 * SECOND).evaluate(both, false, 0);
+        new FirstActiveSelector("shop", true, () -> 8 * SECOND).evaluate(both, false, 0);
     assertEndsWith(remedy(observed), ONE + " is permanently lost: remove it from mpp.yml");
     assertEndsWith(remedy(selector.evaluate(both, false, 0)), "takeover shop --force");
   }

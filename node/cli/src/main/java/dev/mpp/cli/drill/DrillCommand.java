@@ -157,6 +157,11 @@ public final class DrillCommand extends Subcommand.WithAudit {
     String reason = dryRun ? "" : audit.requireReason("mpp drill", terminal());
     ServiceReadiness before = fetchReadiness(serviceName);
     String name = before.getService();
+    if (before.getCluster()) {
+      throw CliFailure.refused(
+          name
+              + " is a Galera cluster, which mpp drill does not support: test it with mpp switchover");
+    }
     Optional<String> standbySite = failoverTarget(before);
     if (!before.getFailoverPossible() || standbySite.isEmpty()) {
       throw CliFailure.refused(

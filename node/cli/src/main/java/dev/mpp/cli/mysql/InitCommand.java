@@ -73,7 +73,7 @@ public final class InitCommand extends Subcommand {
       required = true,
       paramLabel = "HOST:PORT",
       description =
-          "Server at which to start discovery; may be repeated. Its replicas are found"
+          "Server at which to start discovery; may be repeated. Its replicas or fellow Galera members are found"
               + " automatically (default port: 3306).")
   private List<String> seedServers = new ArrayList<>();
 
@@ -205,7 +205,7 @@ public final class InitCommand extends Subcommand {
     } else {
       survey.reportLines().forEach(out()::println);
       warnings.forEach(warning -> printLine("warning: %s", warning));
-      printResult(config.hosts(), files);
+      printResult(config.hosts(), files, survey.isCluster());
     }
     out().flush();
     return survey.hasBlockers() ? EXIT_HAS_BLOCKERS : 0;
@@ -351,7 +351,7 @@ public final class InitCommand extends Subcommand {
     out().println(root.toPrettyString());
   }
 
-  private void printResult(Map<String, String> hosts, List<String> files) {
+  private void printResult(Map<String, String> hosts, List<String> files, boolean cluster) {
     if (dryRun) {
       printLine("Would write %d files to %s", files.size(), outputDirectory);
       files.forEach(file -> printLine("  %s", file));
@@ -365,13 +365,26 @@ public final class InitCommand extends Subcommand {
           "Move %s to offline storage: its key can impersonate every site.",
           outputDirectory.resolve("ca"));
     }
-    printLine("%nNext steps (docs/getting-started/install.md):%n1. Copy each bundle to its host:");
+    printLine(
+        "%nNext steps (%s):%n1. Copy each bundle to its host:",
+        cluster ? "docs/how-to/galera.md" : "docs/getting-started/install.md");
     hosts.forEach(
         (site, host) ->
             printLine(
                 "     rsync -a --chown=mpp %s/* %s:/etc/mpp/",
                 shellQuote(outputDirectory.resolve(HostBundles.pathOf(site, "")).toString()),
                 shellQuote(HostName.bracketed(host))));
+    if (cluster) {
+      out()
+          .print(
+"""
+2. Create MPP's account:
+   mpp mysql prepare --all --admin USER
+3. On every host, start MPP:
+   echo MPP_ONCE=--bootstrap > /run/mpp.once; systemctl start mpp
+""");
+      return;
+    }
     out()
         .print(
             """

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.yaml.AddressSyntax;
@@ -13,6 +14,7 @@ import dev.mpp.node.mysql.check.ServerCheck.Identity;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.mysql.sql.CheckFinding.Level;
+import dev.mpp.node.mysql.statements.GaleraStatusReader;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
@@ -79,6 +81,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
       Server server,
       String version,
       Identity identity,
+      GaleraStatus galera,
       List<CheckFinding> findings,
       String problem) {}
 
@@ -109,16 +112,41 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
           && (!session.isMariaDb() || !AddressSyntax.isLoopback(server.address().host()))) {
         findings.add(UNVERIFIED_IDENTITY);
       }
-      return new ServerResult(server, session.version(), report.identity(), findings, "");
+      return new ServerResult(
+          server,
+          session.version(),
+          report.identity(),
+          session.query(GaleraStatusReader::readStatus),
+          findings,
+          "");
     } catch (IOException | UncheckedIOException e) {
       return new ServerResult(
-          server, "", Identity.NONE, new ArrayList<>(), String.valueOf(e.getMessage()));
+          server,
+          "",
+          Identity.NONE,
+          GaleraStatus.DISABLED,
+          new ArrayList<>(),
+          String.valueOf(e.getMessage()));
     }
   }
 
   /** Adds findings from comparing the server with the other servers of its service. */
   private static void addCrossServerFindings(ServerResult result, List<ServerResult> results) {
     ServiceConfig service = result.server().service();
+    if (service.isCluster()) {
+      for (ServerResult other : results) {
+        if (service.servers().contains(other.server().address())
+            && result.galera().isSeparateFrom(other.galera())) {
+          result
+              .findings()
+              .add(
+                  CheckFinding.of(
+                      "ERROR GALERA | this server and %s are in different Galera clusters | list only the members of one cluster in a service",
+                      other.server().address()));
+        }
+      }
+      return;
+    }
     Map<ServerAddress, Identity> identities = new LinkedHashMap<>();
     results.stream()
         .filter(o -> o.problem().isEmpty() && o.server().service().name().equals(service.name()))

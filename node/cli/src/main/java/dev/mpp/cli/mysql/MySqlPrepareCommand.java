@@ -33,6 +33,7 @@ import picocli.CommandLine.Option;
       "You can run this command at any time, even on a production primary. It does"
           + " not change which server is writable, and the dead-man switch is inactive"
           + " until MPP manages the server. It verifies that it wrote nothing to the binary log.",
+      "With logic: cluster, it only creates an account without privileges, which Galera replicates.",
     },
     footer = {
       "",
@@ -172,7 +173,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     } else {
       // A revoked privilege may have implied a required one, so plan again.
       int rounds = 1;
-      while (applyAndPrint(plan) && narrow && rounds++ < MAX_ROUNDS) {
+      while (applyAndPrint(server, plan) && narrow && rounds++ < MAX_ROUNDS) {
         plan = planPreparation(server, session);
         if (plan.steps().isEmpty()) {
           break;
@@ -214,7 +215,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
   }
 
   /** Applies and prints the plan. Returns whether it had any steps. */
-  private boolean applyAndPrint(ServerPreparation plan) throws IOException {
+  private boolean applyAndPrint(Server server, ServerPreparation plan) throws IOException {
     if (verbose) {
       plan.steps().forEach(step -> printAndFlush("  " + firstLine(step.redactedSql())));
     }
@@ -224,8 +225,10 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     String summary =
         steps == 0
             ? "nothing to do"
-            : "%d steps done: %d for accounts, plugins and the mpp schema, %d for settings"
-                .formatted(steps, steps - settings, settings);
+            : server.service().isCluster()
+                ? "updated MPP's account, which Galera replicates to all members"
+                : "%d steps done: %d for accounts, plugins and the mpp schema, %d for settings"
+                    .formatted(steps, steps - settings, settings);
     printAndFlush("  " + summary + (verbose ? "; " + binaryLog : ""));
     return steps > 0;
   }

@@ -5,6 +5,7 @@ import dev.mpp.cli.client.OperatorRequests;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.admin.ServerUninstaller;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.OperatorRequest;
@@ -83,6 +84,9 @@ public final class ReleaseCommand extends DirectSqlCommand {
     Map<ServerAddress, ServerSession> sessions = new LinkedHashMap<>();
     try {
       List<Server> serviceServers = selectServiceServers();
+      ConfiguredServers.requireFailoverService(
+          serviceServers.getFirst().service(),
+          "Remove the service from mpp.yml and drop MPP's account");
       // Connect to every server first, to avoid starting a release that cannot finish.
       if (!keepAccounts) {
         for (Server s : serviceServers) {

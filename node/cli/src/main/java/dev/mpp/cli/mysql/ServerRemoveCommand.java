@@ -15,6 +15,7 @@ import dev.mpp.node.mysql.admin.PoolMembership;
 import dev.mpp.node.mysql.admin.ServerReseeder;
 import dev.mpp.node.mysql.admin.ServerUninstaller;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
@@ -88,6 +89,8 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
               + ". It has already been removed, or its address differs from the one in mpp status");
       return 0;
     }
+    ConfiguredServers.requireFailoverService(
+        change.service(), "Run mpp reload --all, then shut the member down");
     var server = new Server(address, change.service());
     requireAnotherStandby(server, change);
     if (!unreachable) {

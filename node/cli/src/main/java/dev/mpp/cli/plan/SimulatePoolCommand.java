@@ -40,8 +40,6 @@ public final class SimulatePoolCommand extends Subcommand {
             The site holds the lease and its pool STATUS is OK until the script says otherwise.
 
       SETTINGS (same meaning and defaults as in mpp.yml; put them before the first step)
-        set logic failover|cluster           default failover; only before the first step
-        set active 1..2                      cluster only: minimum and maximum ACTIVE servers
         set failback manual|auto|hostile     server-failback; default auto
         set recovery manual|proven           default proven
         set fail-at OK_WARN|OK_CRITICAL|FAIL default FAIL

@@ -4,7 +4,6 @@ import static dev.mpp.node.config.yaml.Durations.format;
 import static java.time.Duration.ZERO;
 
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
@@ -54,13 +53,19 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
     void addPlans(List<TimingPlan> plans, ServiceConfig.ServiceSite localSite) {
       String crash = "the ACTIVE server crashes";
       String hostUnreachable = "the ACTIVE server's host becomes unreachable";
+      if (service.isCluster()) {
+        plans.add(writerChange(crash, detectionTerm(false)));
+        plans.add(writerChange(hostUnreachable, detectionTerm(true)));
+        if (service.sites().size() > 1) {
+          plans.add(
+              writerChange(
+                  "the ACTIVE site or its MPP node is lost", electionTerm(), leaseExpiryTerm()));
+        }
+        return;
+      }
       boolean hasLocalReplica = localSite.pool().servers().size() > 1;
       if (hasLocalReplica) {
-        boolean cluster = localSite.pool().roles() instanceof RoleRule.Cluster;
-        String next =
-            cluster
-                ? ", the other servers keep serving"
-                : ", another server of the pool takes over";
+        String next = ", another server of the pool takes over";
         plans.add(localFailover(crash + next, detectionTerm(false), immediateFenceTerm("")));
         plans.add(localFailover(hostUnreachable + next, detectionTerm(true), deadManTerm("")));
       }
@@ -82,6 +87,20 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
               "the ACTIVE site is isolated (" + fences + ")", electionTerm(), leaseExpiryTerm()));
       Term fence = new Term("fence", "", "lease.fence-budget = " + format(budget), budget);
       plans.add(siteFailover("planned stop of MPP at the ACTIVE site", fence));
+    }
+
+    /** Plans a change of a Galera cluster's writer, which needs no fence or promotion. */
+    private TimingPlan writerChange(String failure, Term... initialTerms) {
+      List<Term> terms = new ArrayList<>(List.of(initialTerms));
+      config
+          .dns()
+          .ifPresent(
+              dns -> terms.add(new Term("DNS", "", "dns.ttl = " + format(dns.ttl()), dns.ttl())));
+      return new TimingPlan(
+          service.name(),
+          failure,
+          List.copyOf(terms),
+          "lease store commits and Galera's eviction of the member (evs.suspect_timeout)");
     }
 
     /** Builds a plan in which the site keeps the lease. */

@@ -197,7 +197,7 @@ public final class ReadinessCommands {
       if (site.getRole() == FailoverRole.FAILOVER_ROLE_ACTIVE) {
         printFindings(page, s.getActiveFindingsList());
       }
-      site.getServersList().forEach(server -> printServer(page, server));
+      site.getServersList().forEach(server -> printServer(page, server, s.getCluster()));
     }
 
     /**
@@ -218,7 +218,13 @@ public final class ReadinessCommands {
       return !finding.getSeverity().equals("UNSEEN");
     }
 
-    private static void printServer(TextPage page, ServerReadiness s) {
+    private static void printServer(TextPage page, ServerReadiness s, boolean cluster) {
+      if (cluster) {
+        page.paragraph(
+            6,
+            (s.getServer() + " " + CliText.enumName(s.getState()) + " " + s.getMessage()).strip());
+        return;
+      }
       if (s.getSeeding()) {
         page.paragraph(6, s.getServer() + " SEEDING: will be checked when the copy is complete");
         return;

@@ -20,6 +20,12 @@ record ServerTable(StatusReply reply, String service) {
 
   /** Returns the header and one row per server. */
   List<String> rows(AnsiColors paint) {
+    if (ReportedSiteView.of(reply).stream()
+        .flatMap(site -> site.view().getPoolsList().stream())
+        .anyMatch(pool -> pool.getService().equals(service) && pool.hasCluster())) {
+      return clusterRows(paint);
+    }
+
     TextTable table = new TextTable("SITE", "SERVER", "STATE", "SOURCE", "SEMI-SYNC", "LAG");
     for (ReportedSiteView site : ReportedSiteView.of(reply)) {
       for (ServerView server : site.servers(service)) {
@@ -35,6 +41,24 @@ record ServerTable(StatusReply reply, String service) {
                 current ? source(server) : "?",
                 current ? semiSyncRole(server.getFacts()) : "?",
                 current ? lag : "?"));
+      }
+    }
+    return table.render(Integer.MAX_VALUE, paint).lines().toList();
+  }
+
+  private List<String> clusterRows(AnsiColors paint) {
+    TextTable table = new TextTable("SITE", "SERVER", "STATE", "GALERA", "MEMBERS");
+    for (ReportedSiteView site : ReportedSiteView.of(reply)) {
+      for (ServerView server : site.servers(service)) {
+        boolean current = !site.stale() && server.hasFacts() && server.getPollFailure().isEmpty();
+        var galera = server.getFacts().getGalera();
+        table.addRow(
+            List.of(
+                site.view().getSite(),
+                ReportedSiteView.address(server),
+                site.formatStateForDisplay(server),
+                current ? galera.getDescription() : "?",
+                current ? Integer.toString(galera.getClusterSize()) : "?"));
       }
     }
     return table.render(Integer.MAX_VALUE, paint).lines().toList();

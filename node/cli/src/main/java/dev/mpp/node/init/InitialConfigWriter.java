@@ -233,15 +233,21 @@ public final class InitialConfigWriter {
       priority = Math.max(10, priority / 2);
     }
     if (sites.names().size() == 2) {
-      TWO_SITE_CHOICES.lines().forEach(text -> writeLine("  # " + text));
+      String choices =
+          survey.isCluster()
+              ? "A Galera cluster at two sites needs garbd and an MPP witness at a third site.\n"
+              : TWO_SITE_CHOICES;
+      choices.lines().forEach(text -> writeLine("  # " + text));
       String witness =
           options.pair
               ? "none"
               : options.witness.orElseGet(
                   () ->
                       answers.ask(
-                          TWO_SITE_CHOICES + "IP address of the witness, or \"none\"",
-                          "--witness ADDRESS (or --pair)"));
+                          choices
+                              + "IP address of the witness"
+                              + (survey.isCluster() ? "" : ", or \"none\""),
+                          "--witness ADDRESS" + (survey.isCluster() ? "" : " (or --pair)")));
       if (witness.equals("none")) {
         writeLine(
             "  # For choice 3, add to each site: independent-paths: [\"icmp:ITS-PUBLIC-ADDRESS:default\"]");
@@ -271,21 +277,17 @@ public final class InitialConfigWriter {
                 "--service NAME");
     serviceNames.add(name);
     writeLine("  - name: " + YamlQuoting.scalar(name));
-    writeLine("    observe: true  # only until mpp observe end; this line can stay afterwards");
+    if (topology.isCluster()) {
+      writeLine("    logic: cluster # Galera protects the data, and MPP only routes");
+      writeLine("    active: 1..1 # the number of members that receive writes");
+    } else {
+      writeFailoverPolicy(topology);
+    }
     if (!options.allowedUntestedSeries().isEmpty()) {
       List<String> series =
           options.allowedUntestedSeries().stream().map(YamlQuoting::scalar).toList();
       writeLine("    allow-untested-series: [" + String.join(", ", series) + "]");
     }
-    String role =
-        topology.primary().isWritable() ? " is the current primary" : " is the presumed primary";
-    String others =
-        String.join(
-            ", ", topology.allServers().stream().skip(1).map(SurveyedServer::name).toList());
-    String followed = others.isEmpty() ? " and has no replicas." : ". Replicas: " + others + ".";
-    writeComment("    " + topology.primary().name() + role + followed);
-    writeDurabilityPolicy(topology);
-    survey.replicationUserOf(topology).ifPresent(account -> writeReplication(topology, account));
     writeComment("    MPP's database account, created by mpp mysql prepare.");
     String key = options.allowPublicKeyRetrieval ? ", insecure-server-key: true" : "";
     if (options.serverCa.isPresent()) {
@@ -337,6 +339,19 @@ public final class InitialConfigWriter {
           "external-replicas",
           externalReplicas.filter(m -> sites.siteOf(m, topology).equals(site)));
     }
+  }
+
+  private void writeFailoverPolicy(SurveyedTopology topology) {
+    writeLine("    observe: true  # only until mpp observe end; this line can stay afterwards");
+    String role =
+        topology.primary().isWritable() ? " is the current primary" : " is the presumed primary";
+    String others =
+        String.join(
+            ", ", topology.allServers().stream().skip(1).map(SurveyedServer::name).toList());
+    String followed = others.isEmpty() ? " and has no replicas." : ". Replicas: " + others + ".";
+    writeComment("    " + topology.primary().name() + role + followed);
+    writeDurabilityPolicy(topology);
+    survey.replicationUserOf(topology).ifPresent(account -> writeReplication(topology, account));
   }
 
   /** Writes a YAML list, or nothing if it would be empty. */

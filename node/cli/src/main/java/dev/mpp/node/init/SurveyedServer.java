@@ -1,5 +1,6 @@
 package dev.mpp.node.init;
 
+import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -70,6 +71,11 @@ final class SurveyedServer {
   /** Returns whether the server was found writable. False if it could not be inspected. */
   boolean isWritable() {
     return details.filter(DiscoveredServer::writable).isPresent();
+  }
+
+  /** Returns the Galera status, which is DISABLED for an ordinary or uninspected server. */
+  GaleraStatus galera() {
+    return details.map(DiscoveredServer::galera).orElse(GaleraStatus.DISABLED);
   }
 
   /** Returns the configured replication sources; empty if the server was not inspected. */

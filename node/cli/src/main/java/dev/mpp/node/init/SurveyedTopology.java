@@ -45,6 +45,11 @@ record SurveyedTopology(
     return members.getFirst();
   }
 
+  /** Returns whether the members form a Galera cluster, in which the first is the first writer. */
+  boolean isCluster() {
+    return primary().galera().isEnabled();
+  }
+
   /** Returns the pool members followed by the external replicas. */
   List<SurveyedServer> allServers() {
     return Stream.concat(members.stream(), externalReplicas.keySet().stream()).toList();
@@ -69,7 +74,7 @@ record SurveyedTopology(
             .map(DiscoveredServer.Source::account)
             .filter(SurveyedTopology::isValidUserName)
             .orElse(DEFAULT_REPLICATION_USER);
-    return replicas().isEmpty() ? Optional.empty() : Optional.of(account);
+    return replicas().isEmpty() || isCluster() ? Optional.empty() : Optional.of(account);
   }
 
   /**

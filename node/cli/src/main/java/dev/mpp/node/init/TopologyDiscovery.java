@@ -105,6 +105,7 @@ final class TopologyDiscovery implements AutoCloseable {
 
   private void visitSourcesAndReplicas(SurveyedServer member, DiscoveredServer details) {
     details.deniedChecks().forEach(f -> findings.add(List.of(member), f, List.of()));
+    GaleraSurvey.announcedMembers(member).forEach(this::visit);
     for (DiscoveredServer.Source source : details.sources()) {
       if (!usesRemoteLoopback(member, source)) {
         visit(source.address());
@@ -270,7 +271,7 @@ final class TopologyDiscovery implements AutoCloseable {
 
   /** Marks the writable servers that commit their own transactions during a short wait. */
   private void detectWriters() throws InterruptedException {
-    if (members.stream().noneMatch(SurveyedServer::isWritable)) {
+    if (members.stream().noneMatch(m -> m.isWritable() && !m.galera().isEnabled())) {
       return;
     }
     Thread.sleep(WRITE_SAMPLE_MILLIS);

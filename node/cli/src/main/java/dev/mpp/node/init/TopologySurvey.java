@@ -33,7 +33,8 @@ public record TopologySurvey(
    * seconds.
    *
    * @param siteAssignments of the form {@code NAME=HOST,HOST:PORT}
-   * @throws IllegalArgumentException if a site assignment is malformed or a server is in a cluster
+   * @throws IllegalArgumentException if a site assignment is malformed or the topology is
+   *     unsupported
    * @throws IOException if no server could be inspected; the message gives each reason
    */
   public static TopologySurvey run(
@@ -52,6 +53,11 @@ public record TopologySurvey(
             String.join("; ", discovery.members().stream().map(m -> m.problem).toList()));
       }
       discovery.members().forEach(TopologySurvey::rejectClusterMember);
+      if (discovery.members().stream().anyMatch(m -> m.galera().isEnabled())) {
+        TopologySurvey survey = new GaleraSurvey(discovery.members(), findings).run(assignments);
+        warnAboutUnusedSites(assignments, survey.topologies(), findings);
+        return survey;
+      }
       List<SurveyedTopology> topologies = new ArrayList<>(SurveyedTopology.partition(discovery));
 
       topologies.removeIf(topology -> reportIfAllUninspected(topology, findings));
@@ -88,9 +94,7 @@ public record TopologySurvey(
     Optional<String> cluster = m.details.flatMap(DiscoveredServer::cluster);
     if (cluster.isPresent()) {
       throw new IllegalArgumentException(
-          ("%s is a member of %s, which manages its own failover; MPP fails over"
-                  + " between servers with ordinary replication (for clusters, see logic:"
-                  + " cluster in docs/reference/configuration.md)")
+          "%s is a member of %s; MPP supports ordinary replication and Galera"
               .formatted(m.name(), cluster.get()));
     }
   }
@@ -167,6 +171,11 @@ public record TopologySurvey(
     return findings.hasLevel(Level.ERROR);
   }
 
+  /** Returns whether the servers form a Galera cluster. */
+  public boolean isCluster() {
+    return topologies.stream().anyMatch(SurveyedTopology::isCluster);
+  }
+
   /** Returns the human-readable list of servers and required changes. */
   public List<String> reportLines() {
     List<String> lines = new ArrayList<>();
@@ -186,6 +195,10 @@ public record TopologySurvey(
   }
 
   private static String describeRole(SurveyedServer m, SurveyedTopology topology) {
+    if (topology.isCluster()) {
+      return "Galera member" + (m.details.isPresent() ? ", " + m.galera().describeState() : "");
+    }
+
     SurveyedServer source = topology.sources().get(m);
     if (m.equals(topology.primary())) {
       return m.problem.isEmpty()

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
@@ -79,7 +80,6 @@ class MySqlInitIT extends InitContract {
         Files.readString(bundles.resolve("hosts/site1/tls/server-ca.pem")), Files.readString(ca));
   }
 
-  /** Galera cluster members are rejected by the same code path. */
   @Test
   void rejectsGroupReplicationMember() throws Exception {
     startChain(1, true);

@@ -268,6 +268,7 @@ public final class ViewCodec {
           .setRemedy(alert.remedy());
     }
 
+    pool.cluster().map(ClusterCodec::encode).ifPresent(builder::setCluster);
     pool.losses().audits().forEach(audit -> builder.addCommitAudits(encode(audit)));
     pool.losses().reports().forEach(report -> builder.addLossReports(encode(report)));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
@@ -305,7 +306,8 @@ public final class ViewCodec {
             .toList(),
         new LossEvidence(
             pool.getCommitAuditsList().stream().map(ViewCodec::decode).toList(),
-            pool.getLossReportsList().stream().map(ViewCodec::decode).toList()));
+            pool.getLossReportsList().stream().map(ViewCodec::decode).toList()),
+        pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty());
   }
 
   private static dev.mpp.proto.v1.CommitAudit encode(CommitAudit audit) {
@@ -434,6 +436,7 @@ public final class ViewCodec {
             .setDeadManSwitch(facts.deadManWorking())
             .setLoginBlock(facts.loginBlock());
 
+    facts.galera().map(ClusterCodec::encode).ifPresent(builder::setGalera);
     SemiSyncStatus s = facts.semiSync();
     builder
         .getSemiSyncBuilder()
@@ -520,7 +523,8 @@ public final class ViewCodec {
         facts.getDeadManSwitch(),
         facts.getLoginBlock(),
         facts.hasVitals() ? decode(facts.getVitals()) : Vitals.NONE,
-        facts.hasIntegrity() ? decode(facts.getIntegrity()) : ReplicationIntegrity.INTACT);
+        facts.hasIntegrity() ? decode(facts.getIntegrity()) : ReplicationIntegrity.INTACT,
+        facts.hasGalera() ? Optional.of(ClusterCodec.decode(facts.getGalera())) : Optional.empty());
   }
 
   private static ReplicationIntegrity decode(dev.mpp.proto.v1.ReplicationIntegrity integrity) {

@@ -2,8 +2,10 @@ package dev.mpp.node.wire;
 
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -122,7 +124,8 @@ final class RandomViews {
                     random.nextInt(20_000) * 1_000_000L)),
         randomList(
             () -> new NetworkAlert(randomElement(NetworkAlert.Kind.values()), text(), text())),
-        lossEvidence());
+        lossEvidence(),
+        randomOptional(() -> new ClusterView(text(), randomList(() -> serverView().address()))));
   }
 
   private SiteView.ServerView serverView() {
@@ -206,7 +209,21 @@ final class RandomViews {
                     Map.of(ConsistencyRisk.DAMAGED, text()),
                     text(),
                     List.of(ServerAddress.parse("db7:3306")))
-                .withNamedChannelSources(Map.of(text(), random.nextBoolean())));
+                .withNamedChannelSources(Map.of(text(), random.nextBoolean())),
+        randomOptional(this::galeraStatus));
+  }
+
+  private GaleraStatus galeraStatus() {
+    return new GaleraStatus(
+        text(),
+        random.nextBoolean(),
+        random.nextInt(),
+        random.nextBoolean(),
+        random.nextInt(),
+        random.nextInt(),
+        random.nextInt(),
+        randomList(this::text),
+        random.nextBoolean());
   }
 
   private ServerFacts.Vitals vitals() {

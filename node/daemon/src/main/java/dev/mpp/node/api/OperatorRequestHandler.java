@@ -605,6 +605,13 @@ final class OperatorRequestHandler {
    */
   private List<OperatorResult> setManaged(String name, boolean managed, boolean force) {
     ServiceName service = targets.resolveService(name);
+    if (snapshot.isCluster(snapshot.service(service))) {
+      String explanation =
+          service + " is a Galera cluster, which has no observe mode because MPP only routes";
+      return managed
+          ? List.of(OperatorResult.done(explanation))
+          : refused(explanation, "to stop routing, remove the service from mpp.yml");
+    }
     if (managed && isObserved(snapshot, service)) {
       SiteEvent preview = new SiteEvent.OperatorManage(service, true, force, true, user, reason);
       List<OperatorResult> refusals = new ArrayList<>(awaitController(control.submit(preview)));
@@ -660,7 +667,8 @@ final class OperatorRequestHandler {
           case REFUSED, ROLLED_BACK, FAILED_OVER, RESULT_UNSPECIFIED, UNRECOGNIZED ->
               OperatorResult.refused(end.getText());
         });
-    if (end.getResult() == SwitchoverEnd.Result.POSSIBLE) {
+    if (end.getResult() == SwitchoverEnd.Result.POSSIBLE
+        && !snapshot.isCluster(snapshot.service(targets.resolveService(arguments.getService())))) {
       String cost =
           "writes pause briefly and no data is lost; a failure before the handover"
               + " rolls the switchover back";
@@ -827,7 +835,9 @@ final class OperatorRequestHandler {
     }
     String targetNames = candidates.stream().map(SiteId::name).collect(Collectors.joining(" or "));
     return OperatorResult.started(
-        "%s will switch over to %s, with a brief write pause".formatted(s.name(), targetNames));
+        "%s will switch over to %s%s"
+            .formatted(
+                s.name(), targetNames, snapshot.isCluster(s) ? "" : ", with a brief write pause"));
   }
 
   private List<OperatorResult> stopNode() {

@@ -8,6 +8,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -556,12 +557,18 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         FailoverPlan.of(setting, input, input.activeSite().map(Set::of).orElse(Set.of()));
     Readiness readiness = evaluateReadiness(name);
     List<StandbyReadiness> standbys = readiness.standbys();
+    boolean cluster = snapshot.isCluster(snapshot.service(name));
     boolean failoverPossible =
         plan.activeSite().isPresent() && plan.outcome() == FailoverPlan.Outcome.FAILS_OVER;
     String explanation = plan.summary();
     if (plan.activeSite().isPresent() && setting.dataSites().size() == 1) {
       Optional<StandbyReadiness> next =
-          standbys.stream().filter(s -> s.server().isReadyStandby()).findFirst();
+          standbys.stream()
+              .filter(
+                  s ->
+                      s.server().isReadyStandby()
+                          || (cluster && s.server().state() == ServerState.ACTIVE))
+              .findFirst();
       Optional<String> noTargetReason =
           snapshot.explainNoFailoverTarget(snapshot.service(name), nowNanos);
       failoverPossible = next.isPresent() && noTargetReason.isEmpty();
@@ -601,12 +608,15 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         standbys.stream()
             .allMatch(
                 s ->
-                    s.server().state() == ServerState.STANDBY
-                        && s.compared()
-                        && s.findingCount() == 0);
+                    cluster
+                        ? s.server().isInService() && s.server().status() == HealthLevel.OK
+                        : s.server().state() == ServerState.STANDBY
+                            && s.compared()
+                            && s.findingCount() == 0);
     ServiceReadiness.Builder builder =
         ServiceReadiness.newBuilder()
             .setService(name.name())
+            .setCluster(cluster)
             .setFailoverPossible(failoverPossible)
             .setReady(
                 failoverPossible

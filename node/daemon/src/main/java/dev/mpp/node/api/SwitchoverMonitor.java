@@ -284,8 +284,11 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   /** Derives the outcome from the site's server states. Returns empty while in progress. */
   private Optional<SwitchoverEnd> checkLocalProgress(NodeSnapshot snapshot, LeaseEntry lease) {
+    boolean cluster = snapshot.isCluster(snapshot.service(service));
     Optional<ServerAddress> active =
-        firstTargetServer(snapshot, n -> n.state() == ServerState.ACTIVE);
+        cluster
+            ? lease.writer()
+            : firstTargetServer(snapshot, n -> n.state() == ServerState.ACTIVE);
     boolean targetHoldsLease = lease.holder().equals(Optional.of(target));
     Optional<TrafficHold> hold = snapshot.localView().traffic().findHold(service);
     if (hold.filter(TrafficHold::draining).isPresent()) {
@@ -306,7 +309,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     }
     if (active.isPresent() && active.equals(targetServer)) {
       long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - fencedAtNanos);
-      return endWith(Result.DONE, active.get() + " is ACTIVE", pauseMillis);
+      return endWith(Result.DONE, active.get() + " is ACTIVE", cluster ? 0 : pauseMillis);
     }
     if ((fencedAtNanos == Long.MIN_VALUE || hold.isPresent()) && targetHoldsLease) {
       return Optional.empty();
@@ -483,6 +486,12 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   private void emitCurrentPhase(
       NodeSnapshot snapshot, LeaseEntry lease, SwitchoverEntry switchover) {
+    if (snapshot.isCluster(snapshot.service(service))) {
+      emitPhase(
+          "HANDOVER", target, "routing new connections to the target; existing sessions continue");
+      return;
+    }
+
     SiteId site = switchover.position().isPresent() ? target : lease.holder().orElse(target);
     String reportedPhase =
         snapshot.freshPool(site, service, snapshot.takenAtNanos()).map(PoolView::phase).orElse("");

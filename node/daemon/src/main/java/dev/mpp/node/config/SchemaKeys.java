@@ -500,15 +500,13 @@ final class SchemaKeys {
             oneOf("failover", "cluster"),
             new Literal("failover"),
             Restart.YES,
-            "`failover` has one ACTIVE server; `cluster` allows several that synchronize"
-                + " their own data (NDB)"),
+            "`failover` manages replication with one ACTIVE server; `cluster` only routes to the members of a Galera cluster (docs/how-to/galera.md)"),
         key(
             "services[].active",
             Format.ACTIVE_RANGE,
-            new Derived("1 to all"),
+            new Derived("1..1"),
             Restart.NO,
-            "with `logic: cluster`, the number of ACTIVE servers; the pool fails with"
-                + " fewer than MIN usable servers, and at most MAX are writable"),
+            "with `logic: cluster`, the number of writers at all sites together; MPP routes writes to at most MAX members, and to none if fewer than MIN are usable"),
         key(
             "services[].server-failback",
             oneOf("manual", "auto", "hostile"),

@@ -74,6 +74,11 @@ public record ServiceConfig(
     return sites.stream().map(ServiceSite::site).collect(Collectors.toSet());
   }
 
+  /** Returns whether the service is a Galera cluster, for which MPP only routes. */
+  public boolean isCluster() {
+    return roles instanceof RoleRule.Cluster;
+  }
+
   /** Returns the pool servers of all sites. */
   public List<ServerAddress> servers() {
     return sites.stream().flatMap(s -> s.servers().stream()).toList();

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.xbill.DNS.Type;
 
 /**
@@ -436,11 +437,27 @@ public final class DnsTables {
     NodeSnapshot.Route v = serving.get();
     SiteId site = v.siteAddress().site();
     AnswerTtl live = new AnswerTtl.Lease(v.leaseEndNanos(), v.staleAfterNanos(), settings.stale());
-    zone.live(owner, settings.ttl(), live, addressRecords(s, site));
+    List<SiteAddress> writerSites =
+        Stream.concat(Stream.of(v.siteAddress()), snapshot.additionalWriterSites(s).stream())
+            .toList();
+    zone.live(
+        owner,
+        settings.ttl(),
+        live,
+        writerSites.stream()
+            .flatMap(a -> a.addresses().stream())
+            .distinct()
+            .map(Rdata::address)
+            .toList());
     zone.live(owner, settings.ttl(), live, stateTxt(s, v.activeConfirmed(), site));
     stateReaders.ifPresent(networks -> zone.restrictReaders(owner, Type.TXT, networks));
-    StableNames names = new StableNames(s.name(), v.siteAddress(), services);
-    zone.live(SRV_PREFIX + owner, settings.ttl(), live, names.srvRecords());
+    zone.live(
+        SRV_PREFIX + owner,
+        settings.ttl(),
+        live,
+        writerSites.stream()
+            .flatMap(a -> new StableNames(s.name(), a, services).srvRecords().stream())
+            .toList());
   }
 
   /**
@@ -624,6 +641,10 @@ public final class DnsTables {
     private boolean canServeReads(ServerView server, boolean siteIsServing) {
       if (server.consecutiveFailures() < 0 || server.status() == HealthLevel.FAIL) {
         return false;
+      }
+      if (server.galera().isPresent()) { // Flow control limits the lag of a Synced member.
+        return server.state() == ServerState.ACTIVE
+            || (server.state() == ServerState.STANDBY && server.status() == HealthLevel.OK);
       }
       if (server.state() == ServerState.ACTIVE) {
         return siteIsServing;

@@ -56,7 +56,10 @@ record PushRule(ServiceName service, long leaseNanos, boolean withdraw) {
     boolean failed = self.pool(service).filter(p -> p.status() != HealthLevel.FAIL).isEmpty();
     Set<String> addresses =
         s.addresses().stream()
-            .filter(a -> a.site().equals(self.site()) && a.serverReport().currentlyActive())
+            .filter(
+                a ->
+                    (a.site().equals(self.site()) || snapshot.additionalWriterSites(s).contains(a))
+                        && a.serverReport().currentlyActive())
             .flatMap(a -> a.addresses().stream())
             .map(PushRule::canonical)
             .collect(Collectors.toSet());

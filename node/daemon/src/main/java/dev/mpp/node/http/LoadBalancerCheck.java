@@ -190,6 +190,12 @@ public record LoadBalancerCheck(Duration lease) {
   }
 
   private Verdict evaluateReadWrite(PoolMember member, NodeSnapshot snapshot, long nowNanos) {
+    if (snapshot.additionalWriterSites(member.service()).contains(member.siteAddress())) {
+      return member.view().filter(LoadBalancerCheck::isUsableActive).isPresent()
+          ? up(member.describe() + ", additional writer")
+          : down(member.describe());
+    }
+
     NodeSnapshot.Service v = member.service();
     boolean isLocal = member.siteAddress().site().equals(snapshot.localView().site());
     boolean hasSiteReport = isLocal || member.siteAddress().reportedInEpoch();

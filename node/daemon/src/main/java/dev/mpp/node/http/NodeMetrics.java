@@ -262,6 +262,9 @@ public final class NodeMetrics {
         "mpp_server_read_only",
         "1 when the last successful poll found the server read-only",
         f.isReadOnly());
+    if (f.galera().isPresent()) {
+      return; // A Galera member has no dead-man switch, probes or replication channel.
+    }
     samples.booleanGauge(
         "mpp_server_dead_man", "1 when the server's dead-man switch is armed", f.deadManWorking());
     samples.booleanGauge(

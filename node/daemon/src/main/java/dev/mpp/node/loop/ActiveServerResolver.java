@@ -2,6 +2,7 @@ package dev.mpp.node.loop;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -11,6 +12,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.snapshot.NodeSnapshot.ActiveServerReport;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +82,8 @@ final class ActiveServerResolver {
                 && receivedAtNanos - epoch.atNanos() >= 0);
     boolean byServer = !configured.servers().isEmpty();
     ServiceSite key = new ServiceSite(service, configured.site());
+    List<ServerAddress> clusterWriters =
+        pool.flatMap(PoolView::cluster).map(ClusterView::writers).orElse(List.of());
     List<ServerAddress> active =
         pool.map(PoolView::servers).orElse(List.of()).stream()
             .filter(server -> server.state() == ServerState.ACTIVE)
@@ -89,6 +93,7 @@ final class ActiveServerResolver {
                     !byServer
                         || configured.servers().contains(server)
                         || HostName.isLiteral(server.host()))
+            .sorted(Comparator.comparingInt(clusterWriters::indexOf))
             .toList();
     if (!active.isEmpty()) {
       lastActiveServers.put(key, active);

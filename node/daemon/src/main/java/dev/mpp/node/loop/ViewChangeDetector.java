@@ -74,6 +74,7 @@ final class ViewChangeDetector {
         && a.assignment().equals(b.assignment())
         && a.isWriteSuspended() == b.isWriteSuspended()
         && a.losses().equals(b.losses())
+        && a.cluster().equals(b.cluster())
         && equivalent(a.alerts(), b.alerts(), (x, y) -> x.kind() == y.kind())
         && equivalent(a.servers(), b.servers(), ViewChangeDetector::sameServer);
   }
@@ -97,6 +98,7 @@ final class ViewChangeDetector {
             && a.deadManWorking() == b.deadManWorking()
             && a.integrity().unloggedCause().equals(b.integrity().unloggedCause())
             && a.loginBlock().equals(b.loginBlock())
+            && a.galera().equals(b.galera())
             && a.commitProbe().outcome() == b.commitProbe().outcome()
             && a.vitals().login().equals(b.vitals().login())
             && a.vitals().unwritableReason().equals(b.vitals().unwritableReason())

@@ -117,13 +117,15 @@ record ConfiguredPools(MppConfig config) {
     policy.accept("poll.interval", Durations.format(service.poll().interval()));
     policy.accept("poll.retry-interval", Durations.format(service.poll().retryInterval()));
     policy.accept("poll.timeout", Durations.format(service.poll().timeout()));
-    policy.accept("lag-limit", Durations.format(service.lagLimit()));
-    policy.accept("heartbeat.interval", Durations.format(service.heartbeat().interval()));
-    policy.accept("heartbeat.on-stall", lowerCaseName(service.heartbeat().onStall()));
-    policy.accept(
-        "rpo",
-        service.bound().map(bound -> "bounded " + bound).orElse(lowerCaseName(service.rpo())));
-    policy.accept("semi-sync", Boolean.toString(service.semiSync()));
+    if (!service.isCluster()) {
+      policy.accept("lag-limit", Durations.format(service.lagLimit()));
+      policy.accept("heartbeat.interval", Durations.format(service.heartbeat().interval()));
+      policy.accept("heartbeat.on-stall", lowerCaseName(service.heartbeat().onStall()));
+      policy.accept(
+          "rpo",
+          service.bound().map(bound -> "bounded " + bound).orElse(lowerCaseName(service.rpo())));
+      policy.accept("semi-sync", Boolean.toString(service.semiSync()));
+    }
     policy.accept("require-reachability", lowerCaseName(service.requireReachability()));
     policy.accept("checkpoint-policy", lowerCaseName(service.checkpointPolicy()));
     return builder.build();

@@ -10,6 +10,7 @@ import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
+import dev.mpp.node.mysql.server.GaleraServer;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.ServerPollTask;
@@ -61,6 +62,9 @@ public final class LocalServerRegistry implements AutoCloseable {
   /** Opens a local server, which MPP polls, fences and promotes. */
   private MySqlServer openLocal(ServiceConfig service, ServerAddress server) {
     ServerOptions options = options(service, server, true);
+    if (service.isCluster()) {
+      return new GaleraServer(options, loginLimiter);
+    }
     return MySqlServers.openSwitchable(
         serverFactory, options, loginLimiter, !startsObserved.test(service));
   }

@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param sequence orders the destinations of one epoch. It is comparable across nodes, although
  *     nodes may give the same destination different numbers
  * @param site the ACTIVE or last ACTIVE site; empty if unknown
- * @param servers that site's ACTIVE servers, as listed in its pool; empty if unknown
+ * @param servers that site's ACTIVE server or, for a Galera cluster, the writers at all sites with
+ *     the main writer first; empty if unknown
  * @param endpoints the addresses that DNS returns, with their port
  * @param writable whether this node has current evidence that the destination serves; if false, the
  *     destination is only the last known one

@@ -1,5 +1,6 @@
 package dev.mpp.node.routing;
 
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -7,6 +8,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Derives one service's {@link Routing} from snapshots, and remembers the last destination while no
@@ -83,23 +85,40 @@ final class RoutingResolver {
     if (!confirmed && !snapshot.isObserveOnly(service)) {
       return false;
     }
+    // A cluster's writers all come from this one view, so that its sequence number orders them.
+    List<ServerAddress> servers =
+        view.pool(service.name())
+            .flatMap(PoolView::cluster)
+            .map(ClusterView::writers)
+            .filter(writers -> !writers.isEmpty())
+            .orElse(address.activeServers());
     List<ServerAddress> endpoints =
-        address.servers().isEmpty()
-            ? address.addresses().stream()
-                .map(host -> new ServerAddress(host, address.port()))
-                .toList()
-            : address.activeServers();
+        servers.stream()
+            .flatMap(server -> endpointsOf(server, service, address))
+            .distinct()
+            .toList();
     var current =
-        new Destination(
-            service.entry().epoch(),
-            Optional.of(address.site()),
-            address.activeServers(),
-            endpoints);
+        new Destination(service.entry().epoch(), Optional.of(address.site()), servers, endpoints);
     if (!current.equals(destination)) {
       // An observed service changes sites without a new epoch, so its views have no order.
       sequence = confirmed ? view.sequence() : 0;
       destination = current;
     }
     return true;
+  }
+
+  /** Returns the addresses at which clients reach a writer. */
+  private static Stream<ServerAddress> endpointsOf(
+      ServerAddress writer, NodeSnapshot.Service service, NodeSnapshot.SiteAddress activeSite) {
+    NodeSnapshot.SiteAddress site =
+        service.addresses().stream()
+            .filter(
+                other ->
+                    !activeSite.activeServers().contains(writer) && other.pool().contains(writer))
+            .findFirst()
+            .orElse(activeSite);
+    return site.servers().isEmpty()
+        ? site.addresses().stream().map(host -> new ServerAddress(host, site.port()))
+        : Stream.of(writer);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
@@ -92,6 +93,44 @@ public record NodeSnapshot(
         || localView.pool(service.name()).stream()
             .flatMap(p -> p.blockers().stream())
             .anyMatch(g -> g.kind() == PromotionBlocker.Kind.OBSERVED);
+  }
+
+  /** Returns whether a site reports the service as a Galera cluster. */
+  public boolean isCluster(Service service) {
+    return service.addresses().stream()
+        .anyMatch(
+            address ->
+                lastKnownPool(address.site(), service.name())
+                    .filter(PoolView::isCluster)
+                    .isPresent());
+  }
+
+  /**
+   * Returns the sites other than the published one that have writers. Only a Galera cluster with
+   * several writers has such sites.
+   */
+  public List<SiteAddress> additionalWriterSites(Service service) {
+    return service.addresses().stream()
+        .filter(address -> !service.entry().publishedSite().equals(Optional.of(address.site())))
+        .filter(
+            address ->
+                freshPool(address.site(), service.name(), takenAtNanos)
+                    .filter(NodeSnapshot::hasAdditionalWriter)
+                    .isPresent())
+        .toList();
+  }
+
+  /** Ignores the main writer, which a site may report just before or after it has the lease. */
+  private static boolean hasAdditionalWriter(PoolView pool) {
+    return pool.cluster()
+        .filter(
+            cluster ->
+                pool.servers().stream()
+                    .anyMatch(
+                        server ->
+                            server.state() == ServerState.ACTIVE
+                                && cluster.writers().indexOf(server.address()) > 0))
+        .isPresent();
   }
 
   /**
@@ -211,6 +250,10 @@ public record NodeSnapshot(
     if (active.isEmpty() || isObserveOnly(service)) {
       return Optional.empty();
     }
+    Optional<String> galeraProblem = explainGaleraQuorumRisk(service, nowNanos);
+    if (galeraProblem.isPresent()) {
+      return galeraProblem;
+    }
     if (service.addresses().size() < 2) {
       return freshPool(active.get(), service.name(), nowNanos)
           .filter(p -> p.servers().stream().anyMatch(n -> n.state() == ServerState.ACTIVE))
@@ -241,9 +284,35 @@ public record NodeSnapshot(
   }
 
   /**
+   * Explains why Galera would not survive the loss of the ACTIVE site or, at a single site, of the
+   * main writer.
+   */
+  Optional<String> explainGaleraQuorumRisk(Service service, long nowNanos) {
+    boolean singleSite = service.addresses().size() < 2;
+    return service
+        .activeSite(nowNanos)
+        .flatMap(
+            site ->
+                GaleraQuorum.explainLossWithout(
+                        freshServers(site, service.name(), nowNanos)
+                            .filter(
+                                server ->
+                                    !singleSite
+                                        || service
+                                            .entry()
+                                            .writer()
+                                            .equals(Optional.of(server.address()))))
+                    .map(
+                        reason -> "without " + (singleSite ? "the writer" : site) + ", " + reason));
+  }
+
+  /**
    * Returns why no other server of this pool could take over. Empty if no such problem is found.
    */
   private static Optional<String> explainNoLocalFailoverTarget(PoolView pool) {
+    if (pool.isCluster() && hasAdditionalWriter(pool)) {
+      return Optional.empty();
+    }
     boolean noStandby =
         pool.servers().size() > 1 && pool.servers().stream().noneMatch(ServerView::isReadyStandby);
     return pool.blockers().stream()

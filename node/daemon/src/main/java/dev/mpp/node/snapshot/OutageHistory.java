@@ -148,12 +148,15 @@ public final class OutageHistory {
     public String describeImpact() {
       String unknown = "to check for data loss, run mpp journal --kind at-risk at " + to.site();
       String loss = writeLoss.map(WriteLoss::describe).orElse(unknown);
+      // Galera may block commits for longer than MPP takes to choose a writer.
+      String missing =
+          writeLoss.orElse(null) instanceof WriteLoss.ProtectedByCluster ? "a writer" : "writes";
       return durationNanos.isEmpty()
           ? loss
           // Measured from poll to poll; mpp switchover reports the exact pause.
           : (isPlanned() ? "at most " : "")
               + ElapsedTime.formatMillis(durationNanos.getAsLong() / 1_000_000)
-              + " without writes (measured by %s), %s".formatted(observingSite, loss);
+              + " without %s (measured by %s), %s".formatted(missing, observingSite, loss);
     }
 
     private Outage withLoss(WriteLoss loss) {
@@ -869,7 +872,10 @@ public final class OutageHistory {
     // If another site took over, a local assessment belongs to a failed promotion.
     Optional<WriteLoss> locallyAssessedLoss =
         history.writeLoss.filter(g -> target.site().equals(snapshot.localView().site()));
-    Optional<WriteLoss> estimate = locallyAssessedLoss.or(() -> noLoss);
+    Optional<WriteLoss> estimate =
+        snapshot.isCluster(service)
+            ? Optional.of(new WriteLoss.ProtectedByCluster())
+            : locallyAssessedLoss.or(() -> noLoss);
     Optional<WriteLoss> writeLoss =
         history
             .earlyEvidence
@@ -929,6 +935,10 @@ public final class OutageHistory {
   private static Optional<ServerView> findWritableServer(PoolView pool) {
     return pool.servers().stream()
         .filter(serverView -> serverView.state() == ServerState.ACTIVE && !pool.isWriteSuspended())
+        .filter(
+            serverView ->
+                pool.cluster().stream()
+                    .allMatch(cluster -> cluster.writers().indexOf(serverView.address()) <= 0))
         .filter(
             serverView ->
                 serverView.isServingUnpolled()

@@ -142,6 +142,9 @@ public record ServiceVerdict(
                     .formatted(localSite, ageNanos / 1_000_000_000L)),
             "query another node, and restart MPP at " + localSite);
       }
+      if (snapshot.isCluster(service)) {
+        return new ClusterVerdict(snapshot, service, outageHistory, nowNanos).evaluate();
+      }
       if (snapshot.isObserveOnly(service)) {
         return evaluateObserveMode();
       }

@@ -3,7 +3,6 @@ package dev.mpp.node.wiring;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
-import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MySqlConfig.MySqlTls;
 import dev.mpp.node.config.ServiceConfig;
@@ -147,7 +146,7 @@ public final class ConfiguredServers {
                   r ->
                       new ServerCheck.ReplicationLogin(
                           r.credentials().withEncryption(connectionSecurity()), replicaHosts)),
-          service.roles() instanceof RoleRule.Cluster,
+          service.isCluster(),
           Set.copyOf(service.servers()),
           intendedUse(),
           service.allowedUntestedSeries());
@@ -260,11 +259,28 @@ public final class ConfiguredServers {
   /** Looks up a server by {@code HOST:PORT}, rejecting external replicas. */
   public Server selectPoolServer(String address) throws InvalidSelectionException {
     Server server = select(List.of(address)).getFirst();
+    requireFailoverService(
+        server.service(),
+        "Galera copies the data when a member starts. To add a member, start it, list it in mpp.yml and run mpp reload --all");
     if (server.isExternalReplica()) {
       throw new InvalidSelectionException(
           address + " is an external replica; MPP does not manage its data");
     }
     return server;
+  }
+
+  /**
+   * Rejects a command that works only with ordinary replication.
+   *
+   * @param alternative a sentence on what to do for a Galera cluster instead
+   */
+  public static void requireFailoverService(ServiceConfig service, String alternative)
+      throws InvalidSelectionException {
+    if (service.isCluster()) {
+      throw new InvalidSelectionException(
+          "this command does not apply to %s, which is a Galera cluster. %s (docs/how-to/galera.md)"
+              .formatted(service.name(), alternative));
+    }
   }
 
   /** Looks up servers by {@code HOST:PORT}. An empty list selects all servers. */

@@ -2,7 +2,9 @@
 import {fetchJson} from "./api.js";
 import {byId, h} from "./dom.js";
 
-const SWITCHOVER_PAUSE_HINT = "Writes pause for about a second. Client sessions on the old ACTIVE server are killed.";
+const switchoverHint = cluster => cluster
+  ? "New connections go to the new writer. Existing sessions continue."
+  : "Writes pause for about a second. Client sessions on the old ACTIVE server are killed.";
 
 // {name, role, csrf}, or null if the user is not logged in.
 let session = null;
@@ -154,7 +156,7 @@ function commandButton(label, command) {
 }
 
 /** Returns buttons for the commands that apply to a service in its current state. */
-export function serviceButtons({service, activeSite, targetSites, paused, switchingOver, observed}) {
+export function serviceButtons({service, activeSite, targetSites, paused, switchingOver, observed, cluster}) {
   if (observed) return [];
   const buttons = [];
   if (switchingOver) {
@@ -164,7 +166,7 @@ export function serviceButtons({service, activeSite, targetSites, paused, switch
     }));
   } else if (activeSite && !paused) {
     buttons.push(...targetSites.map(site => commandButton(`Switch over to ${site}`, {
-      name: "switchover", args: {service, site}, pauseHint: SWITCHOVER_PAUSE_HINT,
+      name: "switchover", args: {service, site}, pauseHint: switchoverHint(cluster),
       title: `Switch ${service} over to ${site}`, submitLabel: `Switch ${service} over to ${site}`,
     })));
   }
@@ -199,9 +201,9 @@ export function siteButtons(siteActions) {
   });
 }
 
-export function localSwitchoverButton({service, address}) {
+export function localSwitchoverButton({service, address, cluster}) {
   return commandButton(`Switch over to ${address}`, {
-    name: "switchover", args: {service, site: address}, pauseHint: SWITCHOVER_PAUSE_HINT, title: `Make ${address} ACTIVE`,
+    name: "switchover", args: {service, site: address}, pauseHint: switchoverHint(cluster), title: `Make ${address} ACTIVE`,
   });
 }
 

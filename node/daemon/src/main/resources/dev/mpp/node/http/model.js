@@ -48,6 +48,7 @@ export function listServices(status, sites) {
     observed,
     paused: !!paused,
     switchingOver: !!switchover,
+    cluster: sites.some(site => site.pools.some(pool => pool.service === service && pool.cluster)),
     otherSites: addresses.map(entry => entry.site).filter(site => site !== activeSite),
     targetSites: sites.filter(site => site.site !== activeSite && isSwitchoverTarget(site, service)).map(site => site.site),
     texts: {
@@ -65,18 +66,20 @@ export function listServices(status, sites) {
 
 function describeServer(site, pool, view, includeServiceInName) {
   // After a failed poll, the facts are left over from an earlier poll.
-  const {replication, vitals} = view.pollFailure ? {} : view.facts || {};
+  const {replication, vitals, galera} = view.pollFailure ? {} : view.facts || {};
   const isReplica = !!replication?.source && view.state !== "ACTIVE" && !site.stale;
   const isReplicating = isReplica && replication.ioThreadRunning && replication.sqlThreadRunning;
   const replicationStopped = isReplica && !isReplicating;
   const promotable = view.type !== "READ_ONLY";
   const state = view.override?.seeding ? "SEEDING" : view.state;
   const stateName = !promotable && state === "STANDBY" ? "READ_ONLY" : state;
+  const galeraLabel = galera && !site.stale ? galera.description : "";
   const lagLabel = isReplicating && replication.lagSeconds != null ? `lag ${replication.lagSeconds} s` : "";
   return {
     site: site.site,
     service: pool.service,
     address: formatAddress(view),
+    cluster: !!pool.cluster,
     name: includeServiceInName ? `${pool.service.split(".")[0]} ${view.host}` : view.host,
     state,
     stateLabel: site.stale ? `was ${stateName}` : stateName,
@@ -84,7 +87,7 @@ function describeServer(site, pool, view, includeServiceInName) {
     message: view.message || (isReplica ? replication.error : ""),
     source: isReplica ? replication.source : null,
     isReplicating,
-        replicationLabel: replicationStopped ? "replication stopped" : lagLabel,
+    replicationLabel: replicationStopped ? "replication stopped" : galeraLabel || lagLabel,
     isLocal: site.isLocal,
     promotable,
     pollFailure: view.pollFailure,

@@ -119,7 +119,9 @@ class ConfigProblemsTest {
           mysql: {user|rpo: {bound: {seconds: 5}}\\n    mysql: {user|unknown key "services[0].rpo.bound"; did you mean "bounded"?
           mysql: {user|rpo: {bounded: {seconds: 10s}}\\n    mysql: {user|services[0].rpo.bounded.seconds is "10s", which is not a whole number; write a value from 1 to 86400
           mysql: {user|rpo: {bounded: {transactions: -1}}\\n    mysql: {user|services[0].rpo.bounded.transactions is "-1", which is not a whole number
-          mysql: {user|rpo: {bounded: {seconds: 9}}\\n    logic: cluster\\n    mysql: {user|services[0].rpo cannot be bounded with "logic: cluster"
+          mysql: {user|rpo: {bounded: {seconds: 9}}\\n    logic: cluster\\n    mysql: {user|services[0].rpo does not apply with "logic: cluster"
+          mysql: {user|observe: true\\n    logic: cluster\\n    mysql: {user|services[0].observe does not apply with "logic: cluster"
+          mysql: {user|active: 9..9\\n    logic: cluster\\n    mysql: {user|services[0].active requires 9 writers
           mysql: {user|fence: {hooks: [{command: [power-off]}]}\\n    mysql: {user|services[0].fence.hooks[0].command begins with "power-off", which is not an absolute path; use a list
           mysql: {user|fence: {hooks: [{deadline: 5s}]}\\n    mysql: {user|"services[0].fence.hooks[0].command" is missing; add it
           mysql: {user|fence: {hooks: [{command: []}]}\\n    mysql: {user|services[0].fence.hooks[0].command is an empty list; add at least one entry: the program's absolute path

@@ -43,7 +43,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -214,12 +213,12 @@ final class ConfigReader {
         cluster
             ? active.orElse(new RoleRule.Cluster(1, 1))
             : new RoleRule.Failover(service.get(Failback.class, "server-failback"));
-    // Without a range, all servers of a cluster may be writable.
-    IntFunction<RoleRule> rule =
-        servers -> cluster && active.isEmpty() ? new RoleRule.Cluster(1, servers) : roles;
+    if (cluster) {
+      service.setDefault("rpo", ServiceConfig.Rpo.AVAILABILITY);
+    }
     List<ServiceConfig.ServiceSite> sites =
         service.entries("sites").stream()
-            .flatMap(entry -> readServiceSite(entry, service, rule).stream())
+            .flatMap(entry -> readServiceSite(entry, service, roles).stream())
             .toList();
     service.usedLocally = sites.stream().anyMatch(entry -> isLocalSite(entry.site().name()));
 
@@ -285,7 +284,7 @@ final class ConfigReader {
   }
 
   private static Optional<ServiceConfig.ServiceSite> readServiceSite(
-      ConfigBlock entry, ConfigBlock service, IntFunction<RoleRule> roles) {
+      ConfigBlock entry, ConfigBlock service, RoleRule roles) {
     Optional<PoolConfig> pool = readPool(entry, service, roles);
     List<String> addresses = entry.getStrings("addresses");
     if (pool.isEmpty()) {
@@ -300,7 +299,7 @@ final class ConfigReader {
 
   /** Reads a pool written as one line or as a block. Returns empty after reporting an error. */
   private static Optional<PoolConfig> readPool(
-      ConfigBlock entry, ConfigBlock service, IntFunction<RoleRule> roles) {
+      ConfigBlock entry, ConfigBlock service, RoleRule roles) {
     String text =
         entry.isBlock("pool")
             ? toPoolSpec(entry.block("pool"))
@@ -314,7 +313,7 @@ final class ConfigReader {
           new PoolConfig(
               pool.name(),
               pool.servers(),
-              roles.apply(pool.servers().size()),
+              roles,
               service.get(FailureThresholds.class, "failure-thresholds"),
               service.get(HealthLevel.class, "fail-at"),
               service.get(String.class, "recovery").equals("proven")));

@@ -93,8 +93,23 @@ enum ConfigRule {
       "rpo",
       "@ is \"bounded\", but no limit is set",
       "set one or both limits: rpo: {bounded: {seconds: 10, transactions: 1000}}"),
-  BOUNDED_CLUSTER(
-      "rpo", "@ cannot be bounded with \"logic: cluster\"", "set \"rpo: availability\""),
+  CLUSTER_RPO(
+      "rpo",
+      "@ does not apply with \"logic: cluster\"",
+      "remove the key; Galera protects the data, and MPP only routes"),
+  CLUSTER_OBSERVE(
+      "observe",
+      "@ does not apply with \"logic: cluster\"",
+      "remove the key; MPP never changes a Galera member"),
+  CLUSTER_PAIR(
+      "logic",
+      "@ is \"cluster\", which needs a third site if there are two",
+      "run garbd and an MPP witness at a third site (docs/how-to/galera.md)"),
+  CLUSTER_TOO_SMALL(
+      "active",
+      "@ requires %s writers, but only %s servers can be writers",
+      "lower the minimum, or list more members"),
+  CLUSTER_UNUSED_KEY("%s", "@ has no effect with \"logic: cluster\"", "remove the key"),
   STRICT_SEMI_SYNC(
       "semi-sync-strict",
       "@ needs \"rpo: zero\", semi-sync and at least two servers",
@@ -128,7 +143,7 @@ enum ConfigRule {
   CLUSTER_MANAGED(
       "replication",
       "@ cannot be managed with \"logic: cluster\"",
-      "remove the key; a cluster handles its own replication"),
+      "remove the key; a service is one Galera cluster, and asynchronous replication between clusters is not supported"),
   MANAGED_NEEDS_ACCOUNT(
       "replication",
       "@ is managed, but replication-account is missing",

@@ -1,6 +1,7 @@
 package dev.mpp.node.config.read;
 
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
@@ -351,16 +352,18 @@ final class ConfigValidator {
 
   private void validateService(ServiceConfig s) {
     ConfigBlock block = blockOf(s);
-    boolean cluster = s.roles() instanceof RoleRule.Cluster;
+    boolean cluster = s.isCluster();
     boolean rpoZero = s.rpo() == Rpo.ZERO;
     boolean bounded = s.rpo() == Rpo.BOUNDED;
     boolean managed = block.get(String.class, "replication").equals("managed");
     reportIf(bounded && s.bound().isEmpty(), block, ConfigRule.RPO_BOUND_MISSING);
-    reportIf(bounded && cluster, block, ConfigRule.BOUNDED_CLUSTER);
+    if (s.roles() instanceof RoleRule.Cluster range) {
+      validateCluster(s, range);
+    }
     boolean moreThanTwoServers =
         s.sites().stream().mapToInt(site -> site.pool().servers().size()).sum() > 2;
     reportIf(
-        rpoZero && !managed && moreThanTwoServers,
+        rpoZero && !cluster && !managed && moreThanTwoServers,
         block,
         ConfigRule.RPO_ZERO_NEEDS_MANAGED_REPLICATION);
     boolean replicated = s.rpo() == Rpo.ZERO && s.semiSync() && s.servers().size() > 1;
@@ -373,12 +376,12 @@ final class ConfigValidator {
     reportIf(!cluster && block.has("active"), block, ConfigRule.ACTIVE_NEEDS_CLUSTER);
     reportIf(cluster && block.has("server-failback"), block, ConfigRule.FAILBACK_IN_CLUSTER);
     reportIf(cluster && s.semiSync(), block, ConfigRule.CLUSTER_SEMI_SYNC);
-    reportIf(cluster && s.replication().isPresent(), block, ConfigRule.CLUSTER_MANAGED);
+    reportIf(cluster && managed, block, ConfigRule.CLUSTER_MANAGED);
     ConfigRule ruleName =
         block.has("replication")
             ? ConfigRule.MANAGED_NEEDS_ACCOUNT
             : ConfigRule.MANY_SERVERS_NEED_ACCOUNT;
-    reportIf(managed && !block.has("replication-account"), block, ruleName);
+    reportIf(managed && !cluster && !block.has("replication-account"), block, ruleName);
     Duration retry = s.poll().retryInterval();
     Duration interval = s.poll().interval();
     reportIf(
@@ -408,6 +411,24 @@ final class ConfigValidator {
     String zone = config.dns().map(DnsConfig::zone).orElse(s.name().name());
     reportIf(
         !isWithin(s.name().name(), zone), block, ConfigRule.SERVICE_OUTSIDE_ZONE, s.name(), zone);
+  }
+
+  private void validateCluster(ServiceConfig service, RoleRule.Cluster range) {
+    ConfigBlock block = blockOf(service);
+    reportIf(service.rpo() != Rpo.AVAILABILITY, block, ConfigRule.CLUSTER_RPO);
+    reportIf(service.observe(), block, ConfigRule.CLUSTER_OBSERVE);
+    reportIf(config.mode() == Mode.PAIR, block, ConfigRule.CLUSTER_PAIR);
+    long candidates =
+        service.sites().stream()
+            .flatMap(site -> site.pool().servers().stream())
+            .filter(member -> member.type() != ServerType.READ_ONLY)
+            .count();
+    reportIf(
+        block.has("active") && candidates < range.min(),
+        block,
+        ConfigRule.CLUSTER_TOO_SMALL,
+        range.min(),
+        candidates);
   }
 
   private static boolean hasMultiServerPool(ServiceConfig s) {
@@ -522,7 +543,7 @@ final class ConfigValidator {
     for (ServiceSite serviceSite : s.sites()) {
       ConfigBlock block = blockOf(serviceSite);
       reportIf(
-          s.roles() instanceof RoleRule.Cluster && block.has("external-replicas"),
+          s.isCluster() && block.has("external-replicas"),
           block,
           ConfigRule.EXTERNAL_REPLICAS_IN_CLUSTER);
       for (ServerAddress f : serviceSite.externalReplicas()) {
@@ -694,8 +715,19 @@ final class ConfigValidator {
 
   private void warnAboutService(ServiceConfig s) {
     ConfigBlock block = blockOf(s);
-    boolean cluster = s.roles() instanceof RoleRule.Cluster;
+    boolean cluster = s.isCluster();
     boolean singleSite = s.sites().size() == 1;
+    for (String key :
+        List.of(
+            "fence",
+            "heartbeat",
+            "readiness",
+            "lag-limit",
+            "site-failback",
+            "switchover-pause",
+            "switchover-drain")) {
+      reportIf(cluster && block.has(key), block, ConfigRule.CLUSTER_UNUSED_KEY, key);
+    }
     reportIf(singleSite, block, ConfigRule.ONE_SITE);
     reportIf(
         s.rpo() == Rpo.ZERO && !s.semiSync() && (!singleSite || hasMultiServerPool(s)),
@@ -766,10 +798,8 @@ final class ConfigValidator {
         PoolConfig pool = other.pool();
         boolean isPoolServer =
             pool.servers().stream().anyMatch(m -> m.address().host().equals(address));
-        int writable = pool.roles() instanceof RoleRule.Cluster c ? c.max() : 1;
-        boolean hasReadOnlyServers = writable < pool.servers().size();
         reportIf(
-            isPoolServer && other == serviceSite && hasReadOnlyServers,
+            isPoolServer && other == serviceSite && pool.servers().size() > 1,
             block,
             ConfigRule.ADDRESS_OF_ONE_POOL_MEMBER,
             address);

@@ -90,19 +90,10 @@ record CheckContext(
         Rows.number(row, "id"), Rows.number(row, "domain"), Rows.text(row, "uuid"));
   }
 
-  /**
-   * Describes the self-managing cluster that the server belongs to, if any. Galera replicates
-   * regardless of {@code sql_log_bin}, so enabling one member's dead-man event disables the others.
-   * A server that has left Group Replication looks like any other and could be promoted while the
-   * group is writable.
-   *
-   * @param allowNdb whether NDB is accepted, as with {@code logic: cluster}
-   */
-  Optional<String> findUnsupportedCluster(boolean allowNdb) throws SQLException {
+  /** Names the Group Replication or NDB cluster that the server belongs to, if any. */
+  Optional<String> findUnsupportedCluster() throws SQLException {
     if (isMariaDb()) {
-      String galera =
-          "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1 AND VARIABLE_VALUE NOT IN ('', 'Disconnected')";
-      return Rows.exists(connection, galera) ? Optional.of("a Galera cluster") : Optional.empty();
+      return Optional.empty();
     }
     String group =
         "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication' AND PLUGIN_STATUS = 'ACTIVE'";
@@ -110,8 +101,6 @@ record CheckContext(
         "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'ndbcluster' AND SUPPORT IN ('YES', 'DEFAULT')";
     return Rows.exists(connection, group)
         ? Optional.of("a Group Replication cluster")
-        : !allowNdb && Rows.exists(connection, ndb)
-            ? Optional.of("an NDB cluster")
-            : Optional.empty();
+        : Rows.exists(connection, ndb) ? Optional.of("an NDB cluster") : Optional.empty();
   }
 }

@@ -1,11 +1,13 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.statements.GaleraStatusReader;
 import dev.mpp.node.mysql.statements.ReplicaIntegrityMonitor;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import java.io.IOException;
@@ -35,7 +37,7 @@ import java.util.stream.Stream;
  * @param replicas the registered replicas
  * @param binlogReaderHosts the hosts that currently read the binary log
  * @param semiSync whether commits currently wait for a semi-sync ACK
- * @param cluster the cluster it belongs to, such as {@code a Galera cluster}
+ * @param cluster the unsupported cluster it belongs to, such as {@code an NDB cluster}
  * @param deniedChecks what could not be read, each with the required grant
  */
 public record DiscoveredServer(
@@ -51,6 +53,7 @@ public record DiscoveredServer(
     Set<String> binlogReaderHosts,
     boolean semiSync,
     Optional<String> cluster,
+    GaleraStatus galera,
     List<CheckFinding> deniedChecks) {
 
   private static final String BINLOG_READERS_QUERY =
@@ -107,6 +110,12 @@ public record DiscoveredServer(
   /** Reads the server's identity, writability, replication sources and replicas. */
   private static DiscoveredServer discover(ServerSession server, CheckContext context)
       throws SQLException, IOException {
+    GaleraStatus galera = GaleraStatusReader.readStatus(server.connection());
+    if (galera.isEnabled() && !galera.isUsable()) {
+      throw new IOException(
+          server.address() + " is a Galera member in state " + galera.describeState());
+    }
+
     Connection connection = server.connection();
     boolean mariaDb = server.isMariaDb();
     var row =
@@ -131,7 +140,8 @@ public record DiscoveredServer(
         replicas,
         binlogReaderHosts,
         isSemiSyncActive(context),
-        context.findUnsupportedCluster(false),
+        context.findUnsupportedCluster(),
+        galera,
         context.findings());
   }
 

@@ -12,6 +12,7 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.statements.GaleraStatusReader;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import dev.mpp.node.mysql.statements.ScheduledEventStatements;
 import dev.mpp.node.mysql.statements.SemiSyncVariables;
@@ -112,7 +113,7 @@ public final class ServerCheck {
    * @param rpoZero whether no acknowledged commit may be lost
    * @param blocksAccounts whether a fence locks accounts
    * @param replication the replication account, if MPP configures replication
-   * @param cluster whether the pool is a cluster that keeps its members in sync itself
+   * @param cluster whether the service is a Galera cluster
    * @param servers all servers in the service's pools
    * @param allowedUntestedSeries the untested release series to accept, such as {@code 12.3}
    */
@@ -223,13 +224,20 @@ public final class ServerCheck {
   }
 
   private void checkPoolMember(ServerSession session) throws SQLException {
-    Optional<String> cluster = context.findUnsupportedCluster(requirements.cluster());
+    Optional<String> cluster = context.findUnsupportedCluster();
     if (cluster.isPresent()) {
       context.addFinding(
-          "ERROR CLUSTER | the server is a member of %s, which selects its own writers"
-              + " | remove it from mpp.yml; for NDB, use logic: cluster and list every"
-              + " member in the pool",
+          "ERROR CLUSTER | the server is a member of %s, which MPP does not support | remove it from mpp.yml",
           cluster.get());
+    }
+    if (requirements.cluster()) {
+      GaleraCheck.checkAll(context, requirements);
+      checkEncryption(session);
+      return;
+    }
+    if (GaleraStatusReader.isMember(connection)) {
+      context.addFinding("ERROR CLUSTER | %s", GaleraStatusReader.NEEDS_CLUSTER_LOGIC);
+      return;
     }
     context.findings().addAll(ServerSupportCheck.run(connection, requirements));
     new SettingCheck(context, requirements).checkAll();
@@ -255,6 +263,10 @@ public final class ServerCheck {
               + " that my.cnf has init-rpl-role=SLAVE, always together with"
               + " innodb_flush_log_at_trx_commit=3");
     }
+    checkEncryption(session);
+  }
+
+  private void checkEncryption(ServerSession session) throws SQLException {
     String host = session.address().host();
     if (session.isEncrypted()) {
       context.addFinding("OK TLS | this session is encrypted");

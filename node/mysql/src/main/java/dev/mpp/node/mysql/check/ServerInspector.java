@@ -73,9 +73,6 @@ public final class ServerInspector {
               ReadinessFinding.READ_ONLY_BYPASS,
               c -> bypass.check(c, expected.adminAccounts(), nowNanos)));
     }
-    if (expected.requirements().cluster()) {
-      return traits.withFindings(findings);
-    }
     findings.addAll(
         runCheck(
             session,

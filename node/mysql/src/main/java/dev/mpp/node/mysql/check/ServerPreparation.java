@@ -13,6 +13,7 @@ import dev.mpp.node.mysql.sql.SqlQuoting;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.sql.TableDefinitionCheck;
 import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.statements.GaleraStatusReader;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import dev.mpp.node.mysql.statements.SemiSyncVariables;
 import java.io.IOException;
@@ -171,7 +172,7 @@ public final class ServerPreparation {
     ServerPreparation preparation = new ServerPreparation(administrator, managerUser);
     if (administrator.query(_ -> preparation.accounts.accountHosts(managerUser)).contains(host)) {
       preparation.sessionSetup.add("SET SESSION sql_log_bin = 0");
-      preparation.addObjectStep("DROP USER " + SqlQuoting.account(managerUser, host));
+      preparation.addObjectStep("DROP USER IF EXISTS " + SqlQuoting.account(managerUser, host));
     }
     return preparation;
   }
@@ -190,6 +191,10 @@ public final class ServerPreparation {
     requireSupportedServer(requirements);
     List<String> existing = accounts.accountHosts(manager.user());
     List<String> hosts = AccountCheck.desiredManagerHosts(existing, choices);
+    if (requirements.cluster()) {
+      planClusterAccounts(manager, existing, hosts, managerLoginWorks, choices.narrow());
+      return;
+    }
     Optional<ReplicationLogin> login = requirements.replication();
     if (login.isPresent()) {
       // Keep the existing replication accounts and add one for each host that they do not match.
@@ -244,6 +249,35 @@ public final class ServerPreparation {
     }
   }
 
+  /** Plans all that MPP needs on a Galera member: an account without privileges. */
+  private void planClusterAccounts(
+      Credentials manager,
+      List<String> existing,
+      List<String> hosts,
+      boolean managerLoginWorks,
+      boolean narrow)
+      throws SQLException {
+    for (String host : hosts) {
+      String account = SqlQuoting.account(manager.user(), host);
+      if (!existing.contains(host) || !managerLoginWorks) {
+        String prefix =
+            (existing.contains(host) ? "ALTER USER " : "CREATE USER IF NOT EXISTS ")
+                + account
+                + " IDENTIFIED BY ";
+        objectSteps.add(
+            new Step(prefix + "'***'", prefix + SqlQuoting.literal(manager.password().get())));
+      }
+      if (narrow
+          && server.isEncrypted()
+          && !(existing.contains(host) && accounts.requiresTls(host))) {
+        addObjectStep("ALTER USER " + account + " REQUIRE SSL");
+      }
+    }
+    if (narrow) {
+      accounts.planNarrowing(existing, hosts, false, this::addObjectStep);
+    }
+  }
+
   /**
    * Plans the removal of the dead-man switch from an external replica, which may be a former pool
    * member or a copy of one. Changes no settings, because commits may depend on this replica's ACKs
@@ -290,6 +324,26 @@ public final class ServerPreparation {
 
   /** Rejects a server that no SQL statement can make manageable. */
   private void requireSupportedServer(ServerCheck.Requirements requirements) throws SQLException {
+    Optional<String> cluster = context.findUnsupportedCluster();
+    if (cluster.isPresent()) {
+      throw new SQLException(
+          "the server is a member of %s. Nothing was changed; MPP supports ordinary replication and Galera"
+              .formatted(cluster.get()));
+    }
+    if (requirements.cluster()) {
+      List<CheckFinding> errors = GaleraCheck.findErrors(context);
+      if (!errors.isEmpty()) {
+        throw new SQLException(
+            errors.getFirst().description()
+                + ". Nothing was changed; "
+                + errors.getFirst().remedy());
+      }
+      return;
+    }
+    if (GaleraStatusReader.isMember(connection)) {
+      throw new SQLException(GaleraStatusReader.NEEDS_CLUSTER_LOGIC + ". Nothing was changed");
+    }
+
     List<ReadinessFinding> blockers = ServerSupportCheck.findBlockers(connection, requirements);
     if (!blockers.isEmpty()) {
       throw new SQLException(
@@ -305,15 +359,6 @@ public final class ServerPreparation {
           "event_scheduler is DISABLED, but the dead-man switch requires it. Nothing"
               + " was changed; set event_scheduler=ON in my.cnf, restart the server and run"
               + " the command again");
-    }
-    // MPP promotes and fences servers, whereas cluster members do that themselves.
-    Optional<String> cluster = context.findUnsupportedCluster(requirements.cluster());
-    if (cluster.isPresent()) {
-      throw new SQLException(
-          ("the server is a member of %s, which selects its own writers. Nothing was"
-                  + " changed; MPP supports ordinary replication, and NDB with logic: cluster"
-                  + " (docs/reference/configuration.md)")
-              .formatted(cluster.get()));
     }
   }
 
@@ -508,6 +553,12 @@ public final class ServerPreparation {
    * @throws IOException at the first failing step, or if a step was written to the binary log
    */
   public String apply() throws IOException {
+    if (server.query(GaleraStatusReader::isMember)) {
+      server.execute(
+          _ -> Rows.executeVerbatim(connection, objectSteps.stream().map(Step::sql).toList()));
+      return "Galera replicates accounts to all members";
+    }
+
     // The column "own" changes if this session writes to the binary log. On MySQL that is
     // impossible as long as sql_log_bin stays 0. The second result set is the replication status.
     Dialect dialect = server.dialect();

@@ -42,6 +42,7 @@ public final class ServerPoller {
           + " HAVING COUNT(*) >= 5";
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerPoller.class);
+  private static final int ER_NOT_SUPPORTED_YET = 1235;
 
   /** The interval between full polls, which also read the expensive values. */
   public static final long FULL_POLL_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
@@ -91,6 +92,8 @@ public final class ServerPoller {
    */
   private boolean prepared;
 
+  private boolean galeraMember;
+
   private long lastFullPollNanos;
 
   /** See {@link ReplicationIntegrity#namedChannelSources()}. Null while the server is writable. */
@@ -131,6 +134,10 @@ public final class ServerPoller {
    */
   public synchronized ServerFacts read(Connection connection, long nowNanos, boolean newSession)
       throws SQLException {
+    galeraMember = (newSession || galeraMember) && GaleraStatusReader.isMember(connection);
+    if (galeraMember) {
+      throw new SQLException(GaleraStatusReader.NEEDS_CLUSTER_LOGIC, "HY000", ER_NOT_SUPPORTED_YET);
+    }
     boolean fullPoll = newSession || nowNanos - lastFullPollNanos >= FULL_POLL_INTERVAL_NANOS;
     try {
       return read(connection, nowNanos, newSession, fullPoll);

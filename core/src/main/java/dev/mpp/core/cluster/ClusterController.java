@@ -1,0 +1,465 @@
+package dev.mpp.core.cluster;
+
+import dev.mpp.core.event.ObserverContext;
+import dev.mpp.core.event.OverrideRegistry;
+import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteMaintenanceRegistry;
+import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.ClusterView;
+import dev.mpp.core.model.GaleraStatus;
+import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.PromotionBlocker.Kind;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.reachability.ReachAssessment;
+import dev.mpp.core.service.network.SiteIsolation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Decides to which members of a Galera cluster clients are sent (ADR 53). Galera protects the data,
+ * so this controller never emits a command that changes a server. Event-loop thread only.
+ *
+ * <p>The site of the main writer holds the service's lease. That site chooses all writers and lists
+ * them in its view, which the other sites follow.
+ */
+public final class ClusterController {
+  private static final long EVALUATION_INTERVAL_NANOS = 250_000_000L;
+
+  private final SiteId localSite;
+  private final LeaseClock lease;
+  private final ClusterLease proposals;
+  private final ClusterPool pool;
+  private final ClusterIdentity identity = new ClusterIdentity();
+  private final SiteIsolation isolation;
+  private final SiteMaintenanceRegistry maintenance;
+  private final Map<SiteId, PoolView> peerPools = new TreeMap<>();
+  private SiteSettings settings;
+  private SiteSettings.Service service;
+  private List<ServerAddress> writers = List.of();
+  private List<PromotionBlocker> blockers = List.of();
+  private boolean poolFailed;
+  private boolean started;
+  private boolean holding;
+
+  /**
+   * Whether a local server has reported that it runs Galera. Until then, an inherited lease may
+   * still protect the writable server of a failover pool, and must expire instead of being
+   * released.
+   */
+  private boolean galeraSeen;
+
+  private long nextDeadlineNanos = LeaseClock.NEVER;
+
+  /**
+   * Creates the controller.
+   *
+   * @param restored the previous process's state, which applies until all members have been polled
+   */
+  public ClusterController(
+      SiteSettings settings,
+      SiteSettings.Service service,
+      PoolState restored,
+      LeaseClock lease,
+      OverrideRegistry overrides,
+      SiteMaintenanceRegistry maintenance) {
+    this.settings = settings;
+    this.service = service;
+    this.lease = lease;
+    this.maintenance = maintenance;
+    localSite = settings.localSite();
+    proposals = new ClusterLease(lease, localSite);
+    pool = new ClusterPool(restored, overrides);
+    isolation = new SiteIsolation(localSite, lease);
+  }
+
+  public SiteSettings.Service service() {
+    return service;
+  }
+
+  public PoolState pool() {
+    return pool.state();
+  }
+
+  public LeaseClock lease() {
+    return lease;
+  }
+
+  /** Returns whether this process holds the lease and should renew it. */
+  public boolean shouldRenewLease(long nowNanos) {
+    return lease.holdsLease(nowNanos) && (galeraSeen || !started);
+  }
+
+  /** Returns the monotonic time at which {@link #evaluate} is due. */
+  public long nextDeadlineNanos() {
+    return nextDeadlineNanos;
+  }
+
+  /** Makes {@link #evaluate} due now. */
+  public void requestEvaluation() {
+    nextDeadlineNanos = LeaseClock.NEVER;
+  }
+
+  public void applySettings(SiteSettings newSettings) {
+    settings = newSettings;
+    service = newSettings.service(service.name());
+    pool.applyConfig(service.pool());
+  }
+
+  /** Keeps the lease, and so the writers, across a planned restart. Empty cancels the restart. */
+  public void setRestart(Optional<SiteEvent.OperatorRestart> request) {
+    proposals.setRestart(request);
+  }
+
+  /** Records the result of a poll and schedules the next poll. */
+  public void onPollResult(SiteEvent.ServiceEvent event, StepContext step) {
+    if (event instanceof SiteEvent.PollSucceeded poll) {
+      galeraSeen |= poll.facts().galera().filter(GaleraStatus::isEnabled).isPresent();
+      Optional<String> conflict =
+          poll.facts().galera().flatMap(status -> identity.checkMember(poll.server(), status));
+      pool.findMember(poll.server())
+          .ifPresent(member -> member.recordAnswer(poll, conflict, service.pool()));
+      step.emit(
+          new SiteCommand.PollWithin(service.name(), poll.server(), service.pollIntervalNanos()));
+    } else if (event instanceof SiteEvent.PollFailed poll) {
+      pool.findMember(poll.server())
+          .ifPresent(member -> member.recordFailure(poll, service.pool()));
+      step.emit(
+          new SiteCommand.PollWithin(service.name(), poll.server(), service.retryIntervalNanos()));
+    }
+    requestEvaluation();
+  }
+
+  /** Executes an operator command. After a dry run, discard the commands in {@code step}. */
+  public List<OperatorResult> handleRequest(
+      SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
+    requestEvaluation();
+    return new ClusterRequestHandler(pool, identity, isolation, this::activate)
+        .handle(request, dryRun, lease.entry().epoch(), step);
+  }
+
+  private OperatorResult activate(ServerAddress member, boolean dryRun) {
+    if (!holding) {
+      return OperatorResult.refused(
+          localSite + " does not have the main writer", "mpp switchover --to " + localSite);
+    }
+    if (writers.indexOf(member) == 0) {
+      return OperatorResult.done(member + " is already ACTIVE");
+    }
+    if (lease.entry().paused().isPresent()) {
+      return OperatorResult.refused(service.name() + " is paused", "mpp resume");
+    }
+    List<ServerAddress> chosen = selectWriters(Optional.of(member), Optional.of(localSite));
+    if (chosen.indexOf(member) != 0) {
+      return OperatorResult.refused(
+          member + " is not Synced and writable, or an override prevents the change",
+          "see mpp status");
+    }
+    if (!dryRun) {
+      writers = chosen;
+    }
+    return OperatorResult.started(
+        "new connections go to " + member + "; existing sessions continue");
+  }
+
+  /**
+   * Chooses or follows the writers, and proposes the lease commands that are due.
+   *
+   * @param stopping whether the node is shutting down
+   * @param disconnected whether this site has lost MPP's quorum
+   */
+  public void evaluate(
+      boolean stopping, boolean disconnected, ReachAssessment reach, StepContext step) {
+    long nowNanos = step.nowNanos();
+    nextDeadlineNanos = nowNanos + EVALUATION_INTERVAL_NANOS;
+    holding = galeraSeen && lease.canActAsHolder(nowNanos);
+    isolation.update(reach, service, nowNanos);
+    observeCluster(step);
+    updateBlockers(stopping && !(holding && proposals.isRestarting()), disconnected);
+    if (holding) {
+      proposals.reconcileRestartGrace(step);
+    }
+    if (holding && (started || poolFailed)) {
+      lead(step);
+    } else if (blockers.isEmpty() && !lease.holdsLease(nowNanos)) {
+      claimIfBest(step);
+    }
+    if (poolFailed) {
+      pool.setWriters(List.of());
+    } else if (started) {
+      // Only the lease holder may have the main writer.
+      pool.setWriters(writers.stream().skip(holding ? 0 : 1).toList());
+    }
+    pool.update(new ObserverContext(service.name(), lease.entry().epoch(), step));
+  }
+
+  /** Reads the other sites' views, including the writers that the lease holder has chosen. */
+  private void observeCluster(StepContext step) {
+    peerPools.clear();
+    for (SiteId site : service.pools().keySet()) {
+      step.reachablePeer(site)
+          .flatMap(peer -> peer.pool(service.name()))
+          .filter(PoolView::isCluster)
+          .ifPresent(view -> peerPools.put(site, view));
+    }
+    peerPools.forEach(
+        (site, view) -> {
+          List<ServerAddress> reported = view.cluster().orElseThrow().writers();
+          if (!reported.isEmpty() && (!started || lease.entry().isHeldBySite(site))) {
+            writers = reported;
+          }
+        });
+    List<ServerView> members = allMembers();
+    int configured = service.pools().values().stream().mapToInt(List::size).sum();
+    boolean allReported =
+        members.stream().filter(member -> member.state() != ServerState.UNKNOWN).count()
+            >= configured;
+    started |=
+        lease.isCaughtUp()
+            && pool.areAllEvaluated()
+            && (allReported
+                || step.nowNanos() - lease.caughtUpAtNanos() >= settings.timing().durationNanos());
+    identity.observe(members, lease.entry().writer());
+    if (started) {
+      identity.learnUuid(
+          peerPools.values().stream()
+              .map(view -> view.cluster().orElseThrow().uuid())
+              .filter(uuid -> !uuid.isEmpty())
+              .findFirst(),
+          configured);
+    }
+    pool.rejectForeignMembers(identity);
+  }
+
+  private List<ServerView> allMembers() {
+    List<ServerView> members = new ArrayList<>(pool.views(Map.of()));
+    peerPools.values().forEach(view -> members.addAll(view.servers()));
+    return members;
+  }
+
+  private RoleRule.Cluster range() {
+    return (RoleRule.Cluster) service.pool().roles();
+  }
+
+  /** Determines what keeps this site from having the main writer. */
+  private void updateBlockers(boolean stopping, boolean disconnected) {
+    List<PromotionBlocker> found = new ArrayList<>();
+    if (stopping) {
+      found.add(
+          new PromotionBlocker(Kind.STOPPING, "the node is shutting down", "start the node again"));
+    }
+    if (disconnected) {
+      found.add(
+          new PromotionBlocker(
+              Kind.NO_QUORUM,
+              "the node has lost MPP's quorum",
+              "repair the links between the sites (mpp list site)"));
+    }
+    long usable = allMembers().stream().filter(ServerView::isInService).count();
+    if (started && usable < range().min()) {
+      found.add(
+          new PromotionBlocker(
+              Kind.POOL_FAIL,
+              "usable members: %d, required: %d".formatted(usable, range().min()),
+              "repair the members that mpp status lists"));
+    }
+    poolFailed = !found.isEmpty();
+    if (!started) {
+      found.add(
+          new PromotionBlocker(
+              Kind.AWAITING_PEER_VIEWS,
+              "the node is waiting for the lease store and the first polls",
+              "wait"));
+    } else if (pool.views(Map.of()).stream().noneMatch(WriterSelector::canWrite)) {
+      found.add(
+          new PromotionBlocker(
+              Kind.NO_CANDIDATE,
+              "no member at this site can be a writer",
+              "check the members' state, read_only and overrides in mpp status"));
+    }
+    LeaseEntry entry = lease.entry();
+    if (entry.paused().isPresent() && !entry.lastActiveSite().equals(Optional.of(localSite))) {
+      found.add(
+          new PromotionBlocker(
+              Kind.PAUSED, "the service is paused", "mpp resume " + service.name()));
+    }
+    maintenance
+        .find(localSite)
+        .filter(restriction -> !holding && restriction.blocksClaim(localSite, entry))
+        .ifPresent(
+            restriction ->
+                found.add(
+                    new PromotionBlocker(
+                        Kind.SITE_MAINTENANCE,
+                        SiteMaintenanceRegistry.describe(localSite, restriction),
+                        "mpp site return " + localSite)));
+    blockers = found;
+  }
+
+  /** Acts as the lease holder: confirms a local main writer, or passes the lease on. */
+  private void lead(StepContext step) {
+    // The holder's own choice is newer than the lease entry while a confirmation is in flight.
+    writers =
+        selectWriters(
+            startsAt(writers, localSite) ? Optional.empty() : lease.entry().writer(),
+            Optional.of(localSite));
+    if (!blockers.isEmpty() || !startsAt(writers, localSite)) {
+      proposals.release(step);
+      return;
+    }
+    proposals.confirm(writers.getFirst(), step);
+    SwitchoverEntry switchover = lease.entry().switchover().orElse(null);
+    if (switchover == null || switchover.position().isPresent()) {
+      return;
+    }
+    SiteId target = switchover.target();
+    if (startsAt(selectWriters(Optional.empty(), Optional.of(target)), target)) {
+      proposals.handOver(switchover, step);
+    } else {
+      proposals.cancel(
+          switchover,
+          target + " has no Synced, writable member, or another member is pinned",
+          step);
+    }
+  }
+
+  private void claimIfBest(StepContext step) {
+    LeaseEntry entry = lease.entry();
+    // There is no fence to wait for, so a restarted node takes its site's lease back at once.
+    if (!lease.isClaimable(step.nowNanos()) && !entry.isHeldBySite(localSite)) {
+      return;
+    }
+    boolean overdue =
+        step.nowNanos() - Math.max(lease.claimableSinceNanos(), lease.caughtUpAtNanos())
+            >= settings.timing().durationNanos();
+    if (!overdue && isBetterSiteStarting()) {
+      return;
+    }
+    Optional<SiteId> homeSite =
+        overdue
+            ? Optional.of(localSite)
+            : entry
+                .switchover()
+                .filter(switchover -> switchover.position().isPresent())
+                .map(SwitchoverEntry::target)
+                .or(entry::lastActiveSite);
+    if (startsAt(selectWriters(entry.writer(), homeSite), localSite)) {
+      proposals.claim(step);
+    }
+  }
+
+  /**
+   * Returns whether the last ACTIVE site or, before the first writer, any site is still starting.
+   */
+  private boolean isBetterSiteStarting() {
+    return peerPools.entrySet().stream()
+        .filter(peer -> lease.entry().lastActiveSite().stream().allMatch(peer.getKey()::equals))
+        .flatMap(peer -> peer.getValue().blockers().stream())
+        .anyMatch(blocker -> blocker.kind() == Kind.AWAITING_PEER_VIEWS);
+  }
+
+  private boolean startsAt(List<ServerAddress> members, SiteId site) {
+    return !members.isEmpty()
+        && service.pools().getOrDefault(site, List.of()).contains(members.getFirst());
+  }
+
+  /**
+   * Chooses the writers. While the service is paused, writers can only drop out.
+   *
+   * @param first a member that ranks ahead of the current writers
+   */
+  private List<ServerAddress> selectWriters(
+      Optional<ServerAddress> first, Optional<SiteId> homeSite) {
+    List<ServerAddress> current =
+        Stream.concat(first.stream(), writers.stream()).distinct().toList();
+    if (lease.entry().paused().isPresent()) {
+      List<ServerAddress> writable =
+          allMembers().stream().filter(WriterSelector::canWrite).map(ServerView::address).toList();
+      return current.stream().filter(writable::contains).limit(range().max()).toList();
+    }
+    List<WriterSelector.Candidate> candidates =
+        new ArrayList<>(candidatesAt(localSite, view(Map.of())));
+    peerPools.forEach((site, view) -> candidates.addAll(candidatesAt(site, view)));
+    return WriterSelector.select(candidates, current, homeSite, range());
+  }
+
+  private List<WriterSelector.Candidate> candidatesAt(SiteId site, PoolView view) {
+    boolean avoided =
+        view.hasAlert(NetworkAlert.Kind.ISOLATED)
+            || view.hasAlert(NetworkAlert.Kind.ISOLATION_HOLD_DOWN)
+            || maintenance
+                .find(site)
+                .filter(restriction -> restriction.mode() == SiteMaintenance.Mode.DRAIN)
+                .isPresent();
+    int priority =
+        lease.entry().settings().preferredSite().equals(Optional.of(site))
+            ? Integer.MAX_VALUE
+            : settings.priority(site);
+    return view.servers().stream()
+        .filter(member -> view.eligible() && WriterSelector.canWrite(member))
+        .map(member -> new WriterSelector.Candidate(site, priority, avoided, member))
+        .toList();
+  }
+
+  /** Describes this site's role in one sentence. */
+  public String summary() {
+    if (!blockers.isEmpty()) {
+      return blockers.getFirst().description();
+    }
+    return holding
+        ? "routing writes to "
+            + writers.stream().map(Object::toString).collect(Collectors.joining(", "))
+        : "a Galera member at this site can take over";
+  }
+
+  /** Builds the pool's view for peers and operators. */
+  public PoolView view(Map<ServerAddress, Long> skippedPolls) {
+    List<PromotionBlocker> shown = new ArrayList<>(blockers);
+    lease
+        .entry()
+        .holder()
+        .filter(holder -> !holder.equals(localSite))
+        .ifPresent(
+            holder ->
+                shown.add(
+                    new PromotionBlocker(
+                        Kind.LEASE_HELD,
+                        holder + " has the main writer",
+                        "mpp switchover --to " + localSite)));
+    return new PoolView(
+            service.name(),
+            service.pool().name(),
+            poolFailed ? HealthLevel.FAIL : HealthLevel.OK,
+            started && blockers.isEmpty(),
+            summary(),
+            Optional.empty(),
+            -1,
+            pool.views(skippedPolls),
+            "",
+            shown,
+            Optional.empty(),
+            isolation.alert(service, "").stream().toList(),
+            LossEvidence.NONE)
+        .withCluster(Optional.of(new ClusterView(identity.uuid(), writers)));
+  }
+}

@@ -1,0 +1,134 @@
+package dev.mpp.core.cluster;
+
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.GaleraStatus;
+import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerOverride;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.OverrideView;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.PoolState;
+import java.util.Optional;
+
+/** Derives the state of one local cluster member from its polls. Event-loop thread only. */
+final class LocalMember {
+  private final ServerAddress address;
+
+  /** STANDBY stands for any usable member; the caller of {@link #toView} knows the writers. */
+  private ServerState health;
+
+  private int consecutiveFailures;
+  private String message;
+  private long lastWallMillis;
+  private Optional<ServerFacts> facts = Optional.empty();
+  private Optional<PollFailure> pollFailure = Optional.empty();
+
+  LocalMember(PoolState.Server restored) {
+    address = restored.address();
+    health = restored.state() == ServerState.ACTIVE ? ServerState.STANDBY : restored.state();
+    consecutiveFailures = restored.consecutiveFailures();
+    message = restored.message();
+  }
+
+  /**
+   * Records an answer. Galera has applied its own timeouts, so its verdict takes effect at once.
+   *
+   * @param conflict why the member is not part of the service's cluster; empty if it is
+   */
+  void recordAnswer(SiteEvent.PollSucceeded poll, Optional<String> conflict, PoolConfig config) {
+    GaleraStatus status = poll.facts().galera().orElse(GaleraStatus.DISABLED);
+    facts = Optional.of(poll.facts().withGalera(status));
+    pollFailure = Optional.empty();
+    lastWallMillis = poll.wallMillis();
+    if (!status.isUsable() || conflict.isPresent()) {
+      consecutiveFailures = Math.max(consecutiveFailures, 0) + 1;
+      health = ServerState.FAILED_ONLINE;
+      message = conflict.orElseGet(status::describeState);
+      return;
+    }
+    consecutiveFailures = 0;
+    if (health.isFailed() && !config.autoRecovery()) {
+      message = "usable again, but recovery is manual";
+    } else {
+      health = ServerState.STANDBY;
+      message =
+          status.isDonor()
+              ? status.describeState()
+              : poll.facts().isReadOnly() ? "read_only is ON" : "";
+    }
+  }
+
+  /** Records a failed poll. The member fails when the pool's failure limit is reached. */
+  void recordFailure(SiteEvent.PollFailed poll, PoolConfig config) {
+    pollFailure = Optional.of(poll.failure());
+    lastWallMillis = poll.wallMillis();
+    message = poll.error();
+    consecutiveFailures = Math.max(consecutiveFailures, 0) + 1;
+    if (consecutiveFailures >= config.failureLimit()) {
+      health = ServerState.FAILED_OFFLINE;
+    }
+  }
+
+  /** Fails the member because it is not part of the service's cluster. */
+  void reject(String conflict) {
+    consecutiveFailures = Math.max(consecutiveFailures, 1);
+    health = ServerState.FAILED_ONLINE;
+    message = conflict;
+  }
+
+  /** Lets the next poll decide the state of a failed member. */
+  void recover() {
+    if (health.isFailed()) {
+      health = ServerState.UNKNOWN;
+    }
+  }
+
+  /** Returns whether this process's polls have shown the member to be usable or failed. */
+  boolean isEvaluated() {
+    return facts.isPresent() || (pollFailure.isPresent() && health.isFailed());
+  }
+
+  ServerView toView(
+      PoolConfig config,
+      ServerType type,
+      boolean writer,
+      Optional<OverrideView> override,
+      long skippedPolls) {
+    ServerOverride settings = override.map(OverrideView::settings).orElse(ServerOverride.NONE);
+    boolean donor = facts.flatMap(ServerFacts::galera).filter(GaleraStatus::isDonor).isPresent();
+    HealthLevel measured =
+        health.isFailed()
+            ? HealthLevel.FAIL
+            : config
+                .thresholds()
+                .levelFor(Math.max(consecutiveFailures, 0))
+                .worse(donor ? HealthLevel.OK_WARN : HealthLevel.OK);
+    // An override can take a member out of service, but cannot make an unusable member usable.
+    ServerState state =
+        health == ServerState.STANDBY
+            ? settings.forcedState().orElse(writer ? ServerState.ACTIVE : ServerState.STANDBY)
+            : health;
+    return new ServerView(
+        address,
+        type,
+        consecutiveFailures,
+        settings.status().orElse(measured),
+        measured,
+        state,
+        message,
+        lastWallMillis,
+        skippedPolls,
+        facts,
+        override,
+        pollFailure,
+        HealthCause.NONE,
+        SiteView.ViewId.NONE);
+  }
+}

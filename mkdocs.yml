@@ -138,7 +138,7 @@ nav:
       - Database servers:
           - runbooks/server-down.md
           - runbooks/server-seeding.md
-      - runbooks/server-unreachable.md
+          - runbooks/server-unreachable.md
           - runbooks/server-failed.md
           - runbooks/polls-failing.md
           - runbooks/cluster-mismatch.md
@@ -228,16 +228,18 @@ nav:
           - decisions/0034-strict-mode.md
           - decisions/0035-shared-readiness-evaluation.md
           - decisions/0036-schema-maintenance.md
-          - decisions/0057-untested-server-versions.md
           - decisions/0037-ratis-workarounds.md
           - decisions/0038-protocol-client-libraries.md
           - decisions/0039-module-boundaries.md
           - decisions/0042-canonical-protobuf-json.md
           - decisions/0045-service-components.md
+          - decisions/0046-host-bundles.md
           - decisions/0047-server-add-and-remove.md
           - decisions/0048-online-membership-changes.md
           - decisions/0049-operator-routing.md
           - decisions/0050-drain-phase.md
+          - decisions/0051-publishers.md
           - decisions/0052-java-clients.md
           - decisions/0053-galera-routing.md
           - decisions/0056-release-packaging.md
+          - decisions/0057-untested-server-versions.md

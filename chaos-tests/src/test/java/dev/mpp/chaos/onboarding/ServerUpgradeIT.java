@@ -36,7 +36,9 @@ class ServerUpgradeIT {
             HostRequirements.findServer(Optional.empty()),
             Duration.ZERO,
             new LabConsole(System.out))) {
-      fixture.setConfigValue("more", OnboardingFixture.QUICK_RECOVERY_SETTINGS);
+      // Mixed series are a separate finding, which would also block the switchover.
+      fixture.setConfigValue(
+          "more", OnboardingFixture.QUICK_RECOVERY_SETTINGS + "    readiness: {ignore: [VERSION]}");
       fixture.primary().appendOptions(OnboardingFixture.LOG_UPDATES_OPTION);
       fixture.startUnmanagedPair();
       fixture.prepare(Host.SITE1);

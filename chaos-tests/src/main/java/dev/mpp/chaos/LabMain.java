@@ -2,7 +2,8 @@ package dev.mpp.chaos;
 
 import dev.mpp.chaos.applications.ApplicationsCommand;
 import dev.mpp.chaos.bench.ConnectionFloodCommand;
-import dev.mpp.chaos.bench.CostCommand;
+import dev.mpp.chaos.bench.FleetCommand;
+import dev.mpp.chaos.bench.SysbenchCommand;
 import dev.mpp.chaos.bugs.IntegrityBlindNode;
 import dev.mpp.chaos.lab.ChaosCase;
 import dev.mpp.chaos.lab.ChaosCases;
@@ -38,7 +39,8 @@ import picocli.CommandLine.Parameters;
           + " docs/testing.md."
     },
     subcommands = {
-      CostCommand.class,
+      FleetCommand.class,
+      SysbenchCommand.class,
       ConnectionFloodCommand.class,
       OnboardingCommand.class,
       OperationsCommand.class,
@@ -63,8 +65,10 @@ public final class LabMain implements Callable<Integer> {
                   "operations", "adopt, add and remove a server, and replace a node, as documented")
               .noteExpectation(
                   "no acknowledged commit is lost; writes fail only during switchovers"),
-          new ChaosCase("cost", "no fault")
-              .noteExpectation("reports the CPU, memory, network and disk usage of each node"));
+          new ChaosCase("fleet", "the loss of a site with many services")
+              .noteExpectation("reports the resource use of each node and the recovery time"),
+          new ChaosCase("sysbench", "no fault")
+              .noteExpectation("reports the throughput with MPP and with plain semi-sync"));
 
   private static final ChaosCase DRILL =
       new ChaosCase("drill", "mpp drill on a demo, whose applications write through HAProxy")

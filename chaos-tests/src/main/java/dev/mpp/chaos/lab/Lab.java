@@ -98,7 +98,7 @@ public final class Lab implements Deployment {
           new LabNode(
               hostOf(site), operatorAddress, programs.apply(site), folder.processLauncher()));
     }
-    for (LabSite site : topology.serviceCount() == 1 ? dataSites() : List.<LabSite>of()) {
+    for (LabSite site : topology.isFleet() ? List.<LabSite>of() : dataSites()) {
       List<DatabaseServer> siteServers = new ArrayList<>();
       String peer = peer(site).address();
       for (LabHost place : serverHosts(site)) {
@@ -122,6 +122,19 @@ public final class Lab implements Deployment {
    */
   public static Lab inNamespaces(
       LabTopology topology, Optional<Path> serverHome, Function<LabSite, Program> programs) {
+    return inNamespaces(topology, serverHome, programs, _ -> {});
+  }
+
+  /**
+   * Like {@link #inNamespaces(LabTopology, Optional, Function)}, with a preparation step.
+   *
+   * @param beforeStart runs when the network exists, before the lab starts any process
+   */
+  public static Lab inNamespaces(
+      LabTopology topology,
+      Optional<Path> serverHome,
+      Function<LabSite, Program> programs,
+      Consumer<Lab> beforeStart) {
     InstalledServer installed = HostRequirements.findServer(serverHome);
     if (!HostRequirements.IS_ROOT) {
       throw new LabException(
@@ -160,6 +173,7 @@ public final class Lab implements Deployment {
         network.delayBetweenSites(topology.layout().roundTrip());
       }
       network.namespace(NamespaceNetwork.CLIENTS).enter();
+      beforeStart.accept(lab);
       lab.startAll();
       return lab;
     } catch (RuntimeException e) {

@@ -16,8 +16,7 @@ import java.util.stream.IntStream;
  * Describes a lab deployment before any fault is injected.
  *
  * @param service the service name, which has its own DNS zone
- * @param serviceCount the number of services; with more than one, the servers are simulated in the
- *     nodes' memory, because a server can belong to only one service
+ * @param serviceCount the number of services; see {@link #withServices}
  * @param serversPerSite the number of database servers at each site
  * @param disks the storage that the sites use
  * @param settings overrides for the default values of the configuration template
@@ -38,6 +37,9 @@ public record LabTopology(
   public static final int LEASE_SECONDS = 6;
 
   private static final String NO_INDEPENDENT_PATHS = "no-independent-paths";
+
+  private static final String FLEET = "fleet";
+  private static final int FIRST_FLEET_PORT = 20_000;
 
   static final String POLL = "{interval: 1s, retry-interval: 200ms, timeout: 700ms}";
 
@@ -130,10 +132,29 @@ public record LabTopology(
     return withSetting(NO_INDEPENDENT_PATHS, "true");
   }
 
-  /** Returns a copy with this many services and a slower poll interval. */
+  /**
+   * Returns a fleet with this many services. The lab starts no servers for a fleet; the caller
+   * provides them at each {@link #serverPort}.
+   */
   public LabTopology withServices(int count) {
     return new LabTopology(sites, ports, service, count, serversPerSite, disks, settings, layout)
-        .withSetting("poll", "{interval: 10s, retry-interval: 1s, timeout: 4s}");
+        .withSetting(FLEET, "true")
+        // Lets the first site claim every service. The delay does not apply once that site is lost.
+        .withSetting("profile", "default, stagger: 10s");
+  }
+
+  boolean isFleet() {
+    return settings.containsKey(FLEET);
+  }
+
+  /** Returns the name of the service with this index, starting at 0. */
+  public String serviceName(int index) {
+    return isFleet() ? "service%d.%s".formatted(index, zone()) : service;
+  }
+
+  /** Returns the port of the servers of the service with this index, starting at 0. */
+  public int serverPort(int index) {
+    return isFleet() ? FIRST_FLEET_PORT + index : ports.mysql();
   }
 
   /**
@@ -249,7 +270,7 @@ public record LabTopology(
    * @param values the template variables; the service name and pools are added to this map
    */
   private String serviceYaml(int index, Map<String, Object> values) {
-    values.put("service", serviceCount == 1 ? service : "service%d.%s".formatted(index, zone()));
+    values.put("service", serviceName(index));
     values.put("pools", lines(dataSites(), site -> poolYaml(index, site)));
     return Template.fill("/demo/service.yml", values).stripTrailing();
   }
@@ -261,7 +282,7 @@ public record LabTopology(
    * @param index the service's index
    */
   private String poolYaml(int index, LabSite site) {
-    String port = ":" + (serviceCount == 1 ? ports.mysql() : 20_000 + index);
+    String port = ":" + serverPort(index);
     String name = serviceCount == 1 ? zone().replaceAll("\\..*", "") : "p" + index;
     String addresses = serversPerSite == 1 ? "[" + site.address() + "]" : "servers";
     String members = String.join(port + ";secondary:", site.serverAddresses(serversPerSite)) + port;

@@ -39,6 +39,10 @@ final class ResultLabels {
       case "siteSaidMs" -> "Site resolver: lease expiry to last old answer (ms)";
       case "siteNewMs" -> "Site resolver: lease expiry to first new answer (ms)";
       case "rssMib" -> "RSS (MiB)";
+      case "siteLossMs" -> "Site loss to last service writable (ms)";
+      case "managedTps" -> "With MPP (transactions/s)";
+      case "plainTps" -> "Plain semi-sync (transactions/s)";
+      case "serverCpuPercent" -> "CPU of its servers (%)";
       case "cpuPercent" -> "CPU (%)";
       case "wanBytesPerSecond" -> "WAN (B/s)";
       case "raftBytesPerSecond" -> "Raft (B/s)";

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -64,6 +65,16 @@ public final class LabNode extends RestartableProcess {
       String java = System.getProperty("java.home");
       var environment = Map.of("JAVA_HOME", java, "MPP_JAVA_OPTS", String.join(" ", options));
       return launcher.isEmpty() ? of(MAIN, options) : new Program(List.of(launcher), environment);
+    }
+
+    /**
+     * Like {@link #installed}, but runs another main class with this process's class path. The
+     * first argument of that class is the name of MPP's own main class.
+     */
+    public static Program installedWithMain(Class<?> main, List<String> options) {
+      String classPath = Objects.requireNonNull(CLI.environment.get("CLASSPATH"));
+      return installed(
+          Stream.concat(options.stream(), Stream.of("-cp", classPath, main.getName())).toList());
     }
 
     private List<String> withArguments(String... arguments) {

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Usage: chaos-tests/bench/light.sh [SECONDS]
-# Measures the CPU time and memory of `mpp status`, of a node's start, and of an idle demo (60 seconds by default). Each
-# figure is printed beside a reference measured in the same run. The demo's addresses must be free.
+# Usage: chaos-tests/bench/light.sh
+# Measures the CPU time of `mpp status` and of a node's start. Each figure is printed beside a reference measured in the
+# same run. The demo's addresses must be free. `./mpp chaos fleet` measures idle nodes.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
-seconds=${1:-60}
 work=$(mktemp -d)
 export MPP_DEMO_DIR=$work/demo
 source .mvn/wrapper/find-jdk.sh
@@ -37,7 +36,6 @@ cpu_millis() {
   echo $(((${12} + ${13}) * 1000 / $(getconf CLK_TCK)))
 }
 
-resident_mib() { awk '/^VmRSS/ { print int($2 / 1024) }' "/proc/$1/status"; }
 accepts_connections() { (exec 3<>"/dev/tcp/${1%:*}/${1#*:}") 2>/dev/null; }
 
 # until_true SECONDS COMMAND…
@@ -89,25 +87,3 @@ first=$(startup_cpu_millis)
 MPP_CACHE=$work/cache chaos-tests/target/run/lib/create-aot-cache.sh >&2
 print_row "node startup, CPU ms" "$(for i in 1 2 3; do startup_cpu_millis; done | sort -n | sed -n 2p)" "$first" \
   "the same without the AOT cache"
-
-sleep 30
-declare -A before
-node_pid() { pgrep -f -- "--config $MPP_DEMO_DIR/$1/mpp.yml"; }
-server_pid() { pgrep -f -- "$MPP_DEMO_DIR/$1/.*" | while read -r p; do [[ $(<"/proc/$p/comm") == maria* ]] && echo "$p" && break; done; }
-applied_index() { ./mpp status --json | grep -m 1 '"appliedIndex"' | tr -dc 0-9; }
-entries=$(applied_index)
-for site in site1 site2 witness; do before[$site]=$(cpu_millis "$(node_pid "$site")"); done
-for site in site1 site2; do before[db-$site]=$(cpu_millis "$(server_pid "$site")"); done
-sleep "$seconds"
-entries=$(($(applied_index) - entries))
-cpu_percent() { awk -v ms=$(($(cpu_millis "$2") - before[$1])) -v s="$seconds" 'BEGIN { printf "%.1f", ms / s / 10 }'; }
-for site in site1 site2; do
-  print_row "idle node of $site, % of a core" "$(cpu_percent "$site" "$(node_pid "$site")")" \
-    "$(cpu_percent "db-$site" "$(server_pid "$site")")" "its MariaDB server"
-done
-print_row "idle witness, % of a core" "$(cpu_percent witness "$(node_pid witness)")" "" ""
-print_row "Raft log entries per seconds" 'BEGIN { printf "%.1f", n / s }')" "" ""
-for site in site1 site2; do
-  print_row "memory of $site's node, MiB" "$(resident_mib "$(node_pid "$site")")" "$(resident_mib "$(server_pid "$site")")" "its MariaDB server"
-done
-print_row "memory of the witness, MiB" "$(resident_mib "$(node_pid witness)")" "" ""

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -44,8 +45,13 @@ record Fleet(Lab lab, FleetServers servers) {
             (int) metrics.sum("mpp_service_serving") == services
                 && metrics.sum("mpp_pool_eligible") + metrics.sum("mpp_service_holding")
                     >= services;
+    IntPredicate published =
+        index -> lab.dataSites().stream().anyMatch(site -> resolvesTo(site, index));
+    // Ask DNS first, because scraping metrics would slow down the starting nodes.
     BooleanSupplier allReady =
-        () -> lab.dataSites().stream().allMatch(site -> lab.metricsMatch(site, ready));
+        () ->
+            IntStream.range(0, services).allMatch(published)
+                && lab.dataSites().stream().allMatch(site -> lab.metricsMatch(site, ready));
     if (!Waits.await(TIMEOUT, Duration.ofMillis(500 + 10L * services), allReady)) {
       throw new LabException(
           "not every service was ready within " + TIMEOUT.toMinutes() + " minutes", lab.describe());

@@ -63,7 +63,11 @@ public final class ServiceController {
   /** The evaluation interval otherwise, which is precise enough for hold-downs and retries. */
   private static final long IDLE_INTERVAL_NANOS = 250_000_000L;
 
+  /** The evaluation interval of a steady service; see {@link #deferEvaluationIfSteady}. */
+  private static final long STEADY_INTERVAL_NANOS = 1_000_000_000L;
+
   private final ServiceComponents components;
+  private boolean deferred;
   private long nextDeadlineNanos = Long.MIN_VALUE;
 
   /** Supplies the site-wide conditions that block a service. */
@@ -298,6 +302,7 @@ public final class ServiceController {
    *     hold-down
    */
   public void evaluate(PoolHealth currentHealth, StepContext step) {
+    deferred = false;
     components.forcedTakeover.expireForcedTakeover(step);
     components.processHandover.fenceAtStartupIfDue(step);
     components.poolDriver.evaluateFirstActive(step);
@@ -367,6 +372,49 @@ public final class ServiceController {
     nextDeadlineNanos = computeNextDeadline(step.nowNanos());
   }
 
+  /**
+   * Defers the next time-driven evaluation by up to a second if the service is healthy and no
+   * operation is in progress. Never defers it beyond the instant at which this site must fence or
+   * may claim. Call directly after {@link #evaluate}. See ADR 55.
+   */
+  public void deferEvaluationIfSteady(long nowNanos) {
+    LeaseClock lease = components.lease;
+    if (nextDeadlineNanos - nowNanos < IDLE_INTERVAL_NANOS
+        || !lease.isCaughtUp()
+        || !lease.entry().serving()
+        || lease.entry().switchover().isPresent()
+        || !areAllServersHealthy()) {
+      return;
+    }
+    long steadyUntilNanos = nowNanos + STEADY_INTERVAL_NANOS;
+    if (role() instanceof ServiceRole.Active && isServingStably(nowNanos)) {
+      deferred = true;
+      nextDeadlineNanos = Math.min(nextDeadlineNanos, steadyUntilNanos);
+    } else if (role() instanceof ServiceRole.Standby && !lease.isClaimable(nowNanos)) {
+      deferred = true;
+      nextDeadlineNanos = Math.min(lease.claimableSinceNanos(), steadyUntilNanos);
+    }
+  }
+
+  /** Makes the next evaluation due now. */
+  public void requestEvaluation(long nowNanos) {
+    nextDeadlineNanos = Math.min(nextDeadlineNanos, nowNanos);
+  }
+
+  /**
+   * Handles an applied lease renewal by only extending the dead-man lock, if the evaluation is
+   * deferred and not yet due.
+   *
+   * @return false if the caller must {@link #evaluate} the service instead
+   */
+  public boolean tryHandleRenewal(StepContext step) {
+    if (!deferred || step.nowNanos() >= nextDeadlineNanos) {
+      return false;
+    }
+    components.deadManLocks.renewDeadManLock(step);
+    return true;
+  }
+
   /** Supplies the checkpoint results for the next {@link #evaluate}. */
   public void updateReach(ReachAssessment reach, long nowNanos) {
     components.isolation.update(reach, components.topology.service(), nowNanos);
@@ -433,12 +481,16 @@ public final class ServiceController {
    * trigger enough evaluations.
    */
   private boolean isQuiescent(long nowNanos) {
+    return areAllServersHealthy() && isServingStably(nowNanos);
+  }
+
+  private boolean areAllServersHealthy() {
     for (LocalServerState server : components.localPool.localServers()) {
       if (server.healthySinceNanos() == LeaseClock.NEVER) {
         return false;
       }
     }
-    return components.ownership.isServingStably(nowNanos);
+    return true;
   }
 
   // Status

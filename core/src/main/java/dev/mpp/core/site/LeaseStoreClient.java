@@ -231,9 +231,16 @@ final class LeaseStoreClient {
             freshSinceNanos,
             step.nowNanos() - event.sinceReceivedNanos());
       }
-      services.withController(name, controller -> {});
+
       if (services.clusters.get(name) instanceof ClusterController cluster) {
         cluster.requestEvaluation();
+      }
+
+      ServiceController controller = services.managed.get(name);
+      boolean renewal =
+          event.command() instanceof LeaseCommand.Renew && services.isInControl(step.nowNanos());
+      if (controller != null && !(renewal && controller.tryHandleRenewal(step))) {
+        services.affected.add(controller);
       }
     }
     if (election != null) {

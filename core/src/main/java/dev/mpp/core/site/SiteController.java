@@ -28,12 +28,14 @@ import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.observe.ObservedService;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.ServiceController;
 import dev.mpp.core.service.role.ServiceRole;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -54,11 +56,11 @@ public final class SiteController {
   private static final long SWEEP_INTERVAL_NANOS = 5_000_000L;
 
   /**
-   * With more services than this, only ticks check deadlines and peer echoes trigger no evaluation.
-   * A thousand busy services would otherwise be due again after each pass and be evaluated for
-   * every event.
+   * With more services than this, evaluation is selective (ADR 55): only ticks check deadlines, a
+   * peer's view affects only the services whose pool changed, and steady services skip lease
+   * renewals.
    */
-  private static final int FEW_SERVICES = 50;
+  private static final int FEW_SERVICES = 8;
 
   private final CheckpointTracker checkpoints;
   private final ServiceRegistry services;
@@ -74,6 +76,7 @@ public final class SiteController {
   private long lastSweepAtNanos = LeaseClock.NEVER;
   private boolean wasDisconnected;
   private boolean started;
+  private boolean alwaysSelective;
 
   /**
    * Whether an event since the last check may have switched a service between managed and observed.
@@ -192,8 +195,16 @@ public final class SiteController {
     }
   }
 
+  /**
+   * Uses selective evaluation regardless of the number of services, so that a small simulation can
+   * check it.
+   */
+  public void forceSelectiveEvaluation() {
+    alwaysSelective = true;
+  }
+
   private boolean hasFewServices() {
-    return services.managed.size() <= FEW_SERVICES;
+    return !alwaysSelective && services.managed.size() <= FEW_SERVICES;
   }
 
   /**
@@ -223,8 +234,12 @@ public final class SiteController {
             .orElseGet(
                 () ->
                     checkpoints.poolHealth(controller.service(), controller.pool(), disconnected));
-    controller.updateReach(checkpoints.assess(controller.service()), step.nowNanos());
+    ReachAssessment reach = checkpoints.assess(controller.service());
+    controller.updateReach(reach, step.nowNanos());
     controller.evaluate(health, step);
+    if (!hasFewServices() && health.ok() && reach.level() == ReachAssessment.Level.SUFFICIENT) {
+      controller.deferEvaluationIfSteady(step.nowNanos());
+    }
   }
 
   /**
@@ -261,14 +276,7 @@ public final class SiteController {
         return checkpoints.recordResult(result) || checkpoints.isPairMode();
       }
       case SiteEvent.PeerViewReceived received -> {
-        PeerState peer = services.peers.get(received.view().site());
-        if (peer != null) {
-          peer.recordView(received.view(), step.nowNanos())
-              .ifPresent(
-                  previousHead -> journalPeerRegression(received.view(), previousHead, step));
-          peer.view().ifPresent(newest -> checkpoints.recordPeerView(newest, step.nowNanos()));
-        }
-        return true;
+        return recordPeerView(received.view(), step);
       }
       case SiteEvent.PeerLinkChanged link -> {
         return peer(link.peer()).updateLink(link.up(), link.rttMicros()) || hasFewServices();
@@ -313,6 +321,47 @@ public final class SiteController {
         return true;
       }
       case SiteEvent.LeaseStoreRequest e -> leaseStoreRequests.handle(e, false, step);
+    }
+    return false;
+  }
+
+  /**
+   * Records a peer's view and makes the services due whose pool at that peer has changed. The next
+   * tick evaluates them, so that a stream of views cannot crowd out other events.
+   *
+   * @return whether every service must be evaluated
+   */
+  private boolean recordPeerView(SiteView view, StepContext step) {
+    PeerState peer = services.peers.get(view.site());
+    if (peer == null) {
+      return true;
+    }
+    SiteView previous = step.reachablePeer(view.site()).flatMap(PeerState::view).orElse(null);
+    peer.recordView(view, step.nowNanos())
+        .ifPresent(previousHead -> journalPeerRegression(view, previousHead, step));
+    peer.view().ifPresent(newest -> checkpoints.recordPeerView(newest, step.nowNanos()));
+    if (hasFewServices() || previous == null) {
+      return true;
+    }
+    SiteView current = peer.view().orElseThrow();
+    if (!previous.incarnation().equals(current.incarnation())
+        || previous.reach() != current.reach()
+        || previous.pools().size() != current.pools().size()) {
+      return true;
+    }
+    for (int i = 0; i < current.pools().size(); i++) {
+      PoolView before = previous.pools().get(i);
+      PoolView after = current.pools().get(i);
+      if (!Objects.equals(before, after)) {
+        if (!before.service().equals(after.service())) {
+          return true;
+        }
+        if (services.managed.get(after.service()) instanceof ServiceController controller) {
+          controller.requestEvaluation(step.nowNanos());
+        } else if (services.clusters.get(after.service()) instanceof ClusterController cluster) {
+          cluster.requestEvaluation();
+        }
+      }
     }
     return false;
   }
@@ -570,6 +619,18 @@ public final class SiteController {
   }
 
   /**
+   * Returns whether a lease of this process has reached its fence budget between the two instants.
+   */
+  public boolean hasFenceBecomeDue(long sinceNanos, long nowNanos) {
+    for (LeaseClock lease : services.leases.values()) {
+      if (lease.canActAsHolder(sinceNanos) && !lease.canActAsHolder(nowNanos)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
    * Returns the instant before which every committed command is known to be applied here, or {@link
    * LeaseClock#NEVER}.
    */
@@ -670,6 +731,16 @@ public final class SiteController {
   public boolean isReadyToTakeOver(ServiceName service, long nowNanos) {
     ServiceController controller = services.managed.get(service);
     return controller != null && controller.isReadyToTakeOver(nowNanos);
+  }
+
+  /**
+   * Returns the service's part of the next {@link #view}; empty unless this process manages the
+   * service.
+   */
+  public Optional<PoolView> managedPoolView(
+      ServiceName service, long nowNanos, Map<ServerAddress, Long> skippedPolls) {
+    return Optional.ofNullable(services.managed.get(service))
+        .map(controller -> controller.view(nowNanos, skippedPolls));
   }
 
   /**

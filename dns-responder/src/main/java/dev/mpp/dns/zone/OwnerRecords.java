@@ -35,6 +35,20 @@ public final class OwnerRecords {
     this.aliasTarget = alias == null ? null : alias.target();
   }
 
+  private OwnerRecords(OwnerRecords records, AnswerTtl liveness) {
+    this.sets = records.sets;
+    this.liveness = liveness;
+    this.maxLiveTtlSeconds = records.maxLiveTtlSeconds;
+    this.aliasTarget = records.aliasTarget;
+  }
+
+  /**
+   * Returns the same records with other deadlines. A static or unknown name is returned unchanged.
+   */
+  OwnerRecords withDeadlines(AnswerTtl.Lease deadlines) {
+    return liveness instanceof AnswerTtl.Lease ? new OwnerRecords(this, deadlines) : this;
+  }
+
   /** Every set at the name, the lowest type first. */
   public List<RecordSet> sets() {
     return List.of(sets);

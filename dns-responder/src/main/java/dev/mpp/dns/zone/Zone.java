@@ -6,6 +6,7 @@ import dev.mpp.dns.record.NameIndex;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.record.RecordSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -72,6 +73,34 @@ public final class Zone {
     this.wildcards = new NameIndex<>(byEncloser);
     this.dnameIndex = new NameIndex<>(dnames);
     this.signing = signer == null ? null : signer.sign(this, childApexes);
+  }
+
+  /** Copies a zone whose owners differ only in their deadlines. */
+  private Zone(Zone zone, Map<DnsName, OwnerRecords> owners) {
+    this.soa = zone.soa;
+    this.negativeTtlSeconds = zone.negativeTtlSeconds;
+    this.owners = Collections.unmodifiableMap(owners);
+    this.delegations = zone.delegations;
+    this.occludedSets = zone.occludedSets;
+    this.index = new NameIndex<>(owners);
+    this.cuts = zone.cuts;
+    this.wildcards = zone.wildcards;
+    this.dnameIndex = zone.dnameIndex;
+    this.signing = zone.signing;
+  }
+
+  /**
+   * Returns a copy in which live names have new deadlines. The copy shares the encoded records and
+   * signatures, so it costs much less than building the zone.
+   *
+   * @param deadlines entries for names that are absent, static or unknown are ignored
+   */
+  public Zone withDeadlines(Map<DnsName, AnswerTtl.Lease> deadlines) {
+    Map<DnsName, OwnerRecords> renewed = new HashMap<>(owners);
+    deadlines.forEach(
+        (name, lease) ->
+            renewed.computeIfPresent(name, (_, records) -> records.withDeadlines(lease)));
+    return new Zone(this, renewed);
   }
 
   /**

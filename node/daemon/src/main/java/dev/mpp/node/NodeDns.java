@@ -7,6 +7,7 @@ import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.dns.AnswerTableCache;
 import dev.mpp.node.dns.DnsMetrics;
 import dev.mpp.node.dns.DnsOutbound;
 import dev.mpp.node.dns.DnsTables;
@@ -39,6 +40,9 @@ final class NodeDns implements AutoCloseable {
   private final Optional<DnsOutbound> outbound;
   private final RunningNode node;
   private volatile AnswerTable table = AnswerTable.empty();
+
+  /** Event-loop thread only. */
+  private final AnswerTableCache tableCache = new AnswerTableCache();
 
   /** The tables from which the current answers were built. Event-loop thread only. */
   private @Nullable DnsTables lastTables;
@@ -94,7 +98,7 @@ final class NodeDns implements AutoCloseable {
     }
     try {
       Optional<Runnable> notifyOutbound = outbound.map(o -> o.onSnapshot(next));
-      table = zone.buildAnswerTable(next);
+      table = tableCache.tableFor(zone, next);
       lastTables = zone;
       notifyOutbound.ifPresent(Runnable::run);
     } catch (IllegalArgumentException e) {

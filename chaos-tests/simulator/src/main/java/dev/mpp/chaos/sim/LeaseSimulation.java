@@ -56,9 +56,19 @@ public final class LeaseSimulation {
    * @param minutes the simulated duration of fault injection
    * @param localReplicas whether sites have several servers even under {@code rpo: zero}
    * @param routers whether routers take part in switchovers, which are then frequent
+   * @param selective whether the nodes evaluate services selectively, as they do with many services
    */
   public record Plan(
-      int sites, int minutes, BugSelection bugs, boolean localReplicas, boolean routers) {
+      int sites,
+      int minutes,
+      BugSelection bugs,
+      boolean localReplicas,
+      boolean routers,
+      boolean selective) {
+    public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas, boolean routers) {
+      this(sites, minutes, bugs, localReplicas, routers, false);
+    }
+
     public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas) {
       this(sites, minutes, bugs, localReplicas, false);
     }
@@ -144,7 +154,8 @@ public final class LeaseSimulation {
             tracing ? trace : null,
             skipIdleSteps,
             listener,
-            independentPath);
+            independentPath,
+            plan.selective());
     if (plan.routers()) {
       world.routers = new SimRouters(world, new SimOperator(world));
     }

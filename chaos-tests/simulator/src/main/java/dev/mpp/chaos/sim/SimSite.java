@@ -248,6 +248,9 @@ final class SimSite {
             first ? Map.of() : persisted,
             inheritedLeases,
             now());
+    if (world.selective) {
+      controller.forceSelectiveEvaluation();
+    }
     nextViewNanos = now() + world.random.nanosBetweenMillis(0, 500);
     pollers.forEach(SimPoller::onProcessStarted);
     for (SiteEvent.ServerStateRestored stored : List.copyOf(disk.values())) {

@@ -69,6 +69,9 @@ final class SimWorld {
 
   final DecisionListener listener;
 
+  /** Whether the nodes evaluate services selectively. */
+  final boolean selective;
+
   /** Once set, statements succeed and proposals are committed promptly. */
   boolean faultsEnded;
 
@@ -90,7 +93,7 @@ final class SimWorld {
    */
   SimWorld(
       SimDeployment deployment, SimRandom random, BugSelection bugs, @Nullable List<String> trace) {
-    this(deployment, random, bugs, trace, true, DecisionListener.NONE, true);
+    this(deployment, random, bugs, trace, true, DecisionListener.NONE, true, false);
   }
 
   SimWorld(
@@ -100,7 +103,9 @@ final class SimWorld {
       @Nullable List<String> trace,
       boolean skipIdleTicks,
       DecisionListener listener,
-      boolean independentPath) {
+      boolean independentPath,
+      boolean selective) {
+    this.selective = selective;
     this.skipIdleTicks = skipIdleTicks;
     this.listener = listener;
     this.deployment = deployment;

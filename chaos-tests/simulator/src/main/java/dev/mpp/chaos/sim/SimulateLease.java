@@ -111,6 +111,11 @@ public final class SimulateLease implements Callable<Integer> {
       description = "Register routers at every node, and inject faults while they drain traffic.")
   private boolean routers;
 
+  @Option(
+      names = "--selective",
+      description = "Evaluate services selectively, as a node with many services does.")
+  private boolean selective;
+
   @Option(names = "--story", description = "Print the trace of the first seed even if it passes.")
   private boolean printTrace;
 
@@ -172,7 +177,8 @@ public final class SimulateLease implements Callable<Integer> {
     }
     String name = bugName;
     if (name == null) {
-      return new LeaseSimulation.Plan(sites, minutes, BugSelection.NONE, localReplicas, routers);
+      return new LeaseSimulation.Plan(
+          sites, minutes, BugSelection.NONE, localReplicas, routers, selective);
     }
     InjectedBug bug =
         InjectedBug.of(name)
@@ -184,7 +190,8 @@ public final class SimulateLease implements Callable<Integer> {
               : bug.supportsSiteCount(3) ? "3 or 5" : bug.supportsSiteCount(5) ? "5" : "2";
       throw usageError("--inject-bug %s requires --sites %s".formatted(name, other));
     }
-    return new LeaseSimulation.Plan(sites, minutes, new BugSelection(bug), localReplicas, routers);
+    return new LeaseSimulation.Plan(
+        sites, minutes, new BugSelection(bug), localReplicas, routers, selective);
   }
 
   private ParameterException usageError(String message) {

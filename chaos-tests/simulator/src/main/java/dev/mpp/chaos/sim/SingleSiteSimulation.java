@@ -107,6 +107,7 @@ final class SingleSiteSimulation {
   private final BugSelection bugs;
   private final @Nullable List<String> trace;
   private final DecisionListener listener;
+  private final boolean selective;
   private final List<Server> servers = new ArrayList<>();
   private final PoolConfig fullPool;
   private PoolConfig pool;
@@ -146,7 +147,9 @@ final class SingleSiteSimulation {
       SimRandom random,
       BugSelection bugs,
       @Nullable List<String> trace,
-      DecisionListener listener) {
+      DecisionListener listener,
+      boolean selective) {
+    this.selective = selective;
     this.listener = listener;
     this.random = random;
     this.bugs = bugs;
@@ -173,7 +176,7 @@ final class SingleSiteSimulation {
     List<String> trace = new ArrayList<>();
     SingleSiteSimulation world =
         new SingleSiteSimulation(
-            new SimRandom(seed), plan.bugs(), tracing ? trace : null, listener);
+            new SimRandom(seed), plan.bugs(), tracing ? trace : null, listener, plan.selective());
     world.startProcess();
     world.advance(15_000 * MS);
     long endNanos = world.nowNanos + plan.minutes() * 60_000L * MS;
@@ -272,6 +275,9 @@ final class SingleSiteSimulation {
             Map.of(SERVICE, restorePoolState()),
             Map.of(),
             nowNanos);
+    if (selective) {
+      controller.forceSelectiveEvaluation();
+    }
     log("MPP starts with " + pool.addresses());
     dispatch(new SiteEvent.LeaseStoreRestored(leaseState));
     List.copyOf(persistedContinuity).forEach(this::dispatch);

@@ -56,6 +56,15 @@ final class LeaseSimulationTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1,false", "2,false", "3,false", "3,true", "5,false"})
+  void staysSafeWithSelectiveEvaluation(int sites, boolean localReplicas) {
+    assertSeedsPass(
+        new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas, false, true),
+        FIRST_SEED,
+        SEEDS);
+  }
+
+  @ParameterizedTest
   @CsvSource({"3,231,false", "3,71,true", "2,1335,false", "5,311,true"})
   void takeoverDelayedByLargeTransactionYieldsSafely(int sites, long seed, boolean localReplicas) {
     var plan = new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas);

@@ -11,6 +11,7 @@ import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.wire.Caller;
 import dev.mpp.node.wire.DeliveryState;
 import dev.mpp.node.wire.GrpcTransport;
+import dev.mpp.node.wire.PoolViewCache;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.ConfigurationReply;
 import dev.mpp.proto.v1.ConfigurationRequest;
@@ -155,6 +156,8 @@ public final class PeerExchange implements AutoCloseable {
   private final Set<ExchangeStream> inbound = new LinkedHashSet<>();
   private final SequencedSet<String> warned = new LinkedHashSet<>();
   private @Nullable SiteView encodedView;
+
+  private final PoolViewCache viewEncoder = new PoolViewCache();
   private @Nullable PeerMessage viewMessage;
   private long lastTickNanos;
   private long lastFlushNanos;
@@ -589,12 +592,7 @@ public final class PeerExchange implements AutoCloseable {
       SiteView view = latestView.get();
       if (view != null && view != encodedView) {
         encodedView = view;
-        var next = ViewCodec.encode(view);
-        var shared =
-            viewMessage == null
-                ? next
-                : ViewDeltaCodec.reuseUnchangedPools(viewMessage.getView(), next);
-        viewMessage = PeerMessage.newBuilder().setView(shared).build();
+        viewMessage = PeerMessage.newBuilder().setView(viewEncoder.encode(view)).build();
       }
       return viewMessage;
     }
@@ -663,6 +661,10 @@ public final class PeerExchange implements AutoCloseable {
     private String incarnation = "";
     private String viewIncarnation = "";
     private long viewSequence;
+
+    /** Shared by both streams, because each of them carries every change. */
+    private final PoolViewCache viewDecoder = new PoolViewCache();
+
     private boolean up;
     private long reportedRttMicros = NO_RTT;
 
@@ -770,7 +772,7 @@ public final class PeerExchange implements AutoCloseable {
       }
       Optional<SiteView> view;
       try {
-        view = stream.deltaDecoder.reconstruct(ViewCodec.decode(received), received.getPartial());
+        view = stream.deltaDecoder.reconstruct(viewDecoder.decode(received), received.getPartial());
       } catch (IllegalArgumentException e) {
         stream.deltaDecoder.reset();
         warnOnce("peer " + site + ": its view is malformed and was ignored: " + e.getMessage());

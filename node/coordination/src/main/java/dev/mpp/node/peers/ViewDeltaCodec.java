@@ -48,24 +48,6 @@ final class ViewDeltaCodec {
   }
 
   /**
-   * Returns an equal view that reuses the unchanged pool objects of {@code before}, so that later
-   * comparisons are by identity.
-   */
-  static SiteView reuseUnchangedPools(SiteView before, SiteView view) {
-    int count = view.getPoolsCount();
-    if (count < MIN_POOLS_FOR_DELTA || before.getPoolsCount() != count) {
-      return view;
-    }
-    SiteView.Builder shared = view.toBuilder();
-    for (int i = 0; i < count; i++) {
-      if (before.getPools(i).equals(view.getPools(i))) {
-        shared.setPools(i, before.getPools(i));
-      }
-    }
-    return shared.build();
-  }
-
-  /**
    * Applies the stream's next view.
    *
    * @param partial whether the view is a delta

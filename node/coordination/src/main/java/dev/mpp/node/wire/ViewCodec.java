@@ -51,6 +51,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -111,6 +112,11 @@ public final class ViewCodec {
   private ViewCodec() {}
 
   public static dev.mpp.proto.v1.SiteView encode(SiteView view) {
+    return encode(view, ViewCodec::encode);
+  }
+
+  static dev.mpp.proto.v1.SiteView encode(
+      SiteView view, Function<PoolView, dev.mpp.proto.v1.PoolView> poolEncoder) {
     var builder =
         dev.mpp.proto.v1.SiteView.newBuilder()
             .setSite(view.site().name())
@@ -134,7 +140,7 @@ public final class ViewCodec {
           .setLastWallMillis(checkpoint.lastWallMillis())
           .setMessage(checkpoint.message());
     }
-    view.pools().forEach(pool -> builder.addPools(encode(pool)));
+    view.pools().forEach(pool -> builder.addPools(poolEncoder.apply(pool)));
     TrafficCodec.encode(view.traffic(), builder);
     for (LinkView l : view.links()) {
       var link = builder.addLinksBuilder().setPeer(l.peer().name()).setUp(l.up());
@@ -167,6 +173,11 @@ public final class ViewCodec {
    * @throws IllegalArgumentException if a name, an address or a GTID set is malformed
    */
   public static SiteView decode(dev.mpp.proto.v1.SiteView view) {
+    return decode(view, ViewCodec::decode);
+  }
+
+  static SiteView decode(
+      dev.mpp.proto.v1.SiteView view, Function<dev.mpp.proto.v1.PoolView, PoolView> poolDecoder) {
     var r = view.getLeaseStore();
     LeaseStoreReplicaView replica =
         new LeaseStoreReplicaView(
@@ -180,7 +191,7 @@ public final class ViewCodec {
         view.getConfigHash(),
         REACH.decode(view.getReach()),
         view.getCheckpointsList().stream().map(ViewCodec::decode).toList(),
-        view.getPoolsList().stream().map(ViewCodec::decode).toList(),
+        view.getPoolsList().stream().map(poolDecoder).toList(),
         view.getLinksList().stream().map(ViewCodec::decode).toList(),
         view.getRolesList().stream()
             .map(o -> new SiteView.RoleView(new ServiceName(o.getService()), o.getEpoch()))
@@ -247,7 +258,7 @@ public final class ViewCodec {
         checkpoint.getConsecutiveSuccesses());
   }
 
-  private static dev.mpp.proto.v1.PoolView encode(PoolView pool) {
+  static dev.mpp.proto.v1.PoolView encode(PoolView pool) {
     var builder =
         dev.mpp.proto.v1.PoolView.newBuilder()
             .setService(pool.service().name())
@@ -284,7 +295,7 @@ public final class ViewCodec {
     return builder.build();
   }
 
-  private static PoolView decode(dev.mpp.proto.v1.PoolView pool) {
+  static PoolView decode(dev.mpp.proto.v1.PoolView pool) {
     return new PoolView(
         new ServiceName(pool.getService()),
         pool.getName(),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.node.wire.PoolViewCache;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.Hello;
 import dev.mpp.proto.v1.PeerMessage;
@@ -64,6 +65,8 @@ final class ViewDeltaCodecTest {
       SiteView fullView = view(0, reasons);
       Sender sender = Sender.to(fullView);
       ViewDeltaCodec reader = new ViewDeltaCodec();
+      PoolViewCache encoder = new PoolViewCache();
+      PoolViewCache decoder = new PoolViewCache();
       int read = 0;
       for (int i = 1; i <= 300; i++) {
         if (random.nextInt(50) == 0) {
@@ -72,15 +75,15 @@ final class ViewDeltaCodecTest {
         for (int change = random.nextInt(4); change > 0 && !reasons.isEmpty(); change--) {
           reasons.set(random.nextInt(reasons.size()), "changed in " + random.nextInt(5));
         }
-        SiteView before = fullView;
-        fullView = ViewDeltaCodec.reuseUnchangedPools(before, view(i, reasons));
+        fullView = encoder.encode(ViewCodec.decode(view(i, reasons)));
+        assertEquals(ViewCodec.decode(view(i, reasons)), ViewCodec.decode(fullView));
         // Views are skipped while the transport is busy.
         sender.call.ready = random.nextInt(3) > 0;
         sender.send(fullView);
         List<SiteView> sent = sender.sent();
         for (; read < sent.size(); read++) {
           SiteView message = sent.get(read);
-          var reconstructed = reader.reconstruct(ViewCodec.decode(message), message.getPartial());
+          var reconstructed = reader.reconstruct(decoder.decode(message), message.getPartial());
           if (read == sent.size() - 1 && message.getSequence() == i) {
             assertEquals(
                 Optional.of(ViewCodec.decode(fullView)), reconstructed, "seed " + seed + ", " + i);

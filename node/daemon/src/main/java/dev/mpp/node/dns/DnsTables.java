@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.xbill.DNS.Type;
 
 /**
@@ -187,18 +186,86 @@ public final class DnsTables {
    *     #validateStaticRecords} detects this in advance
    */
   public AnswerTable buildAnswerTable(NodeSnapshot snapshot) {
-    ZoneBuilder zone = newZoneBuilder(snapshot);
+    return AnswerTable.builder()
+        .zone(buildLiveZone(serial(snapshot), selectAnswers(snapshot)))
+        .build();
+  }
+
+  /** Decides how to answer for each service in the zone. */
+  List<ServiceAnswers> selectAnswers(NodeSnapshot snapshot) {
     ReadOnlySites readSites = ReadOnlySites.of(snapshot, settings.maxLagSeconds());
-    Set<String> services = serviceNames(snapshot);
-    for (Service s : snapshot.services()) {
-      if (isInZone(s.name().name())) {
-        addServiceRecords(zone, s, snapshot, services);
-        addSiteRecords(zone, s, services);
-        readOnlyName(s, services)
-            .ifPresent(name -> addReadOnlyRecords(zone, name, s, snapshot, readSites, services));
-      }
+    return snapshot.services().stream()
+        .filter(s -> isInZone(s.name().name()))
+        .map(s -> selectAnswers(s, snapshot, readSites))
+        .toList();
+  }
+
+  private ServiceAnswers selectAnswers(Service s, NodeSnapshot snapshot, ReadOnlySites readSites) {
+    Optional<NodeSnapshot.Route> route =
+        snapshot
+            .findRoute(s, settings.leaseNanos())
+            // The site is alive, since it renews its lease. Its own name servers know the ACTIVE
+            // server.
+            .filter(v -> !v.serverReportStale() || settings.stale() == StalePolicy.LAST_KNOWN);
+    List<SiteId> writerSites = new ArrayList<>();
+    if (route.isPresent()) {
+      writerSites.add(route.get().siteAddress().site());
+      snapshot.additionalWriterSites(s).forEach(site -> writerSites.add(site.site()));
     }
-    return AnswerTable.builder().zone(finishZone(zone)).build();
+    List<ServiceAnswers.Reader> readers =
+        snapshot.leaseStoreFreshAtNanos() == Long.MIN_VALUE
+            ? List.of()
+            : readSites.eligibleReaders(s);
+    // Reads need no lease, but an isolated site's peer views are as old as its lease state.
+    long staleAfterNanos = snapshot.leaseStoreFreshAtNanos() + settings.leaseNanos();
+    boolean confirmed = route.isPresent() && route.get().activeConfirmed();
+    return new ServiceAnswers(
+        new ServiceAnswers.Content(
+            s.name(), s.addresses(), s.entry().epoch(), confirmed, writerSites, readers),
+        route.map(
+            v -> new AnswerTtl.Lease(v.leaseEndNanos(), v.staleAfterNanos(), settings.stale())),
+        readers.isEmpty()
+            ? Optional.empty()
+            : Optional.of(new AnswerTtl.Lease(staleAfterNanos, staleAfterNanos, settings.stale())));
+  }
+
+  /**
+   * Encodes the answers. Takes no snapshot, so that {@link AnswerTableCache} can compare all
+   * inputs.
+   */
+  Zone buildLiveZone(long serial, List<ServiceAnswers> answers) {
+    ZoneBuilder zone = newZoneBuilder(serial);
+    Set<String> services = serviceNames(answers);
+    for (ServiceAnswers answer : answers) {
+      ServiceAnswers.Content content = answer.content();
+      addServiceRecords(zone, answer, services);
+      addSiteRecords(zone, content.name(), content.sites(), services);
+      readOnlyName(content.name(), content.sites(), services)
+          .ifPresent(name -> addReadOnlyRecords(zone, name, answer, services));
+    }
+    return finishZone(zone);
+  }
+
+  /** The names to which the writer and reader deadlines of a service apply. */
+  record LiveNames(List<DnsName> writer, List<DnsName> reader) {}
+
+  /** Returns the live names of each service, in the order of the answers. */
+  List<LiveNames> liveNames(List<ServiceAnswers> answers) {
+    Set<String> services = serviceNames(answers);
+    return answers.stream()
+        .map(ServiceAnswers::content)
+        .map(
+            content ->
+                new LiveNames(
+                    withSrvName(content.name() + "."),
+                    readOnlyName(content.name(), content.sites(), services)
+                        .map(DnsTables::withSrvName)
+                        .orElse(List.of())))
+        .toList();
+  }
+
+  private static List<DnsName> withSrvName(String owner) {
+    return List.of(DnsName.of(owner), DnsName.of(SRV_PREFIX + owner));
   }
 
   /**
@@ -221,12 +288,12 @@ public final class DnsTables {
    * @throws IllegalArgumentException as for {@link #buildAnswerTable}
    */
   Zone buildTransferZone(NodeSnapshot snapshot) {
-    ZoneBuilder zone = newZoneBuilder(snapshot);
+    ZoneBuilder zone = newZoneBuilder(serial(snapshot));
     Set<String> services = serviceNames(snapshot);
     for (Service s : snapshot.services()) {
       if (isInZone(s.name().name())) {
         s.entry().publishedSite().ifPresent(site -> addTransferRecords(zone, s, site, services));
-        addSiteRecords(zone, s, services);
+        addSiteRecords(zone, s.name(), s.addresses(), services);
       }
     }
     return finishZone(zone);
@@ -256,15 +323,21 @@ public final class DnsTables {
         new StableNames(s.name(), s.addressAt(site), services).srvRecords().toArray(Rdata[]::new);
     zone.records(SRV_PREFIX + owner, ttl, targets);
     if (stateReaders.isEmpty()) {
-      zone.records(owner, ttl, stateTxt(s, serving, site));
+      zone.records(owner, ttl, stateTxt(s.entry().epoch(), serving, site));
     } else if (signer.isPresent()) {
       zone.records(owner, ttl, WITHHELD_TXT);
     }
-    Optional<String> readOnly = readOnlyName(s, services);
+    Optional<String> readOnly = readOnlyName(s.name(), s.addresses(), services);
     if (readOnly.isPresent()) {
       zone.records(readOnly.get(), ttl, addresses);
       zone.records(SRV_PREFIX + readOnly.get(), ttl, targets);
     }
+  }
+
+  private static Set<String> serviceNames(List<ServiceAnswers> answers) {
+    return answers.stream()
+        .map(answer -> answer.content().name().name())
+        .collect(Collectors.toSet());
   }
 
   private static Set<String> serviceNames(NodeSnapshot snapshot) {
@@ -345,13 +418,13 @@ public final class DnsTables {
   }
 
   /** Starts a zone with only its SOA, NS and glue records. */
-  private ZoneBuilder newZoneBuilder(NodeSnapshot snapshot) {
+  private ZoneBuilder newZoneBuilder(long serial) {
     long expire = settings.secondaries().map(Secondaries::expireSeconds).orElse(3600L);
     Rdata soa =
         Rdata.soa(
             DnsName.of(settings.nameServers().getFirst().name() + "."),
             DnsName.of(settings.contact() + "."),
-            serial(snapshot),
+            serial,
             // Refresh often enough that a lost NOTIFY does not lead to expiry.
             Math.clamp(expire / 6, 1, 60),
             Math.clamp(expire / 12, 1, 15),
@@ -420,53 +493,39 @@ public final class DnsTables {
         .anyMatch(a -> !a.servers().isEmpty());
   }
 
-  private void addServiceRecords(
-      ZoneBuilder zone, Service s, NodeSnapshot snapshot, Set<String> services) {
-    String owner = s.name().name() + ".";
-    Optional<NodeSnapshot.Route> serving =
-        snapshot
-            .findRoute(s, settings.leaseNanos())
-            // The site is alive, since it renews its lease. Its own name servers know the ACTIVE
-            // server.
-            .filter(v -> !v.serverReportStale() || settings.stale() == StalePolicy.LAST_KNOWN);
-    if (serving.isEmpty()) {
+  private void addServiceRecords(ZoneBuilder zone, ServiceAnswers answer, Set<String> services) {
+    ServiceAnswers.Content content = answer.content();
+    String owner = content.name() + ".";
+    if (answer.writerDeadlines().isEmpty()) {
       zone.unknown(owner, settings.stale());
       zone.unknown(SRV_PREFIX + owner, settings.stale());
       return;
     }
-    NodeSnapshot.Route v = serving.get();
-    SiteId site = v.siteAddress().site();
-    AnswerTtl live = new AnswerTtl.Lease(v.leaseEndNanos(), v.staleAfterNanos(), settings.stale());
-    List<SiteAddress> writerSites =
-        Stream.concat(Stream.of(v.siteAddress()), snapshot.additionalWriterSites(s).stream())
-            .toList();
+    AnswerTtl live = answer.writerDeadlines().get();
+    for (SiteId site : content.writerSites()) {
+      SiteAddress address = content.addressAt(site);
+      zone.live(
+          owner, settings.ttl(), live, address.addresses().stream().map(Rdata::address).toList());
+      zone.live(
+          SRV_PREFIX + owner,
+          settings.ttl(),
+          live,
+          new StableNames(content.name(), address, services).srvRecords());
+    }
     zone.live(
         owner,
         settings.ttl(),
         live,
-        writerSites.stream()
-            .flatMap(a -> a.addresses().stream())
-            .distinct()
-            .map(Rdata::address)
-            .toList());
-    zone.live(owner, settings.ttl(), live, stateTxt(s, v.activeConfirmed(), site));
+        stateTxt(content.epoch(), content.activeConfirmed(), content.writerSites().getFirst()));
     stateReaders.ifPresent(networks -> zone.restrictReaders(owner, Type.TXT, networks));
-    zone.live(
-        SRV_PREFIX + owner,
-        settings.ttl(),
-        live,
-        writerSites.stream()
-            .flatMap(a -> new StableNames(s.name(), a, services).srvRecords().stream())
-            .toList());
   }
 
   /**
    * Builds the TXT data with the lease epoch and, if the site is serving, its name as the ACTIVE
    * site.
    */
-  private static Rdata stateTxt(Service s, boolean siteIsServing, SiteId site) {
-    return Rdata.txt(
-        "epoch=" + s.entry().epoch() + " active=" + (siteIsServing ? site.name() : "none"));
+  private static Rdata stateTxt(long epoch, boolean siteIsServing, SiteId site) {
+    return Rdata.txt("epoch=" + epoch + " active=" + (siteIsServing ? site.name() : "none"));
   }
 
   private static List<Rdata> addressRecords(Service s, SiteId site) {
@@ -478,9 +537,10 @@ public final class DnsTables {
   }
 
   /** Adds the address records of the service's {@link StableNames}. */
-  private void addSiteRecords(ZoneBuilder zone, Service s, Set<String> services) {
-    for (SiteAddress site : s.addresses()) {
-      for (var name : new StableNames(s.name(), site, services).addressesByName().entrySet()) {
+  private void addSiteRecords(
+      ZoneBuilder zone, ServiceName service, List<SiteAddress> sites, Set<String> services) {
+    for (SiteAddress site : sites) {
+      for (var name : new StableNames(service, site, services).addressesByName().entrySet()) {
         Rdata[] addresses = name.getValue().stream().map(Rdata::address).toArray(Rdata[]::new);
         zone.records(name.getKey(), STATIC_TTL, addresses);
       }
@@ -491,47 +551,39 @@ public final class DnsTables {
    * Returns the read-only name with a trailing dot, or empty if it collides with a service or site
    * name.
    */
-  private Optional<String> readOnlyName(Service s, Set<String> services) {
+  private Optional<String> readOnlyName(
+      ServiceName service, List<SiteAddress> sites, Set<String> services) {
     String label = settings.readOnlyLabel();
-    String name = label + "." + s.name().name();
-    boolean site = s.addresses().stream().anyMatch(a -> a.site().name().equals(label));
+    String name = label + "." + service;
+    boolean site = sites.stream().anyMatch(a -> a.site().name().equals(label));
     return site || services.contains(name) ? Optional.empty() : Optional.of(name + ".");
   }
 
-  /**
-   * Adds the read-only name. Reads need no lease, but use the same staleness limit: an isolated
-   * site's peer views are as old as its lease state.
-   */
   private void addReadOnlyRecords(
-      ZoneBuilder zone,
-      String owner,
-      Service s,
-      NodeSnapshot snapshot,
-      ReadOnlySites readSites,
-      Set<String> services) {
+      ZoneBuilder zone, String owner, ServiceAnswers answer, Set<String> services) {
     Map<SiteId, List<Rdata>> sites = new LinkedHashMap<>();
     Set<Rdata> targets = new LinkedHashSet<>();
-    for (SiteId id : readSites.eligibleSites(s)) {
-      SiteAddress siteAddress = s.addressAt(id);
-      StableNames names = new StableNames(s.name(), siteAddress, services);
+    for (ServiceAnswers.Reader reader : answer.content().readers()) {
+      SiteId id = reader.site();
+      SiteAddress siteAddress = answer.content().addressAt(id);
+      StableNames names = new StableNames(answer.content().name(), siteAddress, services);
       if (siteAddress.servers().isEmpty()) {
-        sites.put(id, addressRecords(s, id));
+        sites.put(id, siteAddress.addresses().stream().map(Rdata::address).toList());
         targets.addAll(names.srvRecords());
       } else {
-        List<ServerAddress> servers = readSites.eligibleServers(s, siteAddress);
+        List<ServerAddress> servers = reader.servers();
         sites.put(id, servers.stream().map(n -> Rdata.address(n.host())).distinct().toList());
         // The site's name would also include ineligible servers.
         servers.forEach(n -> targets.add(names.srvRecord(n)));
       }
     }
     List<Rdata> all = sites.values().stream().flatMap(List::stream).distinct().toList();
-    if (all.isEmpty() || snapshot.leaseStoreFreshAtNanos() == Long.MIN_VALUE) {
+    if (all.isEmpty()) {
       zone.unknown(owner, settings.stale());
       zone.unknown(SRV_PREFIX + owner, settings.stale());
       return;
     }
-    long staleAfter = snapshot.leaseStoreFreshAtNanos() + settings.leaseNanos();
-    AnswerTtl live = new AnswerTtl.Lease(staleAfter, staleAfter, settings.stale());
+    AnswerTtl live = answer.readerDeadlines().orElseThrow();
     zone.live(owner, settings.ttl(), live, all);
     zone.preferNearby(owner, proximityRules(sites));
     zone.live(SRV_PREFIX + owner, settings.ttl(), live, List.copyOf(targets));
@@ -589,17 +641,19 @@ public final class DnsTables {
     }
 
     /** Returns the eligible sites in configuration order. */
-    List<SiteId> eligibleSites(Service service) {
+    List<ServiceAnswers.Reader> eligibleReaders(Service service) {
       LeaseEntry entry = service.entry();
       boolean serving = entry.serving() || entry.settings().hasMode(ManagementState.Mode.OBSERVED);
-      List<SiteId> eligible = new ArrayList<>();
+      List<ServiceAnswers.Reader> eligible = new ArrayList<>();
       for (SiteAddress a : service.addresses()) {
         boolean siteIsServing = serving && entry.publishedSite().equals(Optional.of(a.site()));
         PoolView pool = pools.getOrDefault(a.site(), Map.of()).get(service.name());
         if (pool != null
             && !sitesInMaintenance.contains(a.site())
             && canServeReads(pool, siteIsServing)) {
-          eligible.add(a.site());
+          eligible.add(
+              new ServiceAnswers.Reader(
+                  a.site(), a.servers().isEmpty() ? List.of() : eligibleServers(service, a)));
         }
       }
       return eligible;

@@ -45,6 +45,15 @@ final class Mailbox<T> {
     put(message, polls);
   }
 
+  boolean hasWaitingPolls() {
+    lock.lock();
+    try {
+      return !polls.messages().isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Adds the message to the given queue, blocking while that queue is full. */
   private void put(T message, Lane<T> lane) throws InterruptedException {
     lock.lockInterruptibly();

@@ -29,6 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,13 +50,12 @@ public final class NodeLoop implements AutoCloseable {
   /** The longest interval between ticks while the loop is idle. */
   private static final long MAX_TICK_NANOS = 250_000_000L;
 
-  /**
-   * After this many events, or {@link #MAX_BATCH_NANOS}, the loop checks whether a tick or snapshot
-   * is due.
-   */
-  private static final int MAX_BATCH_SIZE = 64;
+  /** After handling events for this long, the loop checks whether a tick or snapshot is due. */
+  private static final long MIN_BATCH_NANOS = 5_000_000L;
 
-  private static final long MAX_BATCH_NANOS = 5_000_000L;
+  /** Bounds how long a backlog of events delays a tick. */
+  private static final long MAX_BATCH_NANOS = 500_000_000L;
+
   private static final long LEADER_CHECK_NANOS = 200_000_000L;
 
   /**
@@ -63,8 +64,13 @@ public final class NodeLoop implements AutoCloseable {
    */
   private static final long VIEW_INTERVAL_NANOS = 450_000_000L;
 
+  /**
+   * @param taken if present, is counted down when the loop takes the event
+   */
   private record QueuedEvent(
-      SiteEvent event, @Nullable CompletableFuture<List<OperatorResult>> reply) {}
+      SiteEvent event,
+      @Nullable CompletableFuture<List<OperatorResult>> reply,
+      @Nullable CountDownLatch taken) {}
 
   /** Receives the event loop's output. */
   interface Output {
@@ -109,6 +115,7 @@ public final class NodeLoop implements AutoCloseable {
   private final Consumer<Throwable> onFatal;
   private final Mailbox<QueuedEvent> mailbox = new Mailbox<>(MAILBOX_CAPACITY);
   private final SnapshotScheduler snapshotScheduler = new SnapshotScheduler();
+  private final ClaimPacer claimPacer;
   private final List<Runnable> pendingReplies = new ArrayList<>();
   private long firstSnapshotNanos = LeaseClock.NEVER;
   private final Thread thread = Thread.ofPlatform().name("loop").unstarted(this::run);
@@ -123,7 +130,9 @@ public final class NodeLoop implements AutoCloseable {
   private volatile boolean closed;
   private @Nullable SiteView publishedView;
   private @Nullable InstanceHeartbeat lastInstanceHeartbeat;
+  private Map<ServerAddress, Long> skippedPolls = Map.of();
   private long publishedAtNanos;
+  private long lastTickAtNanos;
   private long lastEventSequence;
   private long leaderCheckedAtNanos = LeaseClock.NEVER;
 
@@ -142,6 +151,7 @@ public final class NodeLoop implements AutoCloseable {
       Consumer<Throwable> onFatal) {
     this.controller = controller;
     this.output = output;
+    this.claimPacer = new ClaimPacer(output::perform);
     this.time = time;
     this.services = services;
     this.peers = peers;
@@ -158,7 +168,28 @@ public final class NodeLoop implements AutoCloseable {
     if (event instanceof SiteEvent.PeerViewReceived(SiteView view)) {
       latestPeerViews.put(senderKey(view), view);
     }
-    enqueue(new QueuedEvent(event, null));
+    enqueue(new QueuedEvent(event, null, null));
+  }
+
+  /**
+   * Queues an event of a polling thread. If other poll results are waiting, blocks until the loop
+   * takes this event or is closed. Polls thus slow down to the pace of the loop. Otherwise a
+   * backlog could grow until no result is recent enough for a promotion.
+   */
+  public void postFromPoller(SiteEvent event) {
+    if (!mailbox.hasWaitingPolls()) {
+      post(event);
+      return;
+    }
+    CountDownLatch taken = new CountDownLatch(1);
+    enqueue(new QueuedEvent(event, null, taken));
+    try {
+      while (!closed && !taken.await(1, TimeUnit.SECONDS)) {
+        LOG.debug("a poll result is still waiting for the event loop");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /**
@@ -172,7 +203,7 @@ public final class NodeLoop implements AutoCloseable {
   /** Queues an operator command. The future completes with the results after the next snapshot. */
   public CompletableFuture<List<OperatorResult>> submitRequest(SiteEvent event) {
     CompletableFuture<List<OperatorResult>> reply = new CompletableFuture<>();
-    enqueue(new QueuedEvent(event, reply));
+    enqueue(new QueuedEvent(event, reply, null));
     return reply;
   }
 
@@ -249,8 +280,10 @@ public final class NodeLoop implements AutoCloseable {
         QueuedEvent queued =
             mailbox.take(
                 Math.min(nextTickNanos, snapshotScheduler.dueAtNanos(nowNanos)) - nowNanos);
-        long batchStartNanos = time.nanos();
+        long wokenAtNanos = time.nanos();
+        long batchStartNanos = wokenAtNanos;
         if (batchStartNanos - nextTickNanos >= 0) {
+          lastTickAtNanos = wokenAtNanos;
           dispatch(new SiteEvent.Tick());
           // Events get their full batch time, however long the tick took.
           batchStartNanos = time.nanos();
@@ -260,13 +293,15 @@ public final class NodeLoop implements AutoCloseable {
                   batchStartNanos + MIN_TICK_NANOS,
                   Math.min(controller.nextDeadlineNanos(), batchStartNanos + MAX_TICK_NANOS));
         }
+        long tickNanos = batchStartNanos - wokenAtNanos;
         boolean significant = false;
-        for (int i = 0; queued != null; queued = mailbox.take(0)) {
+        for (; queued != null; queued = mailbox.take(0)) {
           significant |= handle(queued);
-          if (++i == MAX_BATCH_SIZE || time.nanos() - batchStartNanos >= MAX_BATCH_NANOS) {
+          if (isBatchOver(batchStartNanos, tickNanos)) {
             break;
           }
         }
+        claimPacer.sendDelayedClaims(queued != null, time.nanos());
         nextTickNanos =
             Math.min(
                 nextTickNanos,
@@ -287,10 +322,28 @@ public final class NodeLoop implements AutoCloseable {
   }
 
   /**
+   * Returns whether to interrupt the handling of queued events. Ticks and snapshots cover all
+   * services, and would crowd out the events when many services fail over at once. A batch
+   * therefore lasts twice as long as they took, unless a fence has become due since the last tick
+   * (R3).
+   *
+   * @param tickNanos the duration of the tick that preceded the batch, or 0
+   */
+  private boolean isBatchOver(long startNanos, long tickNanos) {
+    long nowNanos = time.nanos();
+    long elapsedNanos = nowNanos - startNanos;
+    long overheadNanos = tickNanos + snapshotScheduler.lastDurationNanos();
+    return elapsedNanos >= MIN_BATCH_NANOS
+        && (elapsedNanos >= Math.min(2 * overheadNanos, MAX_BATCH_NANOS)
+            || controller.hasFenceBecomeDue(lastTickAtNanos, nowNanos));
+  }
+
+  /**
    * Handles a queued event and returns whether it may be significant. Routine heartbeats need no
    * early tick.
    */
   private boolean handle(QueuedEvent queued) {
+    Optional.ofNullable(queued.taken()).ifPresent(CountDownLatch::countDown);
     ServiceName polledService = polledService(queued.event());
     if (polledService != null) {
       handlePoll(polledService, queued.event());
@@ -304,6 +357,9 @@ public final class NodeLoop implements AutoCloseable {
         return false;
       }
       event = new SiteEvent.PeerViewReceived(newest);
+    }
+    if (event instanceof SiteEvent.LeaseCommandApplied applied) {
+      claimPacer.onApplied(applied.command(), applied.outcome());
     }
     boolean significant = !isRoutineHeartbeat(event);
     if (significant) {
@@ -326,10 +382,25 @@ public final class NodeLoop implements AutoCloseable {
     }
     PoolState before = controller.pool(service);
     List<OperatorResult> unused = dispatch(event);
-    snapshotScheduler.markProgress();
     if (!sameRoles(before, controller.pool(service))) {
       snapshotScheduler.markUrgent();
+    } else if (!snapshotScheduler.isChangePending() && !isPublished(service)) {
+      snapshotScheduler.markProgress();
     }
+  }
+
+  /**
+   * Returns whether the service's pool is known to have no significant change since the last
+   * published view.
+   */
+  private boolean isPublished(ServiceName service) {
+    SiteView.PoolView published =
+        publishedView == null ? null : publishedView.pool(service).orElse(null);
+    return published != null
+        && controller
+            .managedPoolView(service, time.nanos(), skippedPolls)
+            .filter(current -> ViewChangeDetector.samePool(published, current))
+            .isPresent();
   }
 
   /**
@@ -360,6 +431,7 @@ public final class NodeLoop implements AutoCloseable {
         case SiteCommand.ReplyToOperator a -> results = a.results();
         // This command is not routine, so a snapshot follows.
         case SiteCommand.PublishSnapshot _ -> publishedView = null;
+        case SiteCommand.Propose proposal -> claimPacer.propose(proposal, time.nanos());
         default -> output.perform(command);
       }
     }
@@ -376,7 +448,8 @@ public final class NodeLoop implements AutoCloseable {
   private void takeSnapshot() {
     long nowNanos = time.nanos();
     LeaseStore.Health leaseStoreHealth = output.leaseStoreHealth();
-    SiteView localView = controller.view(nowNanos, output.skippedPolls());
+    skippedPolls = output.skippedPolls();
+    SiteView localView = controller.view(nowNanos, skippedPolls);
     SiteView view =
         localView.withPoolsAndStores(
             localView.pools(),
@@ -418,6 +491,9 @@ public final class NodeLoop implements AutoCloseable {
       }
     }
     snapshotScheduler.recordSnapshot(nowNanos, time.nanos());
+    if (claimPacer.isBusy()) {
+      snapshotScheduler.extendPause();
+    }
   }
 
   private NodeSnapshot.OtherInstance peerInstanceSnapshot(

@@ -177,6 +177,11 @@ public final class RunningNode {
     requireStarted(loop).post(event);
   }
 
+  /** Queues an event of a polling thread, which may block; see {@link NodeLoop#postFromPoller}. */
+  public void postFromPoller(SiteEvent event) {
+    requireStarted(loop).postFromPoller(event);
+  }
+
   /** Queues an operator command. The future completes with its results. */
   public CompletableFuture<List<OperatorResult>> submitRequest(SiteEvent request) {
     return requireStarted(loop).submitRequest(request);

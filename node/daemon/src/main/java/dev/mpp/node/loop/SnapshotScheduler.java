@@ -2,8 +2,8 @@ package dev.mpp.node.loop;
 
 /**
  * Decides when the event loop takes a snapshot. Changes that readers act on, such as a role, state,
- * fence or reply, are published immediately. Positions, lag and timestamps wait for {@link
- * #PROGRESS_INTERVAL_NANOS}, and mere ages for {@link #IDLE_INTERVAL_NANOS}.
+ * fence or reply, are published immediately. Other changes that a poll reveals wait for {@link
+ * #PROGRESS_INTERVAL_NANOS}, and positions, lag and ages for {@link #IDLE_INTERVAL_NANOS}.
  *
  * <p>Each snapshot is followed by a pause of its own duration, so snapshots use at most half of the
  * loop's time. A single slow snapshot is attributed to a busy machine, and its pause is capped at
@@ -13,7 +13,7 @@ package dev.mpp.node.loop;
 final class SnapshotScheduler {
   static final long PROGRESS_INTERVAL_NANOS = 100_000_000L;
 
-  /** The interval while there are only lease renewals and peer heartbeats. */
+  /** The interval while there are only routine polls, lease renewals and peer heartbeats. */
   static final long IDLE_INTERVAL_NANOS = 250_000_000L;
 
   static final long MAX_OUTLIER_PAUSE_NANOS = 20_000_000L;
@@ -34,7 +34,7 @@ final class SnapshotScheduler {
     urgent = true;
   }
 
-  /** Records that a position, lag or similar value has advanced. */
+  /** Records a poll that may have changed more than positions, lag and timestamps. */
   void markProgress() {
     progressed = true;
   }
@@ -59,6 +59,23 @@ final class SnapshotScheduler {
             ? pauseNanos
             : Math.max(
                 progressed ? PROGRESS_INTERVAL_NANOS : IDLE_INTERVAL_NANOS, lastDurationNanos));
+  }
+
+  /** Returns whether a change already requires an early snapshot. */
+  boolean isChangePending() {
+    return urgent || progressed;
+  }
+
+  /**
+   * Lets the next snapshot wait for the idle interval, so that it combines the changes of many
+   * services.
+   */
+  void extendPause() {
+    pauseNanos = Math.max(pauseNanos, IDLE_INTERVAL_NANOS);
+  }
+
+  long lastDurationNanos() {
+    return lastDurationNanos;
   }
 
   void recordSnapshot(long startNanos, long endNanos) {

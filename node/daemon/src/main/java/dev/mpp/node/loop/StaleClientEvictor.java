@@ -17,7 +17,6 @@ import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,8 +87,7 @@ public final class StaleClientEvictor extends PeriodicWorker {
   private final Executor threads;
   private final long startedAtNanos;
 
-  /** Keyed by service and server, with the same keys as the store. */
-  private final Map<String, ServerEviction> evictions = new HashMap<>();
+  private final Map<NodeSnapshot.ServerKey, ServerEviction> evictions = new HashMap<>();
 
   public StaleClientEvictor(
       Supplier<MppConfig> config,
@@ -124,27 +122,21 @@ public final class StaleClientEvictor extends PeriodicWorker {
       return;
     }
     long nowNanos = clock.getAsLong();
-    Map<ServiceName, ServiceConfig> configured = new HashMap<>();
-    config
-        .get()
-        .services()
-        .forEach(serviceConfig -> configured.put(serviceConfig.name(), serviceConfig));
-    Map<ServiceName, List<StandbyReadiness.ActiveServer>> active = activeServersByService(current);
+
     long isolationThresholdNanos = 2 * config.get().lease().duration().toNanos();
     boolean isolated =
         nowNanos - Math.max(startedAtNanos, current.leaseStoreFreshAtNanos())
             > isolationThresholdNanos;
-    for (NodeSnapshot.Service serviceState : current.services()) {
-      ServiceConfig service = configured.get(serviceState.name());
-      if (service != null
+    for (ServiceConfig service : config.get().services()) {
+      NodeSnapshot.Service serviceState = current.findService(service.name()).orElse(null);
+      if (serviceState != null
           && service.roles() instanceof RoleRule.Failover
           && (isolated || serviceState.entry().serving())
           && !current.isObserveOnly(serviceState)) {
         Optional<StandbyReadiness.ActiveServer> writer =
-            active.getOrDefault(serviceState.name(), List.of()).stream()
-                .filter(
-                    server -> serviceState.activeSite(nowNanos).equals(Optional.of(server.site())))
-                .findFirst();
+            serviceState
+                .activeSite(nowNanos)
+                .flatMap(site -> findActiveServer(current, site, service.name()));
         boolean activeElsewhere =
             serviceState
                 .activeSite(nowNanos)
@@ -157,25 +149,16 @@ public final class StaleClientEvictor extends PeriodicWorker {
     }
   }
 
-  /**
-   * Returns the servers that each site reports as ACTIVE. The lease store decides which site
-   * counts.
-   */
-  private static Map<ServiceName, List<StandbyReadiness.ActiveServer>> activeServersByService(
-      NodeSnapshot current) {
-    Map<ServiceName, List<StandbyReadiness.ActiveServer>> active = new HashMap<>();
-    for (SiteView view : current.lastKnownViews()) {
-      for (SiteView.PoolView pool : view.pools()) {
-        for (SiteView.ServerView serverView : pool.servers()) {
-          if (serverView.state() == ServerState.ACTIVE) {
-            active
-                .computeIfAbsent(pool.service(), name -> new ArrayList<>())
-                .add(new StandbyReadiness.ActiveServer(view.site(), serverView.address()));
-          }
-        }
+  /** Returns the server that the site last reported as ACTIVE. */
+  private static Optional<StandbyReadiness.ActiveServer> findActiveServer(
+      NodeSnapshot current, SiteId site, ServiceName service) {
+    for (SiteView.ServerView server :
+        current.lastKnownPool(site, service).map(SiteView.PoolView::servers).orElse(List.of())) {
+      if (server.state() == ServerState.ACTIVE) {
+        return Optional.of(new StandbyReadiness.ActiveServer(site, server.address()));
       }
     }
-    return active;
+    return Optional.empty();
   }
 
   /**
@@ -192,9 +175,10 @@ public final class StaleClientEvictor extends PeriodicWorker {
       long nowNanos) {
     for (ServiceConfig.ServiceSite site : service.sites()) {
       for (ServerAddress server : site.servers()) {
-        String key = "clients " + service.name() + " " + server;
         evictions
-            .computeIfAbsent(key, _ -> new ServerEviction(service.name(), site.site(), server, key))
+            .computeIfAbsent(
+                new NodeSnapshot.ServerKey(site.site(), service.name(), server),
+                key -> new ServerEviction(key.service(), key.site(), key.address()))
             .update(active, epoch, current, nowNanos);
       }
     }
@@ -228,11 +212,11 @@ public final class StaleClientEvictor extends PeriodicWorker {
     private boolean warned;
     private @Nullable CompletableFuture<SessionKillResult> pendingKill;
 
-    ServerEviction(ServiceName service, SiteId site, ServerAddress server, String key) {
+    ServerEviction(ServiceName service, SiteId site, ServerAddress server) {
       this.service = service;
       this.site = site;
       this.server = server;
-      this.key = key;
+      this.key = "clients " + service + " " + server;
       try {
         mayHaveClients = store.get(key).filter(value -> !value.isEmpty()).isPresent();
       } catch (StoreException e) {
@@ -259,12 +243,12 @@ public final class StaleClientEvictor extends PeriodicWorker {
         long epoch,
         NodeSnapshot current,
         long nowNanos) {
-      String writer =
-          active.map(activeServer -> activeServer.server().toString()).orElse(UNKNOWN_WRITER);
-      if (writer.equals(server.toString())) {
+      if (active.isPresent() && active.get().server().equals(server)) {
         setMayHaveClients(true);
         currentWriter = "";
       } else if (mayHaveClients) {
+        String writer =
+            active.map(activeServer -> activeServer.server().toString()).orElse(UNKNOWN_WRITER);
         if (!currentWriter.equals(writer)) {
           currentWriter = writer;
           writerChangedAtNanos = nowNanos;

@@ -63,7 +63,7 @@ final class ViewChangeDetector {
    * Returns whether the pools are equal in the fields that matter for failover decisions.
    * Replication positions count only during a switchover.
    */
-  private static boolean samePool(PoolView a, PoolView b) {
+  static boolean samePool(PoolView a, PoolView b) {
     return a.status() == b.status()
         && a.eligible() == b.eligible()
         && a.phase().equals(b.phase())
@@ -143,7 +143,7 @@ final class ViewChangeDetector {
       return false;
     }
     for (int i = 0; i < a.size(); i++) {
-      if (!equivalent.test(a.get(i), b.get(i))) {
+      if (a.get(i) != b.get(i) && !equivalent.test(a.get(i), b.get(i))) {
         return false;
       }
     }

@@ -98,6 +98,9 @@ final class NotificationPlanner {
     SiteId self = snapshot.localView().site();
     List<List<Notification>> changes = new ArrayList<>();
     for (List<OutageHistory.Outage> outages : outageHistory.recentOutages()) {
+      if (outages.isEmpty()) {
+        continue;
+      }
       // A failover within a site is reported only by that site.
       for (boolean withinSite : new boolean[] {false, true}) {
         changes.add(
@@ -369,6 +372,15 @@ final class NotificationPlanner {
                 observed ->
                     nowNanos - observed.sinceNanos() >= observed.condition().debounce().toNanos())
             .toList();
+  }
+
+  /**
+   * Discards the observed conditions, which become outdated while there is no target to observe
+   * them for.
+   */
+  void forgetConditions() {
+    observedBySubject = Map.of();
+    stableConditions = List.of();
   }
 
   /** Returns the current conditions, omitting those that this site cannot evaluate. */

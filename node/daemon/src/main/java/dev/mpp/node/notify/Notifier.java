@@ -41,7 +41,10 @@ public final class Notifier extends PeriodicWorker {
   private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
   private static final Duration ROUND_INTERVAL = Duration.ofMillis(100);
 
-  /** Roles are checked every round, and all other conditions once in this many rounds. */
+  /**
+   * Roles are checked in every round with a new snapshot, and all other conditions once in this
+   * many rounds.
+   */
   private static final int ROUNDS_PER_FULL_CHECK = 20;
 
   /**
@@ -82,6 +85,9 @@ public final class Notifier extends PeriodicWorker {
 
   /** Confined to the notifier's thread. */
   private int rounds;
+
+  /** The snapshot of the previous round. Confined to the notifier's thread. */
+  private @Nullable NodeSnapshot lastSnapshot;
 
   private volatile Consumer<DeliveryState> peerPublisher = d -> {};
 
@@ -280,7 +286,8 @@ public final class Notifier extends PeriodicWorker {
     long startNanos = dependencies.nanos().getAsLong();
     boolean fullCheck = rounds++ % ROUNDS_PER_FULL_CHECK == 0;
     try {
-      if (snapshot != null) {
+      if (snapshot != null && (fullCheck || snapshot != lastSnapshot)) {
+        lastSnapshot = snapshot;
         planNotifications(snapshot, fullCheck);
       }
     } catch (RuntimeException e) {
@@ -307,9 +314,15 @@ public final class Notifier extends PeriodicWorker {
       if (planner.recordDeploymentStarted(snapshot, nowNanos)) {
         persistAndPublish();
       }
-      planner.observeConditions(snapshot, nowNanos, wallMillis);
     }
     List<NotificationSender> all = senders.all();
+    if (all.isEmpty()) {
+      planner.forgetConditions();
+      return;
+    }
+    if (fullCheck) {
+      planner.observeConditions(snapshot, nowNanos, wallMillis);
+    }
     List<List<Notification>> due =
         planner.dueNotifications(
             all.stream().map(NotificationSender::target).toList(),

@@ -175,7 +175,7 @@ public final class LocalServerRegistry implements AutoCloseable {
                 initialDelay,
                 PollClock.system(),
                 random.split(),
-                node::post));
+                node::postFromPoller));
         servers.put(address, server);
 
         added.add(address);

@@ -89,10 +89,13 @@ public record NodeSnapshot(
    * configuration.
    */
   public boolean isObserveOnly(Service service) {
-    return service.entry().settings().hasMode(ManagementState.Mode.OBSERVED)
-        || localView.pool(service.name()).stream()
-            .flatMap(p -> p.blockers().stream())
-            .anyMatch(g -> g.kind() == PromotionBlocker.Kind.OBSERVED);
+    for (PromotionBlocker blocker :
+        localView.pool(service.name()).map(PoolView::blockers).orElse(List.of())) {
+      if (blocker.kind() == PromotionBlocker.Kind.OBSERVED) {
+        return true;
+      }
+    }
+    return service.entry().settings().hasMode(ManagementState.Mode.OBSERVED);
   }
 
   /** Returns whether a site reports the service as a Galera cluster. */
@@ -164,7 +167,12 @@ public record NodeSnapshot(
 
   /** Returns the peer at a site, or empty for the local site or an unknown site. */
   public Optional<Peer> peer(SiteId site) {
-    return peers.stream().filter(p -> p.site().equals(site)).findFirst();
+    for (Peer peer : peers) {
+      if (peer.site().equals(site)) {
+        return Optional.of(peer);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the local site followed by all peers. */

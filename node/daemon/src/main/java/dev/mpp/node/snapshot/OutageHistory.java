@@ -728,6 +728,9 @@ public final class OutageHistory {
   /** Updates the unverified failover reports with the state of their old ACTIVE servers. */
   private void checkOldServers(NodeSnapshot snapshot, Service service, long nowNanos) {
     Deque<Outage> outages = historyOf(service.name()).outages;
+    if (outages.isEmpty()) {
+      return;
+    }
     List<Outage> checked =
         outages.stream().map(o -> checkOldServer(o, snapshot, service, nowNanos)).toList();
     outages.clear();

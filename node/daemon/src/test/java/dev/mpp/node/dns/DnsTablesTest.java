@@ -16,6 +16,7 @@ import static dev.mpp.node.wire.SiteViews.bare;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseClock;
@@ -64,6 +65,7 @@ final class DnsTablesTest {
   private static final DnsSnapshotFixture REMOTE_ACTIVE = active(SITE2, 7).seenBy(SITE1);
 
   private DnsTables tables = new DnsTables(SETTINGS);
+  private final AnswerTableCache cache = new AnswerTableCache();
   private final QuerySource client = new QuerySource();
 
   private void configure(Object... changes) {
@@ -81,7 +83,7 @@ final class DnsTablesTest {
     question.getHeader().setID(0);
     byte[] query = question.toWire();
     ResponseBuffer out = new ResponseBuffer();
-    AnswerTable table = tables.buildAnswerTable(fixture.snapshot());
+    AnswerTable table = cache.tableFor(tables, fixture.snapshot());
     new AnswerEngine().answer(query, query.length, client, table, nowNanos, Transport.UDP, out);
     Message response = new Message(Arrays.copyOf(out.bytes(), out.length()));
     return response.getSection(Section.ANSWER).stream()
@@ -114,6 +116,21 @@ final class DnsTablesTest {
         queryWriteAddress(REMOTE_ACTIVE, NOW_NANOS + 6 * SECOND_NANOS),
         "the lease state is older than the lease duration");
     assertEquals("NOERROR 2 \"epoch=7 active=site2\"", query(REMOTE_ACTIVE, NAME, Type.TXT));
+  }
+
+  @Test
+  void renewalMovesDeadlinesWithoutEncodingRecordsAgain() throws IOException {
+    long laterNanos = NOW_NANOS + 60 * SECOND_NANOS;
+    DnsSnapshotFixture renewed =
+        REMOTE_ACTIVE.freshAt(laterNanos).leaseEnd(laterNanos + 5 * SECOND_NANOS);
+    assertSame(
+        cache.tableFor(tables, REMOTE_ACTIVE.snapshot()).zones().getFirst().soa(),
+        cache.tableFor(tables, renewed.snapshot()).zones().getFirst().soa());
+    assertEquals("NOERROR 2 203.0.113.2", queryWriteAddress(renewed, laterNanos));
+    assertTrue(query(renewed, laterNanos, "_mysql._tcp." + NAME, Type.SRV).startsWith("NOERROR 2"));
+    assertEquals(
+        "NOERROR 0 203.0.113.2", queryWriteAddress(renewed.leaseEnd(laterNanos), laterNanos));
+    assertEquals("SERVFAIL", queryWriteAddress(REMOTE_ACTIVE, laterNanos));
   }
 
   @Test

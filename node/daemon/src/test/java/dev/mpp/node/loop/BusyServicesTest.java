@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -74,6 +75,24 @@ class BusyServicesTest {
             new SiteEvent.PeerLinkChanged(peer, false, -1),
             FIRST_TICK_NANOS + 10 * NANOS_PER_MILLI);
     assertEquals(dueNanos + 10 * NANOS_PER_MILLI, withPeers.nextDeadlineNanos(), "its end is news");
+  }
+
+  @Test
+  void evaluatesServicesOnlyForViewsThatCanAffectThem() {
+    SiteId peer = new SiteId("w1");
+    SiteController site = fixture.controller(0, peer, new SiteId("w2"));
+    var _ =
+        site.handle(
+            new SiteEvent.PeerViewReceived(SiteViews.bare(peer, "run-1", 1)), FIRST_TICK_NANOS);
+    long dueNanos = site.nextDeadlineNanos();
+    long laterNanos = FIRST_TICK_NANOS + 10 * NANOS_PER_MILLI;
+    var _ =
+        site.handle(new SiteEvent.PeerViewReceived(SiteViews.bare(peer, "run-1", 2)), laterNanos);
+    assertEquals(dueNanos, site.nextDeadlineNanos(), "no pool has changed");
+    var _ =
+        site.handle(new SiteEvent.PeerViewReceived(SiteViews.bare(peer, "run-2", 1)), laterNanos);
+    assertEquals(
+        dueNanos + 10 * NANOS_PER_MILLI, site.nextDeadlineNanos(), "the peer has restarted");
   }
 
   /**
@@ -129,6 +148,30 @@ class BusyServicesTest {
     assertEquals(7, peerState.view().orElseThrow().sequence());
     assertEquals(
         SiteView.ViewId.NONE, peerState.newestViewReceivedBy(peerState.lastContactAtNanos() - 1));
+  }
+
+  @Test
+  void pollerWaitsWhileEarlierResultsAreQueued() {
+    SystemTime time = new SystemTime();
+    var poll =
+        new SiteEvent.PollFailed(
+            LargeSiteFixture.service(0), fixture.address(0), "refused", true, 0);
+    try (var loop =
+        new NodeLoop(
+            fixture.controller(time.nanos()),
+            new NoOpLoopOutput(),
+            time,
+            Map::of,
+            List::of,
+            true,
+            _ -> {})) {
+      loop.postFromPoller(poll);
+      Thread poller = Thread.ofPlatform().start(() -> loop.postFromPoller(poll));
+      Awaitility.await("the poller waits")
+          .until(() -> poller.getState() == Thread.State.TIMED_WAITING);
+      loop.start();
+      Awaitility.await("the poller continues").until(() -> !poller.isAlive());
+    }
   }
 
   /** Ignores all output of the event loop. */

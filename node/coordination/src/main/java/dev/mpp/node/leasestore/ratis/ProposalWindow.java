@@ -84,6 +84,14 @@ final class ProposalWindow {
       case LeaseCommand.ConfirmActive(_, var service, var epoch, var writer) ->
           List.of("confirm", service, epoch, writer);
       case LeaseCommand.Release(_, var service, var epoch) -> List.of("release", service, epoch);
+      case LeaseCommand.SetInSyncSites update ->
+          List.of(
+              "in-sync",
+              update.service(),
+              update.epoch(),
+              update.sites(),
+              update.relayLog(),
+              update.writer());
       default -> command;
     };
   }

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,15 @@ import org.jspecify.annotations.Nullable;
  * of {@code mpp.describe_server}. It uses MPP's own account, changes nothing and takes no locks.
  */
 public final class ServerTraitsReader {
+  private static final Map<String, Boolean> COMPARED_BY_NAME = new ConcurrentHashMap<>();
+
+  /**
+   * With {@link #MAX_NAME_LENGTH}, bounds the memory that a server can occupy with invented names.
+   */
+  private static final int MAX_REMEMBERED_NAMES = 10_000;
+
+  private static final int MAX_NAME_LENGTH = 128;
+
   /** The procedure's row limit. A result of this size is truncated. */
   private static final int MAX_ROWS = 3000;
 
@@ -111,7 +121,7 @@ public final class ServerTraitsReader {
     for (Map<String, String> row : Rows.queryRows(connection, "SHOW GLOBAL VARIABLES")) {
       String name = Rows.text(row, "Variable_name").toLowerCase(Locale.ROOT);
       values.put(name, Rows.text(row, "Value"));
-      if (ServerProfile.isComparedVariable(name)) {
+      if (isComparedVariable(name)) {
         traitsOf(Kind.SETTING).put(name, Rows.text(row, "Value"));
       }
     }
@@ -123,6 +133,13 @@ public final class ServerTraitsReader {
       traitsOf(Kind.MEASURE).put(ServerProfile.DISK, Long.toString(freeDiskBytes));
     }
     return values.getOrDefault("version", "");
+  }
+
+  /** Remembers the rule's result, because every inspection sees the same several hundred names. */
+  private static boolean isComparedVariable(String name) {
+    return COMPARED_BY_NAME.size() < MAX_REMEMBERED_NAMES && name.length() <= MAX_NAME_LENGTH
+        ? COMPARED_BY_NAME.computeIfAbsent(name, ServerProfile::isComparedVariable)
+        : ServerProfile.isComparedVariable(name);
   }
 
   /**

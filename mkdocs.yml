@@ -42,6 +42,7 @@ nav:
       - concepts/publishers.md
       - concepts/failover.md
       - concepts/traffic-drain.md
+      - concepts/failover-timing.md
       - concepts/guarantees.md
       - concepts/security.md
       - concepts/glossary.md
@@ -243,3 +244,4 @@ nav:
           - decisions/0053-galera-routing.md
           - decisions/0056-release-packaging.md
           - decisions/0057-untested-server-versions.md
+          - decisions/0054-fast-crash-detection.md

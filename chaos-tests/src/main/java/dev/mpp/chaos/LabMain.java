@@ -79,7 +79,7 @@ public final class LabMain implements Callable<Integer> {
       paramLabel = "CASE",
       description =
           "Cases from 'mpp chaos list', run in order on one deployment. The names"
-              + " failures, servers and switchover-faults each select a group of cases.")
+              + " failures, firewalls, servers and switchover-faults each select a group of cases.")
   private List<String> names = List.of();
 
   @Option(
@@ -247,6 +247,7 @@ public final class LabMain implements Callable<Integer> {
     printCases(
         "Database server failures (./mpp chaos CASE; group name: failures)",
         ChaosCases.SERVER_FAULTS);
+    printCases("Firewalls (./mpp chaos firewalls)", ChaosCases.FIREWALL_FAULTS);
     printCases("Demo scenarios (./mpp chaos CASE or ./mpp demo --script CASE)", ChaosCases.DEMO);
     printCases(
         "Several servers per site (./mpp chaos CASE; group name: servers)",

@@ -3,6 +3,7 @@ package dev.mpp.chaos.lab;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.check.RunFindings;
 import dev.mpp.chaos.process.LabException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -53,11 +54,25 @@ public record CaseReport(
     }
   }
 
-  /** Upper bounds in milliseconds for a metric's distribution over all runs. */
-  record Target(String metric, long median, long p99) {
+  /**
+   * Upper bounds in milliseconds for a metric's distribution over all runs.
+   *
+   * @param roundTrips the cross-site round trips that the bounds do not include
+   */
+  record Target(String metric, long median, long p99, int roundTrips) {
+    /** Returns the bounds for a deployment with this round-trip time between its sites. */
+    Target withLatency(Duration roundTrip) {
+      long millis = roundTrip.multipliedBy(roundTrips).toMillis();
+      return new Target(metric, median + millis, p99 + millis, 0);
+    }
+
     String text() {
-      return "%s: median at most %d ms, p99 at most %d ms"
-          .formatted(ResultLabels.of(metric), median, p99);
+      return "%s: median at most %d ms, p99 at most %d ms%s"
+          .formatted(
+              ResultLabels.of(metric),
+              median,
+              p99,
+              roundTrips == 0 ? "" : ", each plus " + roundTrips + " x --rtt");
     }
 
     /** Describes the miss; empty if the target is met. */

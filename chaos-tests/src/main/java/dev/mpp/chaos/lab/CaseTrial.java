@@ -313,7 +313,7 @@ final class CaseTrial extends Trial {
         chaosCase.expectedRole == ExpectedRole.TAKEOVER_IF_ACTIVE_HIT
             ? OptionalInt.of(moves ? 1 : 0)
             : chaosCase.maxRoleChanges;
-    boolean flagsCount = !chaosCase.has(Trait.SERVER_FROZEN);
+    boolean flagsCount = !chaosCase.has(Trait.SERVER_FROZEN) && !chaosCase.has(Trait.LOOKS_CRASHED);
     return new Expectation(
         moves, within.filter(_ -> moves), fencedFromNanos, changes, mustStayWritable(), flagsCount);
   }
@@ -332,6 +332,9 @@ final class CaseTrial extends Trial {
       metrics.put("fencedMs", takeover.fencedMs());
       if (chaosCase.has(Trait.SERVER_FROZEN)) {
         metrics.put("returnedReadOnlyMs", takeover.returnedReadOnlyMs());
+      }
+      if (chaosCase.has(Trait.LOOKS_CRASHED)) {
+        takeover.checkFencedWithin(FirewallFaults.READ_ONLY_MILLIS).forEach(this::addViolation);
       }
       if (chaosCase.has(Trait.DEAD_MAN)) {
         takeover.checkFencedWithin(ChaosCases.DEAD_MAN_MILLIS).forEach(this::addViolation);

@@ -76,6 +76,11 @@ public final class ChaosCase implements ListedCase {
     /** The ACTIVE server is frozen and resumes with read_only off, so flags are not checked. */
     SERVER_FROZEN,
     /**
+     * MPP cannot tell the fault from a crash, so read_only stays off until the dead-man switch acts
+     * (ADR 32). The old server must acknowledge nothing meanwhile, but its flag is not compared.
+     */
+    LOOKS_CRASHED,
+    /**
      * MPP cannot log in, so pooled connections stay on the old server until the fault is healed.
      */
     LOCKED_OUT,
@@ -208,7 +213,12 @@ public final class ChaosCase implements ListedCase {
 
   /** Limits the median and 99th percentile of a metric over all runs of a campaign. */
   ChaosCase withTarget(String metric, long median, long p99) {
-    targets.add(new Target(metric, median, p99));
+    return withTarget(metric, median, p99, 0);
+  }
+
+  /** Sets a target that grows with the latency of the given number of cross-site round trips. */
+  ChaosCase withTarget(String metric, long median, long p99, int roundTrips) {
+    targets.add(new Target(metric, median, p99, roundTrips));
     return noteExpectation(targets.getLast().text());
   }
 

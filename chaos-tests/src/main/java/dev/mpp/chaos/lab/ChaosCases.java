@@ -35,6 +35,11 @@ import java.util.stream.Stream;
  * are defined at the end of this class.
  */
 public final class ChaosCases {
+  // Cross-site round trips on the critical path, as counted in docs/concepts/failover-timing.md.
+  private static final int FAILOVER_ROUND_TRIPS = 9;
+  private static final int LOCAL_FAILOVER_ROUND_TRIPS = 4;
+  private static final int SWITCHOVER_ROUND_TRIPS = 20;
+
   /** The time allowed for a takeover that must wait for lease expiry: the lease plus 1.5 s. */
   static final long LEASE_TAKEOVER_MILLIS = 1_000L * LabTopology.LEASE_SECONDS + 1_500;
 
@@ -151,7 +156,7 @@ public final class ChaosCases {
           new ChaosCase("kill-active-mysql", "SIGKILL to the ACTIVE site's mysqld")
               .injecting(s -> s.kill(s.active(), MYSQL))
               .expectTakeover(LEASE_TAKEOVER_MILLIS)
-              .withTarget(CaseTrial.NEW_ACTIVE, 700, 1_500),
+              .withTarget(CaseTrial.NEW_ACTIVE, 700, 1_500, FAILOVER_ROUND_TRIPS),
           new ChaosCase(
                   "freeze-active-node",
                   "SIGSTOP to the ACTIVE site's mpp node; SIGCONT after the failover")
@@ -271,13 +276,16 @@ public final class ChaosCases {
               .expectAlert("commits have been stalled")
               .expectRole(ExpectedRole.KEPT));
 
+  /** Firewalls on the ACTIVE server's host. */
+  public static final List<ChaosCase> FIREWALL_FAULTS = FirewallFaults.CASES;
+
   /** Cases with several servers per site. */
   public static final List<ChaosCase> MULTI_SERVER_FAULTS =
       List.of(
           new ChaosCase("local-failover", "SIGKILL to an ACTIVE server that has a local replica")
               .injecting(s -> s.kill(s.active(), MYSQL))
               .expectRole(ExpectedRole.LOCAL_FAILOVER)
-              .withTarget(CaseTrial.NEW_ACTIVE, 1_200, 3_000),
+              .withTarget(CaseTrial.NEW_ACTIVE, 1_200, 3_000, LOCAL_FAILOVER_ROUND_TRIPS),
           new ChaosCase(
                   "local-failover-frozen",
                   "SIGSTOP to the ACTIVE server; SIGCONT after its local replica is promoted")
@@ -397,9 +405,9 @@ public final class ChaosCases {
               .injecting(RunContext::switchover)
               .with(Trait.NO_ERRANT_TRANSACTIONS)
               .expectTakeover(0)
-              .withTarget(CaseTrial.PAUSE, 1_000, 1_000)
+              .withTarget(CaseTrial.PAUSE, 1_000, 1_000, SWITCHOVER_ROUND_TRIPS)
               // Includes the DNS TTL and killing the sessions on the former ACTIVE server.
-              .withTarget(RunResult.POOLED_PAUSE_METRIC, 3_000, 3_000));
+              .withTarget(RunResult.POOLED_PAUSE_METRIC, 3_000, 3_000, SWITCHOVER_ROUND_TRIPS));
 
   /**
    * The faults of {@code mpp compatibility}. The only time limit is the dead-man switch's, on which
@@ -436,14 +444,21 @@ public final class ChaosCases {
 
   /** Returns all cases that {@code ./mpp chaos} accepts by name. */
   public static List<ChaosCase> all() {
-    return Stream.of(SITE_FAULTS, SERVER_FAULTS, DEMO, MULTI_SERVER_FAULTS, SWITCHOVER_FAULTS)
+    return Stream.of(
+            SITE_FAULTS,
+            SERVER_FAULTS,
+            FIREWALL_FAULTS,
+            DEMO,
+            MULTI_SERVER_FAULTS,
+            SWITCHOVER_FAULTS)
         .flatMap(List::stream)
         .toList();
   }
 
   /**
-   * Looks up cases by label. {@code failures}, {@code servers} and {@code switchover-faults} select
-   * whole groups, but {@code failures} is ignored when other labels are given.
+   * Looks up cases by label. {@code failures}, {@code firewalls}, {@code servers} and {@code
+   * switchover-faults} select whole groups, but {@code failures} is ignored when other labels are
+   * given.
    */
   public static List<ChaosCase> named(List<String> labels) {
     List<ChaosCase> found = new ArrayList<>();
@@ -451,6 +466,7 @@ public final class ChaosCases {
       switch (label) {
         case "failures" -> found.addAll(labels.size() > 1 ? List.of() : SERVER_FAULTS);
         case "switchover-faults" -> found.addAll(SWITCHOVER_FAULTS);
+        case "firewalls" -> found.addAll(FIREWALL_FAULTS);
         case "servers" -> found.addAll(MULTI_SERVER_FAULTS);
         default -> found.add(LabException.requireByLabel("case", all(), ChaosCase::label, label));
       }

@@ -1,6 +1,7 @@
 package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.process.LabException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,12 +35,14 @@ public record ScriptRunner(Deployment lab, ChaosScript script, long firstSeed, b
         break;
       }
     }
+    Duration roundTrip =
+        lab instanceof Lab localLab ? localLab.topology().layout().roundTrip() : Duration.ZERO;
     return new CaseReport(
         script.label(),
         lab.endpoints().version(),
         lab.sites().size(),
         runs,
-        script.targets(),
+        script.targets().stream().map(target -> target.withLatency(roundTrip)).toList(),
         results);
   }
 

@@ -459,7 +459,8 @@ public final class ClusterController {
             shown,
             Optional.empty(),
             isolation.alert(service, "").stream().toList(),
-            LossEvidence.NONE)
+            LossEvidence.NONE,
+            Optional.empty())
         .withCluster(Optional.of(new ClusterView(identity.uuid(), writers)));
   }
 }

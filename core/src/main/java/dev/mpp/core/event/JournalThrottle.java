@@ -49,7 +49,8 @@ public final class JournalThrottle {
           "overlap",
           "switchover",
           "traffic",
-          "adoption");
+          "adoption",
+          "timing");
   private static final Set<String> ROLE_CHANGE_KINDS =
       Set.of(
           "claim release lease-store promotion fence in-sync restart instance observe".split(" "));

@@ -185,6 +185,7 @@ public record SiteSettings(
    *     automatically
    * @param pollIntervalNanos the poll interval of a healthy server
    * @param retryIntervalNanos the poll interval while polls fail
+   * @param fastCrashDetection whether evidence of a crash shortens that interval (ADR 54)
    * @param siteFailback whether the ACTIVE role switches over automatically to the preferred or
    *     highest-priority site once that site has been ready for the whole hold-down
    * @param maxSwitchoverPauseNanos how long this site stays fenced for a switchover before it takes
@@ -211,6 +212,7 @@ public record SiteSettings(
       long holdDownNanos,
       long pollIntervalNanos,
       long retryIntervalNanos,
+      boolean fastCrashDetection,
       boolean siteFailback,
       long maxSwitchoverPauseNanos,
       long switchoverDrainNanos,
@@ -275,6 +277,7 @@ public record SiteSettings(
           options.holdDownNanos,
           options.pollIntervalNanos,
           options.retryIntervalNanos,
+          options.fastCrashDetection,
           options.siteFailback,
           options.maxSwitchoverPauseNanos,
           options.switchoverDrainNanos,
@@ -298,6 +301,7 @@ public record SiteSettings(
     public long holdDownNanos = 60_000_000_000L;
     public long pollIntervalNanos = 1_000_000_000L;
     public long retryIntervalNanos = 250_000_000L;
+    public boolean fastCrashDetection = true;
     public boolean siteFailback;
     public long maxSwitchoverPauseNanos = 3_000_000_000L;
     public long switchoverDrainNanos = 3_000_000_000L;

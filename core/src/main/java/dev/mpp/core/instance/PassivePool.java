@@ -408,7 +408,8 @@ public final class PassivePool {
             source == null ? List.of() : source.blockers(),
             Optional.empty(),
             source == null || outdated ? List.of() : source.alerts(),
-            source == null ? LossEvidence.NONE : source.losses())
+            source == null ? LossEvidence.NONE : source.losses(),
+            Optional.empty())
         .withCluster(
             source != null
                 ? source.cluster()

@@ -156,6 +156,7 @@ public record SiteView(
    * @param assignment the lease holder's current request to a replica
    * @param alerts network problems that affect the service at this site
    * @param losses what past failovers may have lost
+   * @param failoverPhase the site's current part in a failover or switchover, if any
    * @param cluster present if the service is a Galera cluster
    */
   public record PoolView(
@@ -172,6 +173,7 @@ public record SiteView(
       Optional<SemiSyncAssignment> assignment,
       List<NetworkAlert> alerts,
       LossEvidence losses,
+      Optional<FailoverPhase> failoverPhase,
       Optional<ClusterView> cluster) {
     /** Blockers beyond this limit are counted but not listed. */
     public static final int MAX_BLOCKERS = 16;
@@ -208,7 +210,8 @@ public record SiteView(
           blockers,
           assignment,
           List.of(),
-          LossEvidence.NONE);
+          LossEvidence.NONE,
+          Optional.empty());
     }
 
     /** Creates the view of a failover pool. */
@@ -225,7 +228,8 @@ public record SiteView(
         List<PromotionBlocker> blockers,
         Optional<SemiSyncAssignment> assignment,
         List<NetworkAlert> alerts,
-        LossEvidence losses) {
+        LossEvidence losses,
+        Optional<FailoverPhase> failoverPhase) {
       this(
           service,
           name,
@@ -240,6 +244,7 @@ public record SiteView(
           assignment,
           alerts,
           losses,
+          failoverPhase,
           Optional.empty());
     }
 
@@ -258,6 +263,7 @@ public record SiteView(
           assignment,
           alerts,
           losses,
+          failoverPhase,
           newCluster);
     }
 

@@ -16,6 +16,7 @@ import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
 import dev.mpp.core.service.fencing.FencingCoordinator;
+import dev.mpp.core.service.health.CrashDetector;
 import dev.mpp.core.service.health.HoldDownController;
 import dev.mpp.core.service.health.PollResultHandler;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
@@ -24,6 +25,7 @@ import dev.mpp.core.service.lifecycle.UnmanageController;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.network.SplitBrainTracker;
+import dev.mpp.core.service.operator.FailoverPhaseReporter;
 import dev.mpp.core.service.operator.ForcedTakeoverHandler;
 import dev.mpp.core.service.operator.ServiceRequestHandler;
 import dev.mpp.core.service.operator.ServiceViewBuilder;
@@ -93,6 +95,7 @@ final class ServiceComponents {
   final FencingCoordinator fencing;
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
+  final CrashDetector crashDetector;
   final RoleDecider roleDecider;
   final TrafficDrain trafficDrain;
   final LocalSwitchoverController localSwitchover;
@@ -322,6 +325,8 @@ final class ServiceComponents {
             candidates,
             poolDriver,
             fencing);
+    crashDetector =
+        new CrashDetector(topology, lease, journal, localPool, directory, inSyncController);
     roleDecider =
         new RoleDecider(
             topology,
@@ -367,6 +372,7 @@ final class ServiceComponents {
             trafficDrain);
     viewBuilder =
         new ServiceViewBuilder(
+            new FailoverPhaseReporter(lease, ownership, localPool, promotionState, trafficDrain),
             topology,
             lease,
             persistentStates.overrides,

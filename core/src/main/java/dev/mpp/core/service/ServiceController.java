@@ -359,6 +359,7 @@ public final class ServiceController {
         step);
     components.switchoverController.startAutomaticSwitchoverIfDue(
         components.ownership.isServingStably(step.nowNanos()), step);
+    components.crashDetector.update(step);
     components.pollHandler.pollQuicklyIfAwaited(step);
     components.replication.reconcile(step);
     components.holdDown.recoverProvenServers(step);

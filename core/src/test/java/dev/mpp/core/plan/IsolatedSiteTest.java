@@ -108,7 +108,8 @@ final class IsolatedSiteTest extends ControllerFixture {
             List.of(),
             Optional.empty(),
             alertsOfB,
-            LossEvidence.NONE);
+            LossEvidence.NONE,
+            Optional.empty());
     var checkpoint =
         new SiteView.CheckpointView(
             EXTERNAL,

@@ -51,6 +51,7 @@ import dev.mpp.node.wiring.AutoRejoinWorker;
 import dev.mpp.node.wiring.CertificateMonitor;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.ExternalReplicaMonitor;
+import dev.mpp.node.wiring.FailoverMetrics;
 import dev.mpp.node.wiring.PeerConfigTracker;
 import dev.mpp.node.wiring.PeerSiteProber;
 import dev.mpp.node.wiring.ReadinessRefresher;
@@ -268,16 +269,23 @@ final class NodeProcess implements AutoCloseable {
             servers::openRemote,
             persistence);
     commandExecutor = registerForClose(executor);
-    FailoverTimingRecorder timingRecorder = new FailoverTimingRecorder(time::wallMillis);
+    FailoverMetrics failoverMetrics = new FailoverMetrics();
+    FailoverTimingRecorder timingRecorder =
+        new FailoverTimingRecorder(
+            time::wallMillis,
+            timeline -> {
+              failoverMetrics.observe(timeline);
+              node.journal(timeline.toJournalEntry());
+            });
     ServerHistory history = new ServerHistory();
     Optional<InstanceGroup> instanceGroup = config.peerInstance().map(peers::createInstanceGroup);
     Consumer<NodeSnapshot> snapshotListeners =
         next -> {
-          timingRecorder.onSnapshot(next);
           history.onSnapshot(next);
           modes.onSnapshot(next);
 
           dns.ifPresent(d -> d.onSnapshot(next));
+          timingRecorder.onSnapshot(next);
         };
     Consumer<InstanceHeartbeat> heartbeatSender =
         state -> instanceGroup.ifPresent(t -> t.publish(state));
@@ -312,7 +320,7 @@ final class NodeProcess implements AutoCloseable {
                     new CertificateMonitor(s, time, node::journal, rejected::flushExpiredWindows))
                 .start());
 
-    List<MetricSamples.Source> metricSources = new ArrayList<>(List.of(rejected));
+    List<MetricSamples.Source> metricSources = new ArrayList<>(List.of(rejected, failoverMetrics));
     metricSources.add(samples -> serverProfiles.collectMetrics(node.requireSnapshot(), samples));
     dns.ifPresent(d -> metricSources.add(d::collectMetrics));
     Publishers publishers = registerForClose(new Publishers(node));

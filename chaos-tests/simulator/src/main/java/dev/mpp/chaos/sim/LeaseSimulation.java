@@ -57,6 +57,7 @@ public final class LeaseSimulation {
    * @param localReplicas whether sites have several servers even under {@code rpo: zero}
    * @param routers whether routers take part in switchovers, which are then frequent
    * @param selective whether the nodes evaluate services selectively, as they do with many services
+   * @param fastCrashDetection the value of {@code poll.fast-crash-detection}
    */
   public record Plan(
       int sites,
@@ -64,9 +65,10 @@ public final class LeaseSimulation {
       BugSelection bugs,
       boolean localReplicas,
       boolean routers,
-      boolean selective) {
+      boolean selective,
+      boolean fastCrashDetection) {
     public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas, boolean routers) {
-      this(sites, minutes, bugs, localReplicas, routers, false);
+      this(sites, minutes, bugs, localReplicas, routers, false, true);
     }
 
     public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas) {
@@ -75,6 +77,11 @@ public final class LeaseSimulation {
 
     public Plan(int sites, int minutes, BugSelection bugs) {
       this(sites, minutes, bugs, false);
+    }
+
+    /** Returns this plan with {@code poll.fast-crash-detection} off. */
+    public Plan withoutFastCrashDetection() {
+      return new Plan(sites, minutes, bugs, localReplicas, routers, selective, false);
     }
   }
 
@@ -155,7 +162,8 @@ public final class LeaseSimulation {
             skipIdleSteps,
             listener,
             independentPath,
-            plan.selective());
+            plan.selective(),
+            plan.fastCrashDetection());
     if (plan.routers()) {
       world.routers = new SimRouters(world, new SimOperator(world));
     }

@@ -114,7 +114,8 @@ final class SimBugInjector {
                         p.blockers(),
                         p.assignment(),
                         p.alerts().stream().filter(alert -> alert.kind() != kind).toList(),
-                        p.losses()))
+                        p.losses(),
+                        p.failoverPhase()))
             .toList();
     return SimSite.copyView(view, view.checkpoints(), pools, view.links());
   }

@@ -60,6 +60,9 @@ final class SimServer {
   /** A firewall answers every MPP node with a TCP reset; clients and replicas are not affected. */
   boolean rejectsMpp;
 
+  /** A firewall resets the connections of replicas. */
+  boolean rejectsReplicas;
+
   boolean up = true;
   boolean frozen;
   private long frozenAtNanos;
@@ -1009,7 +1012,11 @@ final class SimServer {
 
   /** Returns whether this server's I/O thread is started and can connect to the given source. */
   private boolean canReach(SimServer s) {
-    return isResponsive() && ioThreadStarted && s.up && world.net.canConnect(s.site, site);
+    return isResponsive()
+        && ioThreadStarted
+        && s.up
+        && !s.rejectsReplicas
+        && world.net.canConnect(s.site, site);
   }
 
   /**

@@ -84,6 +84,7 @@ final class SimWorld {
   /** Whether the sites are configured with {@code semi-sync-strict}. */
   private boolean strict;
 
+  private final boolean fastCrashDetection;
   private long sessions;
 
   /**
@@ -93,7 +94,7 @@ final class SimWorld {
    */
   SimWorld(
       SimDeployment deployment, SimRandom random, BugSelection bugs, @Nullable List<String> trace) {
-    this(deployment, random, bugs, trace, true, DecisionListener.NONE, true, false);
+    this(deployment, random, bugs, trace, true, DecisionListener.NONE, true, false, true);
   }
 
   SimWorld(
@@ -104,7 +105,9 @@ final class SimWorld {
       boolean skipIdleTicks,
       DecisionListener listener,
       boolean independentPath,
-      boolean selective) {
+      boolean selective,
+      boolean fastCrashDetection) {
+    this.fastCrashDetection = fastCrashDetection;
     this.selective = selective;
     this.skipIdleTicks = skipIdleTicks;
     this.listener = listener;
@@ -200,6 +203,7 @@ final class SimWorld {
         draft -> {
           draft.rpoZero = rpoZero;
           draft.semiSyncStrict = strict;
+          draft.fastCrashDetection = fastCrashDetection;
           draft.semiSync = deployment.rpoZero();
           draft.managedReplication = deployment.managed();
           draft.rpoBound =

@@ -116,6 +116,11 @@ public final class SimulateLease implements Callable<Integer> {
       description = "Evaluate services selectively, as a node with many services does.")
   private boolean selective;
 
+  @Option(
+      names = "--no-fast-crash-detection",
+      description = "Set poll.fast-crash-detection to false at all sites.")
+  private boolean noFastCrashDetection;
+
   @Option(names = "--story", description = "Print the trace of the first seed even if it passes.")
   private boolean printTrace;
 
@@ -178,7 +183,13 @@ public final class SimulateLease implements Callable<Integer> {
     String name = bugName;
     if (name == null) {
       return new LeaseSimulation.Plan(
-          sites, minutes, BugSelection.NONE, localReplicas, routers, selective);
+          sites,
+          minutes,
+          BugSelection.NONE,
+          localReplicas,
+          routers,
+          selective,
+          !noFastCrashDetection);
     }
     InjectedBug bug =
         InjectedBug.of(name)
@@ -191,7 +202,13 @@ public final class SimulateLease implements Callable<Integer> {
       throw usageError("--inject-bug %s requires --sites %s".formatted(name, other));
     }
     return new LeaseSimulation.Plan(
-        sites, minutes, new BugSelection(bug), localReplicas, routers, selective);
+        sites,
+        minutes,
+        new BugSelection(bug),
+        localReplicas,
+        routers,
+        selective,
+        !noFastCrashDetection);
   }
 
   private ParameterException usageError(String message) {

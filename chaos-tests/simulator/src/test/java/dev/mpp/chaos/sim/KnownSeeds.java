@@ -6,7 +6,7 @@ import java.util.stream.LongStream;
 /**
  * Lists seeds that expose each injected bug. Any change to the order of the simulator's random
  * draws invalidates them. Find new seeds with {@code mpp simulate lease --inject-bug NAME --minutes
- * 2 --seeds 10000}.
+ * 2 --seeds 10000 --no-fast-crash-detection}.
  */
 public final class KnownSeeds {
   private KnownSeeds() {}

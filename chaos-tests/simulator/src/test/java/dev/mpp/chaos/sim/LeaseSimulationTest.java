@@ -59,7 +59,7 @@ final class LeaseSimulationTest {
   @CsvSource({"1,false", "2,false", "3,false", "3,true", "5,false"})
   void staysSafeWithSelectiveEvaluation(int sites, boolean localReplicas) {
     assertSeedsPass(
-        new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas, false, true),
+        new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas, false, true, true),
         FIRST_SEED,
         SEEDS);
   }
@@ -67,7 +67,9 @@ final class LeaseSimulationTest {
   @ParameterizedTest
   @CsvSource({"3,231,false", "3,71,true", "2,1335,false", "5,311,true"})
   void takeoverDelayedByLargeTransactionYieldsSafely(int sites, long seed, boolean localReplicas) {
-    var plan = new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas);
+    var plan =
+        new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas)
+            .withoutFastCrashDetection();
     LeaseSimulation.Result result = LeaseSimulation.run(plan, seed, true);
     assertTrue(result.isSuccessful(), result.violations() + " " + result.recoveryFailures());
     assertTrue(
@@ -77,7 +79,11 @@ final class LeaseSimulationTest {
   /** The target site's first server briefly accepted writes even though its promotion failed. */
   @Test
   void doesNotClaimZeroLossAfterPartialPromotion() {
-    var result = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, BugSelection.NONE), 4751, true);
+    var result =
+        LeaseSimulation.run(
+            new LeaseSimulation.Plan(5, 1, BugSelection.NONE).withoutFastCrashDetection(),
+            4751,
+            true);
     assertTrue(result.isSuccessful(), result.violations() + " " + result.recoveryFailures());
     assertTrue(result.trace().stream().anyMatch(l -> l.contains("was being promoted")));
   }
@@ -152,12 +158,14 @@ final class LeaseSimulationTest {
   @ParameterizedTest
   @CsvSource({"5109", "15288"})
   void checkersEnforceOnlyDocumentedGuarantees(long seed) {
-    assertSeedsPass(new LeaseSimulation.Plan(2, 1, BugSelection.NONE), seed, 1);
+    assertSeedsPass(
+        new LeaseSimulation.Plan(2, 1, BugSelection.NONE).withoutFastCrashDetection(), seed, 1);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {210, 732})
   void isolatedSiteSwitchesOverToSiteWhoseLastPromotionFailed(long seed) {
-    assertSeedsPass(new LeaseSimulation.Plan(3, 1, BugSelection.NONE), seed, 1);
+    assertSeedsPass(
+        new LeaseSimulation.Plan(3, 1, BugSelection.NONE).withoutFastCrashDetection(), seed, 1);
   }
 }

@@ -35,7 +35,10 @@ final class RouterSimulationTest {
   void reportsPossibleLossAfterUnobservedPromotion() {
     LeaseSimulation.Result result =
         LeaseSimulation.run(
-            new LeaseSimulation.Plan(3, 1, BugSelection.NONE, false, true), 15, false);
+            new LeaseSimulation.Plan(3, 1, BugSelection.NONE, false, true)
+                .withoutFastCrashDetection(),
+            15,
+            false);
     assertTrue(result.isSuccessful(), result::firstFinding);
   }
 

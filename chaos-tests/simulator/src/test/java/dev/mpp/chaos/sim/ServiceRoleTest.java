@@ -91,7 +91,8 @@ final class ServiceRoleTest {
   }
 
   private static Set<RoleTransitionChecker.Change> simulateTransitions(int sites, long seed) {
-    LeaseSimulation.Plan plan = new LeaseSimulation.Plan(sites, 1, BugSelection.NONE);
+    LeaseSimulation.Plan plan =
+        new LeaseSimulation.Plan(sites, 1, BugSelection.NONE).withoutFastCrashDetection();
     RoleTransitionChecker listener = new RoleTransitionChecker();
     LeaseSimulation.Result result = LeaseSimulation.run(plan, seed, false, true, listener);
     assertTrue(result.isSuccessful(), result.toString());

@@ -10,6 +10,7 @@ import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.PersistentServerState;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -1100,6 +1101,21 @@ public final class GtidTracker {
         && !isIntactSemiSyncReplica(candidate.facts())
         && !completeServers.stream().allMatch(this::isFinalPosition)
         && requiredPosition(candidate).isEmpty();
+  }
+
+  /**
+   * Returns whether the writer has apparently crashed and the semi-sync replica has not reported
+   * its position yet. Only a position read after its I/O thread has stopped will allow the
+   * promotion, so requesting the stop now saves a round trip.
+   */
+  public boolean willNeedSemiSyncReplicaStopped(LocalServerState candidate) {
+    LocalServerState writer = lease.entry().writer().map(localPool::localServerOrNull).orElse(null);
+    return writer != null
+        && writer.fencedAtNanos() != LeaseClock.NEVER
+        && writer.isFencedOnlyByRefusal()
+        && writer.pollFailure() == PollFailure.REFUSED
+        && inSyncRelayLog().isKnown()
+        && missingAcknowledgedWrites(candidate) instanceof WriteLoss.Unknown;
   }
 
   /**

@@ -53,6 +53,7 @@ public final class ServiceViewBuilder {
       "make sure that %1$s is shut down, then run at %2$s: mpp server set %1$s"
           + " --state FAILED_OFFLINE --reason off";
 
+  private final FailoverPhaseReporter phaseReporter;
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final OverrideRegistry overrides;
@@ -77,6 +78,7 @@ public final class ServiceViewBuilder {
   private boolean noSkippedPolls;
 
   public ServiceViewBuilder(
+      FailoverPhaseReporter phaseReporter,
       ServiceTopology topology,
       LeaseClock lease,
       OverrideRegistry overrides,
@@ -93,6 +95,7 @@ public final class ServiceViewBuilder {
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
       SwitchoverController switchoverController) {
+    this.phaseReporter = phaseReporter;
     this.topology = topology;
     this.lease = lease;
     this.overrides = overrides;
@@ -202,7 +205,8 @@ public final class ServiceViewBuilder {
         collectBlockers(decision, siteBlockers, nowNanos),
         replicaSelector.currentAssignment(),
         alerts(),
-        lossReporter.evidence());
+        lossReporter.evidence(),
+        phaseReporter.currentPhase(decision.role(), servers, nowNanos));
   }
 
   private List<NetworkAlert> alerts() {

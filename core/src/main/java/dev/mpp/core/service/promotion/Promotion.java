@@ -10,6 +10,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
@@ -254,6 +255,15 @@ public final class Promotion {
 
   public ServerAddress address() {
     return server.address;
+  }
+
+  /** Returns the phase to which the current stage's time is attributed. */
+  public FailoverPhase phase() {
+    return switch (stage) {
+      case OTHERS -> FailoverPhase.CATCH_UP;
+      case JOIN -> FailoverPhase.REPLICA_CONNECT;
+      case STATE, FRESH, SEMISYNC, WRITABLE, READ_ONLY, DONE, FAILED -> FailoverPhase.PROMOTION;
+    };
   }
 
   Stage stage() {

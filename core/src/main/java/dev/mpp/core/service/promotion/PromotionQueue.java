@@ -301,6 +301,9 @@ public final class PromotionQueue {
   public boolean awaitsSemiSyncReplicaStop() {
     LocalServerState candidate =
         queue.isEmpty() ? null : localPool.localServerOrNull(queue.getFirst().server());
-    return candidate != null && gtidTracker.needsSemiSyncReplicaStopped(candidate);
+    return candidate != null
+        && (gtidTracker.needsSemiSyncReplicaStopped(candidate)
+            || (topology.service().fastCrashDetection()
+                && gtidTracker.willNeedSemiSyncReplicaStopped(candidate)));
   }
 }

@@ -197,7 +197,7 @@ public final class InProcessSite implements AutoCloseable {
               throw new IllegalStateException("no other site has servers");
             },
             new ServerStatePersistence(store, time));
-    FailoverTimingRecorder times = new FailoverTimingRecorder(time::wallMillis);
+    FailoverTimingRecorder times = new FailoverTimingRecorder(time::wallMillis, _ -> {});
     LoopOutputDispatcher dispatcher =
         new LoopOutputDispatcher(
             node, store, executor, view -> {}, times::onSnapshot, heartbeat -> {}, end -> {});

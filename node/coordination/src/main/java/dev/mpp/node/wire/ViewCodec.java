@@ -4,6 +4,7 @@ import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -268,6 +269,7 @@ public final class ViewCodec {
             .setReason(pool.reason())
             .setCandidateProgress(pool.progress())
             .setSwitchoverPhase(pool.phase());
+    pool.failoverPhase().ifPresent(phase -> builder.setFailoverPhase(phase.code()));
     pool.candidatePosition().ifPresent(blocker -> builder.setCandidateGtids(blocker.toString()));
     pool.servers().forEach(server -> builder.addServers(encode(server)));
     pool.blockers().forEach(blocker -> builder.addBlockers(encode(blocker)));
@@ -318,6 +320,7 @@ public final class ViewCodec {
         new LossEvidence(
             pool.getCommitAuditsList().stream().map(ViewCodec::decode).toList(),
             pool.getLossReportsList().stream().map(ViewCodec::decode).toList()),
+        FailoverPhase.of(pool.getFailoverPhase()),
         pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty());
   }
 

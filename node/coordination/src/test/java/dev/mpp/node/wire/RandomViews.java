@@ -5,6 +5,7 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
@@ -125,6 +126,7 @@ final class RandomViews {
         randomList(
             () -> new NetworkAlert(randomElement(NetworkAlert.Kind.values()), text(), text())),
         lossEvidence(),
+        randomOptional(() -> randomElement(FailoverPhase.values())),
         randomOptional(() -> new ClusterView(text(), randomList(() -> serverView().address()))));
   }
 

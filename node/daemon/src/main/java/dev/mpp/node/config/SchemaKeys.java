@@ -483,6 +483,13 @@ final class SchemaKeys {
             Restart.NO,
             "the timeout for one poll, including login"),
         key(
+            "services[].poll.fast-crash-detection",
+            Format.FLAG,
+            new Literal("true"),
+            Restart.NO,
+            "whether failed polls are repeated without delay when the ACTIVE server refuses connections"
+                + " and its replicas have disconnected; applies only under `rpo: zero` while a replica is in sync"),
+        key(
             "services[].recovery",
             oneOf("proven", "manual"),
             new Literal("proven"),

@@ -129,11 +129,13 @@ public record ServiceConfig(
    * @param retryInterval the time between polls after a failure; at most {@code interval}
    * @param timeout the limit per poll including login; above {@code interval}, cycles may be
    *     skipped
+   * @param fastCrashDetection whether evidence of a crash shortens {@code retryInterval}
    */
   public record Poll(
       @ConfigKey("interval") Duration interval,
       @ConfigKey("retry-interval") Duration retryInterval,
-      @ConfigKey("timeout") Duration timeout) {}
+      @ConfigKey("timeout") Duration timeout,
+      @ConfigKey("fast-crash-detection") boolean fastCrashDetection) {}
 
   /** The administrative account with which MPP reverts unacknowledged errant transactions. */
   public record AutoRejoin(

@@ -44,9 +44,10 @@ import org.xbill.DNS.Type;
  * Builds DNS data as a pure function of the snapshot and the zone settings.
  *
  * <p>A service name resolves to the site that last confirmed a verified writable server. The TTL
- * ends before another site could obtain the lease, and is 0 between confirmations. The name gets no
- * answer (SERVFAIL by default) if the local lease state is missing or older than a lease, or if the
- * answer would be this site while it knows that it is isolated.
+ * ends before another site could obtain the lease, and is 0 from the first sign of a failover or
+ * switchover until the next confirmation. The name gets no answer (SERVFAIL by default) if the
+ * local lease state is missing or older than a lease, or if the answer would be this site while it
+ * knows that it is isolated.
  *
  * <p>If clients use the servers' own addresses, the site's view identifies the ACTIVE server
  * ({@code ActiveServerResolver}) and must be younger than {@link NodeSnapshot#STALE_AFTER_NANOS}.
@@ -165,11 +166,33 @@ public final class DnsTables {
       if (a.holdsLease() != b.holdsLease()
           || a.leaseEndNanos() != b.leaseEndNanos()
           || !a.entry().equals(b.entry())
+          || isAboutToMove(a, before) != isAboutToMove(b, after)
           || !a.addresses().equals(b.addresses())) {
         return false;
       }
     }
     return true;
+  }
+
+  /**
+   * Returns whether a failover or switchover may have begun. Clients resolve the name when they
+   * lose their connections, and caching the old address would delay them beyond the promotion.
+   */
+  private static boolean isAboutToMove(Service service, NodeSnapshot snapshot) {
+    return service.entry().switchover().isPresent()
+        || service
+            .entry()
+            .holder()
+            .flatMap(site -> snapshot.freshPool(site, service.name(), snapshot.takenAtNanos()))
+            .flatMap(PoolView::failoverPhase)
+            .isPresent();
+  }
+
+  private static long cacheDeadlineNanos(
+      NodeSnapshot.Route route, Service service, NodeSnapshot snapshot) {
+    return isAboutToMove(service, snapshot) && snapshot.takenAtNanos() - route.leaseEndNanos() < 0
+        ? snapshot.takenAtNanos()
+        : route.leaseEndNanos();
   }
 
   private static Set<ServiceName> locallyFailedServices(NodeSnapshot snapshot) {
@@ -223,7 +246,9 @@ public final class DnsTables {
         new ServiceAnswers.Content(
             s.name(), s.addresses(), s.entry().epoch(), confirmed, writerSites, readers),
         route.map(
-            v -> new AnswerTtl.Lease(v.leaseEndNanos(), v.staleAfterNanos(), settings.stale())),
+            v ->
+                new AnswerTtl.Lease(
+                    cacheDeadlineNanos(v, s, snapshot), v.staleAfterNanos(), settings.stale())),
         readers.isEmpty()
             ? Optional.empty()
             : Optional.of(new AnswerTtl.Lease(staleAfterNanos, staleAfterNanos, settings.stale())));

@@ -105,6 +105,10 @@ final class ApiController {
     registerRpc("ready", "Check failover readiness", OperatorGrpc.getCheckReadinessMethod());
     registerRpc(
         "checkpoints", "List this site's checkpoints", OperatorGrpc.getListCheckpointsMethod());
+    registerRpc(
+        "timings",
+        "Get the phases of recent failovers and switchovers",
+        OperatorGrpc.getGetMeasuredTimingsMethod());
     registerRpc("journal", "Read this node's journal", OperatorGrpc.getReadJournalMethod());
     endpoints.put(
         "timeline",

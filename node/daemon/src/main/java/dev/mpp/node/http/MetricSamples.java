@@ -59,9 +59,12 @@ public final class MetricSamples {
   }
 
   private final Map<Family, Map<Labels, Double>> families;
+  private final List<MetricSnapshot> snapshots;
   private final Labels labels;
 
-  private MetricSamples(Map<Family, Map<Labels, Double>> families, Labels labels) {
+  private MetricSamples(
+      Map<Family, Map<Labels, Double>> families, List<MetricSnapshot> snapshots, Labels labels) {
+    this.snapshots = snapshots;
     this.families = families;
     this.labels = labels;
   }
@@ -70,9 +73,9 @@ public final class MetricSamples {
    * Renders the source's current metrics and the additional ones in Prometheus text format 0.0.4.
    */
   public static String render(Source source, MetricSnapshot... additional) {
-    MetricSamples collected = new MetricSamples(new HashMap<>(), Labels.EMPTY);
-    source.collectMetrics(collected);
     List<MetricSnapshot> snapshots = new ArrayList<>(List.of(additional));
+    MetricSamples collected = new MetricSamples(new HashMap<>(), snapshots, Labels.EMPTY);
+    source.collectMetrics(collected);
     collected.families.forEach((family, samples) -> snapshots.add(family.toSnapshot(samples)));
     var text = new ByteArrayOutputStream();
     try {
@@ -87,7 +90,12 @@ public final class MetricSamples {
    * Returns a collector that adds this label to its samples and shares this collector's storage.
    */
   public MetricSamples withLabel(String label, String value) {
-    return new MetricSamples(families, labels.add(label, value));
+    return new MetricSamples(families, snapshots, labels.add(label, value));
+  }
+
+  /** Adds a complete metric, such as a histogram, which carries its own labels. */
+  public void add(MetricSnapshot metric) {
+    snapshots.add(metric);
   }
 
   void booleanGauge(String name, String help, boolean value) {

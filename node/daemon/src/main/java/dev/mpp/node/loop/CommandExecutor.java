@@ -186,8 +186,20 @@ public final class CommandExecutor implements AutoCloseable {
               server -> allowUnmanagedWrites(server, request));
       case SiteCommand.SetSemiSync request -> {
         ServerCommand setSemiSync = new ServerCommand.SetSemiSyncSource(request.action());
+        Supplier<CommandResult> work =
+            sequenceCommand(request.server(), setSemiSync, CHANGE_TIMEOUT.toNanos());
         executeChange(
-            request.service(), request.server(), request.commandId(), setSemiSync, CHANGE_TIMEOUT);
+            request.service(),
+            request.server(),
+            request.commandId(),
+            _ -> {
+              CommandResult result = work.get();
+              if (result.isOk() && request.action() == SiteCommand.SetSemiSync.Action.ON) {
+                // A switchover keeps writes paused until a poll shows the new setting.
+                pollWithin(request.server(), 0);
+              }
+              return result;
+            });
       }
       case SiteCommand.HoldDeadManLock request ->
           ifLocalServer(request.server(), server -> server.holdDeadManUntil(request.untilNanos()));
@@ -209,9 +221,7 @@ public final class CommandExecutor implements AutoCloseable {
               request.server(),
               request.commandId(),
               server -> tolerateMissingLock(server, request));
-      case SiteCommand.PollWithin request ->
-          Optional.ofNullable(pollers.get(request.server()))
-              .ifPresent(poller -> poller.pollWithin(request.delayNanos()));
+      case SiteCommand.PollWithin request -> pollWithin(request.server(), request.delayNanos());
       case SiteCommand.PreferLeadership request -> leaseStore.preferLeadership();
       case SiteCommand.YieldLeadership request -> leaseStore.yieldLeadership(request.member());
       case SiteCommand.ReportReach request ->
@@ -228,6 +238,10 @@ public final class CommandExecutor implements AutoCloseable {
           throw new IllegalArgumentException(
               "command must be handled by the event loop: " + command);
     }
+  }
+
+  private void pollWithin(ServerAddress server, long delayNanos) {
+    Optional.ofNullable(pollers.get(server)).ifPresent(poller -> poller.pollWithin(delayNanos));
   }
 
   /** Submits the command to the lease store without waiting. A failure is only logged. */

@@ -382,11 +382,24 @@ public final class NodeLoop implements AutoCloseable {
     }
     PoolState before = controller.pool(service);
     List<OperatorResult> unused = dispatch(event);
-    if (!sameRoles(before, controller.pool(service))) {
+    if (!sameRoles(before, controller.pool(service)) || hasLeftPublishedPhase(service)) {
       snapshotScheduler.markUrgent();
     } else if (!snapshotScheduler.isChangePending() && !isPublished(service)) {
       snapshotScheduler.markProgress();
     }
+  }
+
+  /** Returns whether the last published view shows a failover phase that has now ended. */
+  private boolean hasLeftPublishedPhase(ServiceName service) {
+    var published =
+        Optional.ofNullable(publishedView)
+            .flatMap(view -> view.pool(service))
+            .flatMap(SiteView.PoolView::failoverPhase);
+    return published.isPresent()
+        && !published.equals(
+            controller
+                .managedPoolView(service, time.nanos(), skippedPolls)
+                .flatMap(SiteView.PoolView::failoverPhase));
   }
 
   /**

@@ -67,6 +67,7 @@ final class ViewChangeDetector {
     return a.status() == b.status()
         && a.eligible() == b.eligible()
         && a.phase().equals(b.phase())
+        && a.failoverPhase().equals(b.failoverPhase())
         && (b.phase().isEmpty()
             || (a.candidatePosition().equals(b.candidatePosition())
                 && a.progress() == b.progress()))

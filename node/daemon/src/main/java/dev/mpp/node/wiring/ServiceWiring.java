@@ -187,6 +187,7 @@ public final class ServiceWiring {
           draft.hooks = s.fence().policy();
           draft.managedReplication = s.replication().isPresent();
           draft.pollIntervalNanos = s.poll().interval().toNanos();
+          draft.fastCrashDetection = s.poll().fastCrashDetection();
           draft.retryIntervalNanos = s.poll().retryInterval().toNanos();
         });
   }

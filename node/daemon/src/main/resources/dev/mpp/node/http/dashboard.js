@@ -11,11 +11,13 @@ const STALE_AFTER_MILLIS = 5000;
 const RECONNECT_AFTER_MILLIS = 10000;
 const NAME_SERVER_POLL_MILLIS = 5000;
 const HISTORY_POLL_MILLIS = 60000;
+const MAX_ROLE_CHANGES = 20;
 
 const queryPanels = new Map();
 let otherDashboards = [];
 let status = null;
 let timelineEvents = [];
+let roleChanges = [];
 let history = {servers: []};
 let nameServers = [];
 let eventSource = null;
@@ -131,6 +133,8 @@ function renderPage() {
   const narrow = byId("topology").clientWidth < 480;
   renderIfChanged("topology", {...model.buildTopology(sites, servers), narrow}, views.renderTopology);
   renderIfChanged("timeline", timelineEvents.map(event => model.describeEvent(event, status.local.site)), views.renderTimeline);
+  byId("role-changes-section").hidden = !roleChanges.length;
+  renderIfChanged("role-changes", roleChanges, views.renderRoleChanges);
   renderIfChanged("servers", model.attachHistory(servers, history),
     serverList => views.renderServers(serverList, server => serverButton(server, services)));
   renderIfChanged("connectivity", model.buildConnectivity(sites), views.renderConnectivity);
@@ -191,6 +195,7 @@ function onStatus(next) {
   renderPage();
   checkFreshness();
   if (journalChanged) pollTimeline();
+  if (journalChanged) pollTimings();
   if (rolesChanged) pollNameServers();
   if (rolesChanged) pollHistory();
 }
@@ -210,6 +215,7 @@ function connect() {
 }
 
 const pollTimeline = createPoller("timeline", HISTORY_POLL_MILLIS, reply => { timelineEvents = reply.events; });
+const pollTimings = createPoller("timings", HISTORY_POLL_MILLIS, reply => { roleChanges = reply.roleChanges.slice(0, MAX_ROLE_CHANGES); });
 const pollNameServers = createPoller("name-servers", NAME_SERVER_POLL_MILLIS, reply => { nameServers = reply.nameServers; });
 const pollHistory = createPoller("history", HISTORY_POLL_MILLIS, reply => { history = reply; });
 connect();

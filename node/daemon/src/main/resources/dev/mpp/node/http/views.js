@@ -175,6 +175,26 @@ export function renderTimeline(events) {
   return collapseOverflow("events", 4, events.toReversed().map(renderEvent));
 }
 
+// ---- Failover and switchover timing -----------------------------------------------------------
+
+const formatMillis = millis => millis < 10000 ? `${millis} ms` : formatDuration(millis);
+const totalMillis = phases => phases.reduce((sum, {durationMillis}) => sum + durationMillis, 0);
+
+/** Draws one row per phase. Each bar starts where the previous bar ends. */
+function renderRoleChange({service, kind, from, to, wallMillis, phases}) {
+  const percent = millis => `${100 * millis / Math.max(1, totalMillis(phases))}%`;
+  return h("li", {},
+    h("p", {}, h("strong", {}, `${service}: ${kind} in ${formatMillis(totalMillis(phases))}`)),
+    muted(`${formatTime(wallMillis)} · ${from} → ${to}`),
+    h("ol", {class: "phases"}, phases.map(({phase, durationMillis}, i) => h("li", {},
+      h("span", {}, phase),
+      h("svg", {"aria-hidden": "true"},
+        h("rect", {x: percent(totalMillis(phases.slice(0, i))), width: percent(durationMillis), height: "100%"})),
+      h("span", {}, formatMillis(durationMillis))))));
+}
+
+export const renderRoleChanges = changes => collapseOverflow("role changes", 1, changes.map(renderRoleChange));
+
 // ---- Servers ----------------------------------------------------------------------------------
 
 const STATES_BY_LETTER = {A: "ACTIVE", S: "STANDBY", U: "UNKNOWN", F: "FAILED"};

@@ -15,6 +15,7 @@ import static dev.mpp.node.dns.DnsSnapshotFixture.view;
 import static dev.mpp.node.wire.SiteViews.bare;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,6 +23,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -36,6 +38,7 @@ import dev.mpp.dns.record.QuerySource;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zonefile.ZoneFile;
+import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.ActiveServerReport;
 import dev.mpp.node.snapshot.NodeSnapshot.Service;
@@ -79,11 +82,16 @@ final class DnsTablesTest {
   /** Returns the response code, followed by the TTL and data of each answer record. */
   private String query(DnsSnapshotFixture fixture, long nowNanos, String name, int type)
       throws IOException {
+    return query(fixture.snapshot(), nowNanos, name, type);
+  }
+
+  private String query(NodeSnapshot snapshot, long nowNanos, String name, int type)
+      throws IOException {
     Message question = Message.newQuery(Record.newRecord(Name.fromString(name), type, DClass.IN));
     question.getHeader().setID(0);
     byte[] query = question.toWire();
     ResponseBuffer out = new ResponseBuffer();
-    AnswerTable table = cache.tableFor(tables, fixture.snapshot());
+    AnswerTable table = cache.tableFor(tables, snapshot);
     new AnswerEngine().answer(query, query.length, client, table, nowNanos, Transport.UDP, out);
     Message response = new Message(Arrays.copyOf(out.bytes(), out.length()));
     return response.getSection(Section.ANSWER).stream()
@@ -140,6 +148,18 @@ final class DnsTablesTest {
     DnsSnapshotFixture claimed = REMOTE_ACTIVE.promoting(SITE2);
     assertEquals("NOERROR 0 203.0.113.2", queryWriteAddress(claimed, NOW_NANOS));
     assertEquals("NOERROR 0 \"epoch=7 active=none\"", query(claimed, NAME, Type.TXT));
+  }
+
+  @Test
+  void answersWithZeroTtlFromFirstFailedPoll() throws IOException {
+    NodeSnapshot healthy = active(SITE2, 7).snapshot();
+    var view =
+        SnapshotFixtures.withPoolChanges(
+            healthy.localView(), "failoverPhase", Optional.of(FailoverPhase.DETECTION));
+    NodeSnapshot failing = with(healthy, "localView", view);
+    assertFalse(DnsTables.hasSameAnswers(healthy, failing));
+    assertEquals("NOERROR 2 203.0.113.2", query(healthy, NOW_NANOS, NAME, Type.A));
+    assertEquals("NOERROR 0 203.0.113.2", query(failing, NOW_NANOS, NAME, Type.A));
   }
 
   @Test

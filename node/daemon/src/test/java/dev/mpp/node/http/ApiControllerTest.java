@@ -203,6 +203,7 @@ final class ApiControllerTest {
         "plan",
         "ready",
         "timeline",
+        "timings",
         "history",
         "name-servers",
         "dashboards"

@@ -2,218 +2,260 @@ package dev.mpp.node.loop;
 
 import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
-import dev.mpp.core.lease.SwitchoverEntry.Outcome;
-import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.node.api.SnapshotFixtures;
+import dev.mpp.node.http.MetricSamples;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.wiring.FailoverMetrics;
 import dev.mpp.proto.v1.MeasuredTiming;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Tests how failover and switchover durations are measured from successive snapshots. */
+/** Tests how the phases of failovers and switchovers are measured from successive snapshots. */
 class FailoverTimingRecorderTest {
-  private static final long NANOS_PER_MILLI = 1_000_000L;
+  private static final SiteId LOCAL = new SiteId("site1");
+  private static final SiteId REMOTE = new SiteId("site2");
+
+  private final List<FailoverTimeline> timelines = new ArrayList<>();
   private final FailoverTimingRecorder recorder =
-      new FailoverTimingRecorder(() -> SnapshotFixtures.WALL_MILLIS);
+      new FailoverTimingRecorder(() -> SnapshotFixtures.WALL_MILLIS, timelines::add);
+  private final Map<SiteId, FailoverPhase> reported = new HashMap<>();
+  private LeaseEntry entry = LeaseEntry.unclaimed(SnapshotFixtures.SERVICE);
+  private long leaseEndMillis = 60_000;
+  private boolean hasQuorum = true;
+  private ServerState serverState = ServerState.ACTIVE;
 
-  private void recordSnapshot(
-      long millis,
-      int consecutiveFailures,
-      ServerState state,
-      long epoch,
-      String holder,
-      boolean serving) {
-    recordSnapshot(
-        millis,
-        consecutiveFailures,
-        state,
-        epoch,
-        holder,
-        serving,
-        SnapshotFixtures.NOW_NANOS + 60_000 * NANOS_PER_MILLI);
-  }
+  @Test
+  void reportsEveryPhaseOfSiteFailover() {
+    failOver();
+    assertEquals(
+        List.of(
+            "failover took 400 ms: detection 40 ms, fence 60 ms, lease-transfer 110 ms, catch-up 30 ms, promotion 110 ms, publication 50 ms"),
+        journal());
+    assertEquals(
+        Map.of("detection", 40L, "release", 60L, "claim", 110L, "promotion", 190L), stages());
+    assertEquals(6, recorder.measuredTimings().getRoleChanges(0).getPhasesCount());
 
-  private void recordSnapshot(
-      long millis,
-      int consecutiveFailures,
-      ServerState state,
-      long epoch,
-      String holder,
-      boolean serving,
-      long leaseEndNanos) {
-    NodeSnapshot base =
-        SnapshotFixtures.snapshot(
-            List.of(
-                SnapshotFixtures.server(
-                    SnapshotFixtures.SITE1_PRIMARY,
-                    ServerType.PRIMARY,
-                    consecutiveFailures,
-                    HealthLevel.OK,
-                    state,
-                    "")),
-            false,
-            HealthLevel.OK,
-            SnapshotFixtures.NOW_NANOS + millis * NANOS_PER_MILLI);
-    LeaseEntry entry =
-        LeaseEntry.unclaimed(SnapshotFixtures.SERVICE).toBuilder()
-            .epoch(epoch)
-            .holder(holder.isEmpty() ? Optional.empty() : Optional.of(new SiteId(holder)), "x")
-            .renewalCount(1)
-            .serving(serving)
-            .build();
-    var service =
-        new NodeSnapshot.Service(
-            SnapshotFixtures.SERVICE, entry, leaseEndNanos, false, Long.MIN_VALUE, "", List.of());
-    recorder.onSnapshot(with(base, "services", List.of(service)));
-  }
-
-  private long measuredMillis(String stage) {
-    return recorder.measuredTimings().getTimingsList().stream()
-        .filter(t -> t.getStage().equals(stage))
-        .mapToLong(MeasuredTiming::getMillis)
-        .findFirst()
-        .orElse(-1);
+    FailoverMetrics metrics = new FailoverMetrics();
+    timelines.forEach(metrics::observe);
+    String text = MetricSamples.render(metrics);
+    assertTrue(text.contains("mpp_role_change_duration_seconds_sum{kind=\"failover\"} 0.4"), text);
+    assertTrue(text.contains("{kind=\"failover\",phase=\"fence\",le=\"0.05\"} 0"), text);
+    assertTrue(text.contains("{kind=\"failover\",phase=\"fence\",le=\"0.1\"} 1"), text);
   }
 
   @Test
-  void measuresEveryStageOfSiteFailover() {
-    recordSnapshot(0, 0, ServerState.ACTIVE, 7, "site1", true);
-    assertEquals(List.of(), recorder.measuredTimings().getTimingsList());
-    recordSnapshot(1_000, 1, ServerState.ACTIVE, 7, "site1", true);
-    recordSnapshot(1_200, 2, ServerState.ACTIVE, 7, "site1", true);
-    recordSnapshot(1_600, 4, ServerState.FAILED_OFFLINE, 7, "site1", true);
-    recordSnapshot(1_650, 4, ServerState.FAILED_OFFLINE, 7, "", false);
-    recordSnapshot(1_700, 4, ServerState.FAILED_OFFLINE, 8, "site2", false);
-    recordSnapshot(2_000, 5, ServerState.FAILED_OFFLINE, 8, "site2", true);
-    assertEquals(600, measuredMillis("detection"));
-    assertEquals(50, measuredMillis("release"));
-    assertEquals(50, measuredMillis("claim"));
-    assertEquals(300, measuredMillis("promotion"));
+  void countsDetectionOfLostSiteFromLastRenewal() {
+    confirm(0, REMOTE);
+    entry = entry.toBuilder().renewalCount(9).build();
+    leaseEndMillis = 6_400;
+    observe(500);
+    observe(3_000);
+    observe(6_450);
+    report(6_500, LOCAL, FailoverPhase.LEASE_TRANSFER);
+    grant(LOCAL);
+    report(6_580, LOCAL, FailoverPhase.PROMOTION);
+    confirm(6_700, LOCAL);
+    assertEquals(
+        List.of("failover took 6200 ms: detection 6000 ms, lease-transfer 80 ms, promotion 120 ms"),
+        journal());
+    assertEquals(Map.of("claim", 80L, "promotion", 120L), stages());
   }
 
   @Test
-  void measuresClaimFromObservedLeaseExpiry() {
-    long leaseEndNanos = SnapshotFixtures.NOW_NANOS + 6_000 * NANOS_PER_MILLI;
-    recordSnapshot(0, 0, ServerState.STANDBY, 7, "site2", true, leaseEndNanos);
-    recordSnapshot(6_010, 0, ServerState.STANDBY, 7, "site2", true, leaseEndNanos);
-    recordSnapshot(6_090, 1, ServerState.STANDBY, 8, "site1", false);
-    assertEquals(80, measuredMillis("claim"));
-    assertEquals(-1, measuredMillis("promotion"));
-    assertEquals(-1, measuredMillis("release"));
-    assertEquals(-1, measuredMillis("detection"));
+  void measuresLocalFailoverWithoutEarlierFalseAlarm() {
+    confirm(0, LOCAL);
+    report(500, LOCAL, FailoverPhase.DETECTION);
+    reported.clear();
+    observe(700);
+    report(9_000, LOCAL, FailoverPhase.DETECTION);
+    report(9_400, LOCAL, FailoverPhase.PROMOTION);
+    entry = entry.toBuilder().writer(Optional.of(new ServerAddress("replica", 3306))).build();
+    observe(9_450);
+    reported.clear();
+    observe(9_500);
+    assertEquals(List.of("failover took 500 ms: detection 400 ms, promotion 100 ms"), journal());
+    assertEquals(Map.of("detection", 400L, "takeover", 100L), stages());
   }
 
-  /**
-   * An occasional failed poll does not count towards detection, and the first claim does not end an
-   * outage.
-   */
   @Test
-  void ignoresTransientFailuresAndInitialClaim() {
-    recordSnapshot(0, 0, ServerState.ACTIVE, 1, "site1", true);
-    recordSnapshot(500, 1, ServerState.ACTIVE, 1, "site1", true);
-    recordSnapshot(700, 0, ServerState.ACTIVE, 1, "site1", true);
-    recordSnapshot(9_000, 1, ServerState.ACTIVE, 1, "site1", true);
-    recordSnapshot(9_400, 4, ServerState.FAILED_OFFLINE, 1, "site1", true);
-    assertEquals(400, measuredMillis("detection"));
-    assertEquals(-1, measuredMillis("claim"));
+  void writePauseExcludesDrainAndRolledBackSwitchover() {
+    confirm(0, LOCAL);
+    report(100, LOCAL, FailoverPhase.FENCE);
+    endSwitchover("first", false);
+    confirm(900, LOCAL);
+    report(1_000, LOCAL, FailoverPhase.DRAIN);
+    report(1_500, LOCAL, FailoverPhase.FENCE);
+    grant(REMOTE);
+    report(1_600, REMOTE, FailoverPhase.REPLICA_CONNECT);
+    endSwitchover("second", true);
+    confirm(1_920, REMOTE);
+    assertEquals(
+        List.of("switchover took 920 ms: drain 500 ms, fence 100 ms, replica-connect 320 ms"),
+        journal());
+    assertEquals(Map.of("switchover", 420L), stages());
   }
 
-  /**
-   * The pause lasts from the holder's FENCE phase until the target's server is confirmed ACTIVE.
-   */
   @Test
-  void measuresSwitchoverWritePause() {
-    SwitchoverEntry switchover =
-        new SwitchoverEntry("m", new SiteId("site2"), 1, "ann", "disks", Optional.empty());
-    Outcome failed = new Outcome("m", new SiteId("site2"), false, "too slow");
-    Outcome done = new Outcome("n", new SiteId("site2"), true, "");
-    recordSwitchover(0, "CATCH_UP", Optional.of(switchover), Optional.empty());
-    recordSwitchover(500, "FENCE", Optional.of(switchover), Optional.empty());
-    recordSwitchover(900, "", Optional.empty(), Optional.of(failed));
-    assertEquals(-1, measuredMillis("switchover"), "given up");
-    recordSwitchover(1_000, "CATCH_UP", Optional.of(switchover), Optional.of(failed));
-    recordSwitchover(1_500, "FENCE", Optional.of(switchover), Optional.of(failed));
-    recordSwitchover(1_600, "HANDOVER", Optional.of(switchover), Optional.of(failed));
-    recordSwitchover(1_920, "", Optional.empty(), Optional.of(done));
-    assertEquals(420, measuredMillis("switchover"));
+  void mergesPhasesOfEndlesslyRetriedPromotion() {
+    confirm(0, LOCAL);
+    for (int i = 0; i < 500; i++) {
+      report(100 + i, LOCAL, i % 2 == 0 ? FailoverPhase.FENCE : FailoverPhase.PROMOTION);
+    }
+    grant(REMOTE);
+    observe(599);
+    confirm(600, REMOTE);
+    assertEquals(FailoverPhaseTracker.MAX_SEGMENTS + 1, timelines.getFirst().segments().size());
+    assertEquals(500_000_000L, timelines.getFirst().totalNanos());
   }
 
-  /**
-   * A starting node replays the lease store's history, possibly years of changes, within a moment.
-   */
   @Test
   void ignoresChangesReplayedAtStartup() {
-    SwitchoverEntry switchover =
-        new SwitchoverEntry(
-            "m", new SiteId("site2"), 1, "ann", "disks", Optional.of(GtidSet.parse("0-1-7")));
-    Outcome done = new Outcome("m", new SiteId("site2"), true, "");
-    long never = Long.MIN_VALUE;
-    long stale = SnapshotFixtures.NOW_NANOS - 60_000 * NANOS_PER_MILLI;
-    for (long freshAtNanos : new long[] {never, stale}) {
-      recordSwitchover(0, "", Optional.empty(), Optional.empty(), freshAtNanos);
-      recordSwitchover(1, "", Optional.of(switchover), Optional.empty(), freshAtNanos);
-      recordSwitchover(3, "", Optional.empty(), Optional.of(done), freshAtNanos);
-      recordSwitchover(4, "", Optional.empty(), Optional.of(done), SnapshotFixtures.NOW_NANOS);
-      assertEquals(List.of(), recorder.measuredTimings().getTimingsList());
-    }
-    recordSwitchover(1_000, "FENCE", Optional.of(switchover), Optional.of(done));
-    recordSwitchover(1_300, "", Optional.empty(), Optional.of(done));
-    assertEquals(300, measuredMillis("switchover"), "what is seen afterwards is");
+    hasQuorum = false;
+    failOver();
+    hasQuorum = true;
+    observe(2_000);
+    assertEquals(List.of(), journal());
   }
 
-  private void recordSwitchover(
-      long millis,
-      String phase,
-      Optional<SwitchoverEntry> switchover,
-      Optional<Outcome> lastOutcome) {
-    recordSwitchover(millis, phase, switchover, lastOutcome, SnapshotFixtures.NOW_NANOS);
+  @Test
+  void ignoresTakeoverLearnedAfterIsolation() {
+    confirm(0, LOCAL);
+    report(100, LOCAL, FailoverPhase.FENCE);
+    confirm(50_000, REMOTE);
+    assertEquals(List.of(), journal());
   }
 
-  private void recordSwitchover(
-      long millis,
-      String phase,
-      Optional<SwitchoverEntry> switchover,
-      Optional<Outcome> lastOutcome,
-      long storeFreshAtNanos) {
-    NodeSnapshot base = SnapshotFixtures.standard();
-    SiteView local = SnapshotFixtures.withPoolChanges(base.localView(), "phase", phase);
-    LeaseEntry entry =
-        LeaseEntry.unclaimed(SnapshotFixtures.SERVICE).toBuilder()
-            .epoch(7)
-            .holder(Optional.of(local.site()), "x")
+  @Test
+  void keepsEarlierPhasesWhenViewOvertakesRelease() {
+    confirm(0, REMOTE);
+    report(100, REMOTE, FailoverPhase.FENCE);
+    serverState = ServerState.FAILED_OFFLINE;
+    reported.clear();
+    observe(150);
+    grant(LOCAL);
+    report(200, LOCAL, FailoverPhase.PROMOTION);
+    confirm(250, LOCAL);
+    assertEquals(List.of("failover took 150 ms: fence 100 ms, promotion 50 ms"), journal());
+  }
+
+  @Test
+  void ignoresFirstPromotion() {
+    observe(0);
+    grant(LOCAL);
+    report(100, LOCAL, FailoverPhase.PROMOTION);
+    confirm(200, LOCAL);
+    assertEquals(List.of(), journal());
+  }
+
+  private void failOver() {
+    confirm(0, LOCAL);
+    report(1_000, LOCAL, FailoverPhase.DETECTION);
+    report(1_040, LOCAL, FailoverPhase.FENCE);
+    report(1_100, LOCAL, FailoverPhase.LEASE_TRANSFER);
+    entry = entry.toBuilder().holder(Optional.empty(), "").serving(false).build();
+    observe(1_150);
+    grant(REMOTE);
+    observe(1_200);
+    report(1_210, REMOTE, FailoverPhase.CATCH_UP);
+    report(1_240, REMOTE, FailoverPhase.PROMOTION);
+    report(1_350, REMOTE, FailoverPhase.PUBLICATION);
+    confirm(1_400, REMOTE);
+  }
+
+  private void grant(SiteId site) {
+    entry =
+        entry.toBuilder()
+            .epoch(entry.epoch() + 1)
+            .holder(Optional.of(site), "run")
+            .serving(false)
+            .build();
+    leaseEndMillis = 60_000;
+  }
+
+  private void confirm(long millis, SiteId site) {
+    entry =
+        entry.toBuilder()
+            .holder(Optional.of(site), "run")
             .serving(true)
-            .build()
-            .withSettings(
-                with(
-                    OperatorSettings.NONE,
-                    "switchover",
-                    switchover,
-                    "lastSwitchover",
-                    lastOutcome));
+            .lastActiveSite(Optional.of(site))
+            .writer(Optional.of(new ServerAddress(site.name(), 3306)))
+            .build();
+    reported.clear();
+    observe(millis);
+  }
+
+  private void endSwitchover(String id, boolean succeeded) {
+    var outcome = new SwitchoverEntry.Outcome(id, REMOTE, succeeded, "");
+    entry = entry.withSettings(with(entry.settings(), "lastSwitchover", Optional.of(outcome)));
+  }
+
+  private void report(long millis, SiteId site, FailoverPhase phase) {
+    reported.put(site, phase);
+    observe(millis);
+  }
+
+  private void observe(long millis) {
+    long nowNanos = millis * 1_000_000;
+    var peer = new NodeSnapshot.Peer(REMOTE, false, true, nowNanos, 0, Optional.of(viewOf(REMOTE)));
     var service =
         new NodeSnapshot.Service(
-            SnapshotFixtures.SERVICE, entry, Long.MAX_VALUE, true, Long.MAX_VALUE, "", List.of());
-    var services = List.of(service);
-    long takenAtNanos = SnapshotFixtures.NOW_NANOS + millis * NANOS_PER_MILLI;
+            SnapshotFixtures.SERVICE,
+            entry,
+            leaseEndMillis * 1_000_000,
+            false,
+            Long.MIN_VALUE,
+            "",
+            List.of());
     recorder.onSnapshot(
         new NodeSnapshot(
-            takenAtNanos,
-            local,
-            base.peers(),
-            services,
-            base.leaseStoreHealth(),
-            storeFreshAtNanos,
+            nowNanos,
+            viewOf(LOCAL),
+            List.of(peer),
+            List.of(service),
+            SnapshotFixtures.standard().leaseStoreHealth(),
+            hasQuorum ? nowNanos : Long.MIN_VALUE,
             false,
             0));
+  }
+
+  private SiteView viewOf(SiteId site) {
+    return SnapshotFixtures.withPoolChanges(
+        with(SnapshotFixtures.standard().localView(), "site", site),
+        "failoverPhase",
+        Optional.ofNullable(reported.get(site)),
+        "servers",
+        List.of(
+            SnapshotFixtures.server(
+                SnapshotFixtures.SITE1_PRIMARY,
+                ServerType.PRIMARY,
+                0,
+                HealthLevel.OK,
+                serverState,
+                "")));
+  }
+
+  private List<String> journal() {
+    return timelines.stream().map(timeline -> timeline.toJournalEntry().reason()).toList();
+  }
+
+  private Map<String, Long> stages() {
+    return recorder.measuredTimings().getTimingsList().stream()
+        .collect(Collectors.toMap(MeasuredTiming::getStage, MeasuredTiming::getMillis));
   }
 }

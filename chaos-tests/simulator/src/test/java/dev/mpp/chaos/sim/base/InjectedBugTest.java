@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -28,7 +29,7 @@ final class InjectedBugTest {
   void detectsBugWithSeedThatIsOtherwiseSafe(InjectedBug bug) {
     int sites = IntStream.of(3, 2, 1, 5).filter(bug::supportsSiteCount).findFirst().orElseThrow();
     LeaseSimulation.Plan planWithBug =
-        new LeaseSimulation.Plan(sites, MINUTES, new BugSelection(bug));
+        new LeaseSimulation.Plan(sites, MINUTES, new BugSelection(bug)).withoutFastCrashDetection();
     Optional<LeaseSimulation.Result> failingRun =
         LongStream.concat(KnownSeeds.of(bug), LongStream.rangeClosed(1, 50))
             .mapToObj(seed -> LeaseSimulation.run(planWithBug, seed, false))
@@ -42,7 +43,8 @@ final class InjectedBugTest {
     List<String> violationsWithoutBug =
         LeaseSimulation.run(
                 new LeaseSimulation.Plan(
-                    sites, MINUTES, BugSelection.NONE, bug.needsLocalReplicas()),
+                        sites, MINUTES, BugSelection.NONE, bug.needsLocalReplicas())
+                    .withoutFastCrashDetection(),
                 failingRun.get().seed(),
                 false)
             .violations();
@@ -50,5 +52,21 @@ final class InjectedBugTest {
         violationsWithoutBug.isEmpty(),
         bug.optionValue() + ": unsafe without it: " + violationsWithoutBug);
     assertFalse(bug.rule().isEmpty());
+  }
+
+  /** Repeats the check with the default configuration for the rules that a crash exercises. */
+  @ParameterizedTest
+  @CsvSource({
+    "REFUSAL_IS_FENCE,4",
+    "EARLY_RELEASE,9",
+    "IO_THREAD_CONTINUES,26",
+    "READ_BEFORE_STOP,102"
+  })
+  void detectsBugWithFastCrashDetection(InjectedBug bug, long seed) {
+    var withBug = new LeaseSimulation.Plan(3, MINUTES, new BugSelection(bug));
+    var withoutBug =
+        new LeaseSimulation.Plan(3, MINUTES, BugSelection.NONE, bug.needsLocalReplicas());
+    assertFalse(LeaseSimulation.run(withBug, seed, false).violations().isEmpty());
+    assertTrue(LeaseSimulation.run(withoutBug, seed, false).violations().isEmpty());
   }
 }

@@ -53,6 +53,7 @@ final class DeadManLock implements AutoCloseable {
   private volatile boolean locked;
   private volatile boolean requested;
   private volatile boolean takingOver;
+  private volatile boolean sessionWanted;
   private volatile long holdUntilNanos;
   private final AtomicLong extensionCount = new AtomicLong();
   private volatile boolean closed;
@@ -72,6 +73,15 @@ final class DeadManLock implements AutoCloseable {
 
   void start() {
     refresher.start();
+  }
+
+  /**
+   * Logs in ahead of a promotion without taking the lock, so that the login does not prolong the
+   * write pause. The session is closed unless the lock is requested soon. Never blocks.
+   */
+  void connectInAdvance() {
+    sessionWanted = true;
+    LockSupport.unpark(refresher);
   }
 
   /** Requests the lock and permits refreshing it until the monotonic deadline. Never blocks. */
@@ -235,6 +245,13 @@ final class DeadManLock implements AutoCloseable {
   private long acquireOrRefresh() {
     sessionLock.lock();
     try {
+      if (sessionWanted) {
+        sessionWanted = false;
+        if (!requested && session.get() == null) {
+          tryConnect();
+          return requested || closed ? 1 : lockTimeout.toNanos() / 2;
+        }
+      }
       if (!requested || remainingNanos() <= 0) {
         if (-remainingNanos() > lockTimeout.toNanos()) {
           disconnect("the time allowed by the lease has expired");
@@ -276,13 +293,25 @@ final class DeadManLock implements AutoCloseable {
     }
   }
 
+  private void tryConnect() {
+    try {
+      session.set(connect());
+    } catch (ServerCallException e) {
+      log.debug("could not open the session for {} in advance: {}", NAME, e.getMessage());
+    }
+  }
+
+  /** Opens a session, which takes at most a small multiple of the poll timeout. */
+  private JdbcSession connect() throws ServerCallException {
+    return connector.connect((int) lockTimeout.toMillis(), this::sessionTimeoutsSql);
+  }
+
   /** Connects if necessary, makes one attempt to take the dead-man lock and records the outcome. */
   private void acquire() {
     JdbcSession lockSession = session.get();
     try {
       if (lockSession == null) {
-        // Connecting takes at most a small multiple of the poll timeout.
-        lockSession = connector.connect((int) lockTimeout.toMillis(), this::sessionTimeoutsSql);
+        lockSession = connect();
         session.set(lockSession);
         if (closed || !requested) {
           disconnect("released");

@@ -384,7 +384,7 @@ final class ServerFencer {
       if (leaseReleased || nowNanos - firstRefusalNanos >= REFUSAL_INTERVAL_NANOS) {
         return result(Outcome.DOWN, "nothing is listening at the address");
       }
-      pause(REFUSAL_INTERVAL_NANOS);
+      pause(firstRefusalNanos + REFUSAL_INTERVAL_NANOS - nowNanos);
       return null;
     }
 

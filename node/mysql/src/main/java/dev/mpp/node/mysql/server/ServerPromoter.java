@@ -137,6 +137,10 @@ final class ServerPromoter {
   CommandResult preparePromotion(long deadlineNanos) {
     try (BlockingSessionKiller sessionKiller = new BlockingSessionKiller(context, deadlineNanos)) {
       CommandResult result = drainRelayLog(deadlineNanos);
+      if (result.isOk()) {
+        // The login overlaps with the lease store commit that follows.
+        context.deadManLock.connectInAdvance();
+      }
       String remainingBlockers = result.isOk() ? "" : sessionKiller.remainingBlockersHint();
       String killedSessions = sessionKiller.describeKilledSessions();
       String applierActivity =

@@ -184,8 +184,7 @@ public record FenceStatements(Dialect dialect) {
               connection,
               "SET @mpp_commits_without_ack = NULL;"
                   + killSql
-                  + statusQuery(sessions)
-                  + ", @mpp_commits_without_ack AS released");
+                  + statusQuery(sessions, ", @mpp_commits_without_ack AS released"));
       return toStatus(
           rows.getLast().getFirst(),
           rows.stream().flatMap(List::stream).mapToLong(row -> Rows.number(row, "killed")).sum());
@@ -210,7 +209,7 @@ public record FenceStatements(Dialect dialect) {
   private FenceStatus readStatus(Connection connection, ManagerSessions sessions, long killedCount)
       throws SQLException {
     try {
-      return toStatus(Rows.queryRow(connection, statusQuery(sessions)), killedCount);
+      return toStatus(Rows.queryRow(connection, statusQuery(sessions, "")), killedCount);
     } catch (SQLException e) {
       rethrowUnlessMySqlDiskFull(e);
       return readStatusFromProcessList(connection, sessions, killedCount);
@@ -258,30 +257,38 @@ public record FenceStatements(Dialect dialect) {
   /**
    * Returns a single-row query for the fence's progress: the read-only state, remaining clients,
    * and whether the fencing and promoting sessions are still running.
+   *
+   * @param extraColumns further columns, each preceded by a comma
    */
-  private String statusQuery(ManagerSessions sessions) {
-    String fromProcessList = " FROM information_schema.PROCESSLIST WHERE ";
-    return stateQuery()
-        + (", (SELECT COUNT(*)" + sessions.liveClientsClause() + ") AS alive")
-        + (", (SELECT COALESCE(MIN(ID), 0)" + sessions.liveClientsClause() + ") AS oldest")
-        + ", (SELECT MAX(ID) FROM information_schema.PROCESSLIST) AS newest"
-        + ", (SELECT GROUP_CONCAT(who SEPARATOR ', ') FROM (SELECT CONCAT(USER, '@', HOST, '"
-        + " (session ', ID, IF(COMMAND = 'Killed', ', killed', ''), ')') AS who"
-        + sessions.clientsClause()
-        + (" ORDER BY COMMAND = 'Sleep', TIME DESC, ID LIMIT "
-            + MAX_LISTED_SESSIONS
-            + ") AS client) AS names")
-        + (", EXISTS (SELECT 1" + fromProcessList + "ID = " + sessions.fenceSetSessionId())
-        + (" AND INFO LIKE 'SET GLOBAL " + dialect.readOnlyVariable() + "%') AS pending")
-        + (", EXISTS (SELECT 1"
-            + fromProcessList
-            + "ID <> 0 AND ID = "
-            + sessions.promotingSessionId()
-            + ") AS doubtful")
-        + dialect.choose(
-            "",
-            ", (SELECT COUNT(*)%sSTATE LIKE '%s%%' AND (COMMAND = 'Killed' OR USER = 'system user')) AS stuck"
-                .formatted(fromProcessList, ACK_WAIT_STATE));
+  private String statusQuery(ManagerSessions sessions, String extraColumns) {
+    // Every reference to PROCESSLIST fills a temporary table, so the query reads it only once. The
+    // aggregates need their own SELECT: next to them, MariaDB misreports @@read_only.
+    String query =
+        """
+        %1$s, summary.*%2$s FROM (SELECT
+          COUNT(IF(%3$s AND COMMAND <> 'Killed', 1, NULL)) AS alive,
+          COALESCE(MIN(IF(%3$s AND COMMAND <> 'Killed', ID, NULL)), 0) AS oldest,
+          MAX(ID) AS newest,
+          REPLACE(SUBSTRING_INDEX(GROUP_CONCAT(
+            IF(%3$s, CONCAT(USER, '@', HOST, ' (session ', ID,
+              IF(COMMAND = 'Killed', ', killed', ''), ')'), NULL)
+            ORDER BY COMMAND = 'Sleep', TIME DESC, ID SEPARATOR '|'), '|', %4$d), '|', ', ') AS names,
+          COUNT(IF(ID = %5$d AND INFO LIKE 'SET GLOBAL %6$s%%', 1, NULL)) > 0 AS pending,
+          COUNT(IF(ID <> 0 AND ID = %7$d, 1, NULL)) > 0 AS doubtful,
+          COUNT(IF(%8$s, 1, NULL)) AS stuck
+        FROM information_schema.PROCESSLIST) AS summary\
+        """;
+    String orphanedAckWaiter =
+        "STATE LIKE '" + ACK_WAIT_STATE + "%' AND (COMMAND = 'Killed' OR USER = 'system user')";
+    return query.formatted(
+        stateQuery(),
+        extraColumns,
+        sessions.clientCondition(),
+        MAX_LISTED_SESSIONS,
+        sessions.fenceSetSessionId(),
+        dialect.readOnlyVariable(),
+        sessions.promotingSessionId(),
+        dialect.choose("FALSE", orphanedAckWaiter));
   }
 
   /**
@@ -303,15 +310,17 @@ public record FenceStatements(Dialect dialect) {
      * killed.
      */
     public String liveClientsClause() {
-      return clientsClause() + " AND COMMAND <> 'Killed'";
+      return " FROM information_schema.PROCESSLIST WHERE "
+          + clientCondition()
+          + " AND COMMAND <> 'Killed'";
     }
 
     /**
-     * Returns the FROM and WHERE clauses that select the sessions that a fence must kill. System
-     * threads and MPP's sessions are excluded, except MPP sessions that may still promote the
-     * server or write to the canary table.
+     * Returns the condition that selects the sessions that a fence must kill. System threads and
+     * MPP's sessions are excluded, except MPP sessions that may still promote the server or write
+     * to the canary table.
      */
-    private String clientsClause() {
+    private String clientCondition() {
       String spared =
           Stream.concat(
                   Stream.of(0L, fenceSetSessionId),
@@ -319,7 +328,7 @@ public record FenceStatements(Dialect dialect) {
               .map(String::valueOf)
               .distinct()
               .collect(Collectors.joining(","));
-      return " FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND ID NOT IN ("
+      return "ID <> CONNECTION_ID() AND ID NOT IN ("
           + spared
           + (") AND USER NOT IN ('" + String.join("','", SYSTEM_USERS))
           + ("') AND COMMAND NOT IN ('" + String.join("','", INTERNAL_COMMANDS))
@@ -328,7 +337,7 @@ public record FenceStatements(Dialect dialect) {
     }
 
     /**
-     * Returns whether a fence must kill this session, by the same rules as {@code clientsClause}.
+     * Returns whether a fence must kill this session, by the same rules as {@code clientCondition}.
      */
     private boolean isClient(ProcessListEntry process) {
       return process.id() != 0

@@ -44,6 +44,7 @@ nav:
       - concepts/traffic-drain.md
       - concepts/failover-timing.md
       - concepts/guarantees.md
+      - concepts/performance.md
       - concepts/security.md
       - concepts/glossary.md
   - How-to guides:

@@ -36,7 +36,7 @@ class ServerUpgradeIT {
             HostRequirements.findServer(Optional.empty()),
             Duration.ZERO,
             new LabConsole(System.out))) {
-      // Mixed series are a separate finding, which would also block the switchover.
+      // The stand-in version starts with the handshake prefix 5.5.5, which looks like a downgrade.
       fixture.setConfigValue(
           "more", OnboardingFixture.QUICK_RECOVERY_SETTINGS + "    readiness: {ignore: [VERSION]}");
       fixture.primary().appendOptions(OnboardingFixture.LOG_UPDATES_OPTION);

@@ -146,8 +146,8 @@ class LocalNodeControlTest {
     var times = runSuccessfully("plan timing --config %s", dir.resolve("mpp.yml")).out();
     assertContains(
         times,
-        "first failed poll of " + PRIMARY + " to FAILED_OFFLINE",
-        "ACTIVE server FAILED to ACTIVE at " + SECONDARY);
+        "first failed poll to FAILED at site1 (" + PRIMARY + ")",
+        "ACTIVE server FAILED to ACTIVE at site1 (" + SECONDARY + ")");
   }
 
   @Test

@@ -50,6 +50,13 @@ def save_figure(name, legend, panels, rows=1):
     figure.savefig(IMAGES / f'performance-{name}.png', dpi=110)
 
 
+def plot_failover():
+    results = read('failover.json')
+    titles = {'crash': 'Crash to first write by name (s)', 'switchover': 'Switchover pause at the servers (s)'}
+    save_figure('failover', BUILDS,
+                {title: {'': [results[case][build] for build in BUILDS]} for case, title in titles.items()})
+
+
 def plot_fleet():
     builds = [[json.loads(line) for line in (RESULTS / f'fleet-{build}.jsonl').read_text().splitlines()]
               for build in BUILDS]
@@ -95,3 +102,4 @@ if __name__ == '__main__':
     plot_fleet()
     plot_sysbench()
     plot_dns()
+    plot_failover()

@@ -1,5 +1,7 @@
 package dev.mpp.chaos;
 
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 import dev.mpp.chaos.applications.ApplicationsCommand;
 import dev.mpp.chaos.bench.ConnectionFloodCommand;
 import dev.mpp.chaos.bench.FleetCommand;
@@ -145,7 +147,9 @@ public final class LabMain implements Callable<Integer> {
 
   @Mixin private LabOptions options = new LabOptions();
 
-  private LabMain() {}
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+private LabMain() {}
 
   public static void main(String[] args) {
     System.exit(LabOptions.execute(new LabMain(), args));
@@ -180,7 +184,7 @@ public final class LabMain implements Callable<Integer> {
       }
     }
     List<ChaosCase> chosen = ChaosCases.named(names);
-    if (dataSites != 2 || chosen.stream().anyMatch(ChaosCases.MULTI_SERVER_FAULTS::contains)) {
+    if (dataSites != 2 || requestsSeveralServers() || chosen.stream().anyMatch(ChaosCases.MULTI_SERVER_FAULTS::contains)) {
       boolean validCounts =
           dataSites >= 1 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
       if (!(ChaosCases.MULTI_SERVER_FAULTS.containsAll(chosen) || servers == 1) || !validCounts) {
@@ -218,7 +222,11 @@ public final class LabMain implements Callable<Integer> {
     }
   }
 
-  private LabTopology.Layout layout() {
+  private boolean requestsSeveralServers() {
+return servers > 1 && spec.commandLine().getParseResult().hasMatchedOption("--servers");
+}
+
+private LabTopology.Layout layout() {
     if (roundTripMillis < 0 || roundTripMillis > 1_000) {
       throw new LabException(
           "--rtt " + roundTripMillis + " is out of range", "specify 0 to 1000 milliseconds");

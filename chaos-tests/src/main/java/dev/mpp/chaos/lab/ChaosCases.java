@@ -336,16 +336,16 @@ public final class ChaosCases {
               .injecting(ChaosCases::switchoverDuringLargeWrite)
               .with(Trait.NO_ERRANT_TRANSACTIONS)
               .expectTakeover(0),
-          duringSwitchover("kill-director", 5_000, s -> s.kill(s.witness(0), NODE)),
+          duringSwitchover("move-kill-director", "SIGKILL to the witness that received the command", 5_000, s -> s.kill(s.witness(0), NODE)),
           duringSwitchover(
-              "kill-target-node", LEASE_TAKEOVER_MILLIS, s -> s.kill(s.standby(), NODE)),
-          duringSwitchover("kill-target-mysql", 5_000, s -> s.kill(s.standby(), MYSQL)),
+              "move-kill-target-node", "SIGKILL to the target site's MPP node", LEASE_TAKEOVER_MILLIS, s -> s.kill(s.standby(), NODE)),
+          duringSwitchover("move-kill-target-mysql", "SIGKILL to the target site's mysqld", 5_000, s -> s.kill(s.standby(), MYSQL)),
           duringSwitchover(
-              "kill-source-node", LEASE_TAKEOVER_MILLIS, s -> s.kill(s.active(), NODE)),
-          duringSwitchover("kill-source-mysql", 5_000, s -> s.kill(s.active(), MYSQL)),
-          duringSwitchover("cut-source-target", 5_000, s -> s.cutLink(s.active(), s.standby())),
-          duringSwitchover("cut-source-witness", 5_000, s -> s.cutLink(s.active(), s.witness(0))),
-          duringSwitchover("cut-target-witness", 5_000, s -> s.cutLink(s.standby(), s.witness(0))));
+              "move-kill-source-node", "SIGKILL to the source site's MPP node", LEASE_TAKEOVER_MILLIS, s -> s.kill(s.active(), NODE)),
+          duringSwitchover("move-kill-source-mysql", "SIGKILL to the source site's mysqld", 5_000, s -> s.kill(s.active(), MYSQL)),
+          duringSwitchover("move-cut-source-target", "cut the link between the source and target sites", 5_000, s -> s.cutLink(s.active(), s.standby())),
+          duringSwitchover("move-cut-source-witness", "cut the link between the source site and the witness", 5_000, s -> s.cutLink(s.active(), s.witness(0))),
+          duringSwitchover("move-cut-target-witness", "cut the link between the target site and the witness", 5_000, s -> s.cutLink(s.standby(), s.witness(0))));
 
   /** The cases of {@code ./mpp demo --script}. */
   public static final List<ChaosCase> DEMO =
@@ -457,14 +457,13 @@ public final class ChaosCases {
 
   /**
    * Looks up cases by label. {@code failures}, {@code firewalls}, {@code servers} and {@code
-   * switchover-faults} select whole groups, but {@code failures} is ignored when other labels are
-   * given.
+   * switchover-faults} select whole groups.
    */
   public static List<ChaosCase> named(List<String> labels) {
     List<ChaosCase> found = new ArrayList<>();
     for (String label : labels) {
       switch (label) {
-        case "failures" -> found.addAll(labels.size() > 1 ? List.of() : SERVER_FAULTS);
+        case "failures" -> found.addAll(SERVER_FAULTS);
         case "switchover-faults" -> found.addAll(SWITCHOVER_FAULTS);
         case "firewalls" -> found.addAll(FIREWALL_FAULTS);
         case "servers" -> found.addAll(MULTI_SERVER_FAULTS);
@@ -487,12 +486,12 @@ public final class ChaosCases {
         named(List.of("local-failover", "semi-sync-replica-killed", "local-failover-frozen"));
     all.addAll(named(List.of("all-servers", "semi-sync-replica-first")));
     all.add(
-        new ChaosCase("cut-off", "isolation of the ACTIVE site")
+        new ChaosCase("site-isolation", "isolation of the ACTIVE site")
             .injecting(
                 s -> new InjectedFault("isolate " + s.active(), () -> s.lab().isolate(s.active())))
             .expectTakeover(0));
     all.add(
-        new ChaosCase("moved", "a planned switchover")
+        new ChaosCase("planned-switchover", "a planned switchover")
             .injecting(RunContext::switchover)
             .expectTakeover(0));
     return all;
@@ -504,9 +503,9 @@ public final class ChaosCases {
    * @param pauseMillis the longest acceptable write outage
    */
   private static ChaosCase duringSwitchover(
-      String faultName, long pauseMillis, Function<RunContext, InjectedFault> faultFactory) {
+      String label, String fault, long pauseMillis, Function<RunContext, InjectedFault> faultFactory) {
     return new ChaosCase(
-            "move-" + faultName, faultName + " in the middle of a planned switchover, for 10 s")
+            label, fault + " during a switchover; repaired after 10 s")
         .injecting(s -> SwitchoverFaults.duringSwitchover(s, faultFactory.apply(s)))
         .lastingSeconds(
             10) // Longer than a lease, so that an unrenewed lease expires during the run.

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.onboarding;
 
+import dev.mpp.chaos.lab.Lab;
 import static dev.mpp.chaos.lab.LabOptions.STDOUT;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -54,8 +55,9 @@ public final class OnboardingCommand implements Callable<Integer> {
   @Option(
       names = "--folder",
       paramLabel = "DIR",
-      description = "Directory for servers, logs and evidence (default: .mpp-lab/onboarding)")
-  private Path folder = LabDirectory.HOME.resolve(".mpp-lab/onboarding");
+      description = "Directory for servers, logs and evidence (default: onboarding in"
++ " MPP_LAB_DIR or .mpp-lab)")
+  private Path folder = Lab.defaultFolder().resolve("onboarding");
 
   @Option(
       names = "--minutes",

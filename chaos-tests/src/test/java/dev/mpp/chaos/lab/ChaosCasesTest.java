@@ -1,5 +1,6 @@
 package dev.mpp.chaos.lab;
 
+import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -31,10 +32,13 @@ class ChaosCasesTest {
     List<String> labels = ChaosCases.all().stream().map(ChaosCase::label).toList();
     assertEquals(labels.size(), new HashSet<>(labels).size(), "one list, one name each");
     assertEquals(ChaosCases.SERVER_FAULTS, ChaosCases.named(List.of("failures")));
-    assertEquals(9, ChaosCases.named(List.of("switchover-faults")).size());
+    assertEquals(
+Stream.concat(ChaosCases.SERVER_FAULTS.stream(), ChaosCases.FIREWALL_FAULTS.stream()).toList(),
+ChaosCases.named(List.of("failures", "firewalls")));
+assertEquals(9, ChaosCases.named(List.of("switchover-faults")).size());
     assertEquals(
         List.of("disk-full", "killed"),
-        ChaosCases.named(List.of("failures", "disk-full", "killed")).stream()
+        ChaosCases.named(List.of("disk-full", "killed")).stream()
             .map(ChaosCase::label)
             .toList());
     LabException unknown =

@@ -191,7 +191,7 @@ public record Fault(
 
   /**
    * Returns the remedy for an operator at another site, naming the host on which server commands
-   * must run.
+   * always work. From any other host, they require TLS and an operator certificate (ADR 49).
    */
   public String remoteRemedy() {
     return needsLocalCommand ? "on the MPP host of " + site + ": " + remedy : remedy;
@@ -343,10 +343,6 @@ public record Fault(
     };
   }
 
-  /**
-   * Describes the replication lag of the first server that is more than one second behind, or
-   * returns an empty string if there is none.
-   */
   private static String resumeRemedy(HoldPurpose purpose) {
     return switch (purpose) {
       case ADD, ADD_COPY -> "if the command is no longer running: mpp server add {}";
@@ -355,6 +351,10 @@ public record Fault(
     };
   }
 
+  /**
+   * Describes the replication lag of the first server that is more than one second behind, or
+   * returns an empty string if there is none.
+   */
   private static String describeLag(PoolView pool) {
     return pool.servers().stream()
         .flatMap(view -> view.facts().stream())

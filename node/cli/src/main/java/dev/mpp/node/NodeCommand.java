@@ -27,8 +27,8 @@ import picocli.CommandLine.Spec;
       "SIGHUP (systemctl reload) reloads the configuration, like mpp reload.",
       "SIGTERM (systemctl restart) exits for a restart: ACTIVE servers stay"
           + " writable for lease.restart-grace while the new process starts. Ctrl-C and"
-          + " mpp node stop shut the node down: its servers are fenced and another site"
-          + " takes over.",
+          + " mpp node stop shut the node down: normally, its servers are fenced and another site"
+          + " takes over. Galera members are never fenced.",
       "Exit status: 0 SIGTERM, 1 startup or fatal error, 2 invalid configuration,",
       "3 out of memory, 10 mpp node restart (start it again), 11 mpp node stop.",
       "",

@@ -223,7 +223,8 @@ public enum OperatorCommand {
       null,
       false,
       """
-      Stop an MPP node. Its ACTIVE servers are fenced, and another site takes over immediately.
+      Stop an MPP node. Normally, its ACTIVE servers are fenced and another site takes over.
+      Galera members are never fenced; only the routing changes.
       To minimize the write pause, run mpp site drain first.
 
       The process exits with status 11, after which MPP's systemd unit does not restart it. \

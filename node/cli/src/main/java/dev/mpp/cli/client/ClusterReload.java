@@ -123,14 +123,14 @@ public final class ClusterReload {
         .toList();
   }
 
-  /** Has one node validate its file without applying it. */
+  /** Asks one node to validate its file without applying it. Blocks, and throws {@link CliFailure} if the node does not reply within 60 seconds. */
   public static ValidatedNode validate(String name, OperatorClient node) {
     var request = ReloadRequest.newBuilder().setDryRun(true).setIncludeFile(true).build();
     return new ValidatedNode(name, node, send(node, request));
   }
 
   /**
-   * Has one node apply the file that it validated.
+   * Asks one node to apply the file that it validated.
    *
    * @param reloaded the nodes that are already done, for the error message
    * @throws CliFailure if the file has changed, or the node refuses or does not reply

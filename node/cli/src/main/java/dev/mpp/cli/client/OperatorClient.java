@@ -63,7 +63,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A gRPC client for the operator API that tries the configured nodes until one answers. Finds the
- * node of another site through their status, and connects to it directly with the operator's
+ * node of another site in a status reply, and connects to that node directly with the operator's
  * certificate (ADR 49). Supports one call at a time.
  */
 public final class OperatorClient {

@@ -120,7 +120,7 @@ public final class InitCommand extends Subcommand {
   @Option(
       names = "--force",
       description =
-          "Replace an mpp.yml that differs, and passwords given with an option."
+          "Overwrite an existing mpp.yml or password file that has different content."
               + " Certificates are never replaced.")
   private boolean force;
 
@@ -335,7 +335,7 @@ public final class InitCommand extends Subcommand {
 
     @Override
     public String trustHint(ServerAddress address) {
-      return "run mpp init in a terminal and confirm its certificate, or with --server-ca or --accept-new";
+      return "run mpp init in a terminal and confirm its certificate, or add --server-ca or --accept-new";
     }
   }
 

@@ -50,7 +50,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
 
   @Option(
       names = "--skip-grants",
-      description = "Leave the database accounts unchanged. No administrator is needed.")
+      description = "Leave the database accounts unchanged. No --admin account is needed.")
   private boolean skipGrants;
 
   @Option(
@@ -128,8 +128,8 @@ public abstract class MemberCommand extends DirectSqlCommand {
     @Option(
         names = "--force",
         description =
-            "Remove the voter even if a service depends on its site. The nodes refuse the"
-                + " reload until no service does.")
+            "Remove the voter even if a service depends on its site. The nodes still refuse to"
+                + " reload mpp.yml while that dependency exists.")
     private boolean force;
 
     @Override
@@ -233,7 +233,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
             node.client()
                 .query(stub -> stub.listMembers(MembersRequest.getDefaultInstance()))
                 .getVotersList();
-        // Skip a node that has not joined yet or is cut off from the leader.
+        // Skip a node that has not joined yet or cannot reach the leader.
         if (members.stream().anyMatch(RaftVoter::getLeader)) {
           return members;
         }
@@ -288,7 +288,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
                 + " see docs/runbooks/permanent-quorum-loss.md");
       }
       Optional<RaftVoter> voter = findVoter(members);
-      // Refuse now what neither a reload nor the start of the new node can change.
+      // Validate the request now if reloading or starting the new node cannot change the result.
       boolean decidableNow =
           request.hasReplaceMember()
               ? voter.map(this::isRunningAsConfigured).orElse(true)
@@ -445,8 +445,8 @@ public abstract class MemberCommand extends DirectSqlCommand {
     }
 
     /**
-     * Returns the Raft leader or else each node in turn, because a lease holder can become the
-     * leader.
+     * Returns a client for the Raft leader. If the leader is not among the reachable nodes,
+     * successive calls return each node in turn, because a lease holder can become the leader.
      */
     private OperatorClient selectNode(List<RaftVoter> members) {
       List<DeploymentNodes.Node> candidates = nodes.reachable();

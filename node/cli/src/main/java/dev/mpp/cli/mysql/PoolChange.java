@@ -128,7 +128,7 @@ final class PoolChange {
     return service;
   }
 
-  /** Requires running nodes, and an ACTIVE server that MPP is managing and not moving. */
+  /** Requires running nodes, a managed ACTIVE server, and no pause or switchover. */
   void requireManagedService() {
     StatusReply reply = siteClient().status();
     for (PeerStatus peer : reply.getPeersList()) {
@@ -161,7 +161,7 @@ final class PoolChange {
     }
   }
 
-  /** Ignores refusals by the controller, which end once the server is drained. */
+  /** Requires the same {@code mpp.yml} on all reachable nodes. Ignores other reasons to refuse the reload, which clear once the server is drained. */
   private void requireMatchingFiles() {
     for (DeploymentNodes.Node node : nodes.reachable()) {
       if (!previewReload(node.client()).getFileConfigHash().equals(config.configHash())) {

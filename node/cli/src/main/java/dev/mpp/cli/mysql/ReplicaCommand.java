@@ -73,7 +73,7 @@ abstract class ReplicaCommand extends DirectSqlCommand {
   void afterCopy(Divergence divergence) throws IOException {}
 
   /**
-   * Holds the server, replaces its data, and lifts the hold once it replicates. The caller has
+   * Holds the server out of service, replaces its data, and lifts the hold once it replicates. The caller has
    * obtained any confirmation. Closes both sessions on the recipient.
    */
   final int reseedAndReplicate(
@@ -281,7 +281,7 @@ abstract class ReplicaCommand extends DirectSqlCommand {
           reseeded
               ? " after the reseed"
               : ". A failed server returns to service after the hold-down period, or"
-                  + " immediately if you run this at its site: mpp recover %1$s. A held server"
+                  + " immediately if you run mpp recover %1$s. A held server"
                   + " stays out of service; see mpp status";
       printLine("%s replicates from %s" + next, session.address(), active);
       return 0;

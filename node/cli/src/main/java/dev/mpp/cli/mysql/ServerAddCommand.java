@@ -34,12 +34,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "add",
     description = {
-      "Add a server to a pool: prepare it, reload all nodes, copy the data, start replication and wait until it is ready.",
+      "Add a server to a pool: prepare it, reload all nodes, copy the data, start replication and wait until the server is ready.",
       "First add the server to mpp.yml on all hosts. A server that contains data is overwritten only after confirmation. If the command is interrupted, run it again.",
     },
     footer = {
       "",
-      "The --admin account (default: root) must exist on all servers. The copy replaces the new server's accounts. It uses CLONE on MySQL, and mariadb-dump on this host on MariaDB.",
+      "The --admin account (default: root) must exist on all servers. The copy replaces the new server's accounts. MySQL servers are copied with CLONE. MariaDB servers are copied with mariadb-dump, which runs on this host.",
       "",
       "Examples:",
       "  mpp server add 10.1.0.2:3306 --dry-run",
@@ -233,7 +233,7 @@ public final class ServerAddCommand extends ReplicaCommand {
     } else if (!divergence.errant().isEmpty()) {
       divergence.print();
       throw new IOException(
-          "the server's data cannot be kept: restore the backup again, or use --overwrite");
+          "the server's data cannot be kept because it has errant transactions: restore the backup again, or use --overwrite");
     }
   }
 

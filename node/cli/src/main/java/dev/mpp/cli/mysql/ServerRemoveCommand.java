@@ -28,15 +28,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code mpp server remove}. The server keeps what it has acknowledged until its node
- * accepts the reload, which shows that no commit depends on it. The node's record of the server is
+ * Implements {@code mpp server remove}. The server keeps the transactions that it has acknowledged
+ * until its node accepts the reload, which shows that no commit depends on the server. The node's record of the server is
  * deleted last, so that a later run can resume. See ADR 47.
  */
 @Command(
     name = "remove",
     description = {
-      "Remove a server from its pool: move the semi-sync duty away, reload all nodes, stop replication and drop MPP's schema and accounts. The server keeps its data and stays read-only.",
-      "First delete the server from mpp.yml on all hosts. The ACTIVE server is refused. If the command is interrupted, run it again.",
+      "Remove a server from its pool: select another semi-sync replica if needed, reload all nodes, stop replication and drop MPP's schema and accounts. The server keeps its data and stays read-only.",
+      "First delete the server from mpp.yml on all hosts. To remove the ACTIVE server, run mpp switchover beforehand. If the command is interrupted, run it again.",
     },
     footer = {
       "",
@@ -101,7 +101,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
     if (dryRun) {
       printLine("Dry run. This would happen:");
       printLine(
-          "  take %s out of service, and move its replicas and any semi-sync duty away", address);
+          "  take %s out of service, repoint its replicas, and select another semi-sync replica if needed", address);
       printLine("  reload mpp.yml on all nodes");
       if (!unreachable) {
         printLine(
@@ -216,9 +216,9 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
       try (ServerSession session = openAsAdmin(server)) {
         new PoolMembership(session).applyRelayLogAndDetach();
       }
-    } else if (!unreachable && findAckDuty(change).isPresent()) {
-      printAndFlush("moving the semi-sync duty to another replica");
-      if (ProgressPrinter.await(out(), REASSIGNMENT_TIMEOUT, () -> findAckDuty(change))
+    } else if (!unreachable && findSemiSyncObstacle(change).isPresent()) {
+      printAndFlush("selecting another semi-sync replica");
+      if (ProgressPrinter.await(out(), REASSIGNMENT_TIMEOUT, () -> findSemiSyncObstacle(change))
           .isPresent()) {
         change.requireManagedService();
         try (ServerSession session = openAsAdmin(server)) {
@@ -231,7 +231,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
             out(),
             Duration.ofSeconds(waitSeconds),
             () ->
-                findAckDuty(change)
+                findSemiSyncObstacle(change)
                     .filter(_ -> server.service().rpo() == ServiceConfig.Rpo.ZERO)
                     .or(() -> findDependentReplica(server, change))
                     .or(change::findReloadObstacle));
@@ -242,7 +242,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
     }
   }
 
-  private static Optional<String> findAckDuty(PoolChange change) {
+  private static Optional<String> findSemiSyncObstacle(PoolChange change) {
     return change
         .findServer()
         .filter(view -> view.pollFailure().isEmpty())

@@ -73,7 +73,7 @@ public final class DeploymentOptions {
       names = "--zone",
       paramLabel = "NAME",
       description =
-          "DNS zone that contains all service names (default: the name of the only" + " service).")
+          "DNS zone that contains all service names (default: the name of the only service).")
   Optional<String> zone = Optional.empty();
 
   @Option(

@@ -17,15 +17,15 @@ import java.util.Set;
 
 /** Turns discovered servers, at least one of which runs Galera, into one cluster service. */
 record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
-  /** Returns the members that a server lists. A missing port is assumed to equal its own. */
+  /** Returns the members that a server lists. A missing port defaults to that server's port. */
   static List<ServerAddress> announcedMembers(SurveyedServer server) {
     List<ServerAddress> members = new ArrayList<>();
     for (String announced : server.galera().memberAddresses()) {
       try {
         members.add(
             ServerAddress.parse(announced.replaceFirst(":0$", ":" + server.address().port())));
-      } catch (
-          IllegalArgumentException e) { // reportQuorum reports the members that were not found.
+      } catch (IllegalArgumentException e) {
+        // reportQuorum reports the members that were not found.
       }
     }
     return members;

@@ -82,7 +82,7 @@ public final class HostBundles {
   /**
    * Stages all files, and validates each bundle as its node would.
    *
-   * @param passwords by their path within a bundle
+   * @param passwords the passwords, keyed by their path within a bundle
    * @param authority an existing CA's directory
    * @return the warnings about the configuration
    * @throws IllegalArgumentException if the configuration is invalid or a file would be overwritten
@@ -169,7 +169,7 @@ public final class HostBundles {
               .map(problem -> "\n  " + problem.message() + "; " + problem.remedy())
               .collect(
                   Collectors.joining(
-                      "", "correct the options, because they give an invalid mpp.yml:", "")),
+                      "", "the generated mpp.yml is invalid; correct the options that cause these errors:", "")),
           e);
     }
   }

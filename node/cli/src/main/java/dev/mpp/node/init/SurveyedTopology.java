@@ -45,7 +45,7 @@ record SurveyedTopology(
     return members.getFirst();
   }
 
-  /** Returns whether the members form a Galera cluster, in which the first is the first writer. */
+  /** Returns whether the members form a Galera cluster. The first member is the initial writer. */
   boolean isCluster() {
     return primary().galera().isEnabled();
   }

@@ -129,8 +129,8 @@ final class CliTest extends CliTestBase {
         .assertExactly(
             1,
             "",
-            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
-                + " on the MPP host of that site, or ask its node (--node)\n");
+            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: use"
+                + " --at site2, or run the command on the MPP host of that site\n");
   }
 
   /**

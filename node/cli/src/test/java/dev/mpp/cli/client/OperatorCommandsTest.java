@@ -113,8 +113,8 @@ final class OperatorCommandsTest extends CliTestBase {
         .assertExactly(
             1,
             "",
-            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
-                + " on the MPP host of that site, or ask its node (--node)\n");
+            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: use"
+                + " --at site2, or run the command on the MPP host of that site\n");
     mpp("recover --pool nowhere").assertErrContains("nowhere is not a pool or service of");
     mpp("recover").assertExit(2);
     mpp("recover --pool x --reseeded").assertErrContains("requires a single server");

@@ -182,7 +182,7 @@ class GaleraIT {
     return successor;
   }
 
-  /** Cuts the writer off from the majority and heals the cut, and returns the new writer. */
+  /** Isolates the writer from the majority, reconnects it, and returns the new writer. */
   private String partitionWriter(String writer) throws SQLException {
     cluster.setIsolated(writer, true);
     String successor = mpp.awaitWriterOtherThan(writer);

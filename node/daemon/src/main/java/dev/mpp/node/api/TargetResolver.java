@@ -135,8 +135,8 @@ record TargetResolver(NodeSnapshot snapshot) {
             .filter(p -> p.view().stream().anyMatch(v -> v.pools().stream().anyMatch(matcher)))
             .map(
                 p ->
-                    "; it is %s of %s: run this on the MPP host of that site, or ask its node (--node)"
-                        .formatted(kind, p.site()))
+                    "; it is %s of %s: use --at %s, or run the command on the MPP host of that site"
+                        .formatted(kind, p.site(), p.site()))
             .findFirst()
             .orElse("; no site lists it (mpp list)");
     String message = name + " is not " + kind + " of " + snapshot.localView().site() + owner;

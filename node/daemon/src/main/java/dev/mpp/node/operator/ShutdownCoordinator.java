@@ -199,19 +199,29 @@ public final class ShutdownCoordinator {
     return CompletableFuture.completedFuture(List.of(answer));
   }
 
-  /** Handles an operator's stop command. Servers are fenced and leases released during the exit. */
+  /** Handles an operator's stop command. Any fencing and lease release happen during the exit. */
   CompletableFuture<List<OperatorResult>> stop() {
     scheduleExit(EXIT_STOPPED);
     return completedWith(stopResult());
   }
 
   private OperatorResult stopResult() {
-    return OperatorResult.started(
+    String failoverEffect =
         solo
-            ? "stopping the node; its ACTIVE servers stay writable if possible and are"
-                + " fenced otherwise"
-            : "stopping the node; unless a standby instance takes over, its ACTIVE servers"
-                + " are fenced and fail over to another site");
+            ? "its ACTIVE servers stay writable if possible and are fenced otherwise"
+            : "unless a standby instance takes over, its ACTIVE servers are fenced and fail over"
+                + " to another site";
+    String galeraEffect = "Galera members stay writable, but this node stops routing clients";
+    NodeSnapshot snapshot = snapshots.get();
+    String effect;
+    if (snapshot == null || snapshot.services().stream().noneMatch(snapshot::isCluster)) {
+      effect = failoverEffect;
+    } else if (snapshot.services().stream().allMatch(snapshot::isCluster)) {
+      effect = galeraEffect;
+    } else {
+      effect = galeraEffect + "; in the other services, " + failoverEffect;
+    }
+    return OperatorResult.started("stopping the node; " + effect);
   }
 
   /** Exits the process with this status on another thread after a short delay. */

@@ -67,8 +67,8 @@ public record PoolMembership(ServerSession server) {
   }
 
   /**
-   * Fails if the other server has the same {@code server_id}, as it does if it is this server under
-   * another address.
+   * Throws an {@link IOException} if both servers have the same {@code server_id}. This also
+   * detects two addresses of the same server.
    */
   public void requireDistinctFrom(ServerSession other) throws IOException {
     ServerSession.Query<String> serverId =
@@ -82,7 +82,7 @@ public record PoolMembership(ServerSession server) {
   }
 
   /**
-   * Stops receiving and sending semi-sync ACKs. The applier continues, so the relay log is kept.
+   * Stops the I/O thread, so that the server sends no more semi-sync ACKs. The applier continues, so the relay log is kept.
    */
   public void stopReceiving() throws IOException {
     if (server.query(_ -> server.defaultChannel()).isPresent()) {

@@ -134,7 +134,7 @@ public record ServerReseeder(
           recipient.query(
               connection -> Rows.queryValue(connection, "SELECT IS_USED_LOCK('mpp_rejoin')"));
       throw new IOException(
-          ("%s: another mpp rejoin is running (or mpp server add): wait for it or stop it; if it has"
+          ("%s: another mpp rejoin or mpp server add is running: wait for it or stop it; if it has"
                   + " already exited, run KILL %s on that server")
               .formatted(server, holderId));
     }
@@ -195,7 +195,7 @@ public record ServerReseeder(
   }
 
   /**
-   * Ends a copy whose command was killed. CLONE and the client programs outlive that command and
+   * Stops a copy whose command was killed. CLONE and the client programs outlive that command and
    * would write into the next copy.
    *
    * @param recipient an administrator's session that holds the {@linkplain #acquireRejoinLock

@@ -231,7 +231,7 @@ public enum OperatorCommand {
       Configure other supervisors in the same way.
 
       Example:
-        mpp --at site1 node stop --reason "the rack moves"
+        mpp --at site1 node stop --reason "rack maintenance"
       """),
   ADD_MEMBER(null, true, "Add a site or witness as a Raft voter."),
   REMOVE_MEMBER(null, true, "Remove a site or witness from the Raft voters."),
@@ -265,7 +265,7 @@ public enum OperatorCommand {
 
       Examples:
         mpp notify test                            # all targets
-        mpp --at site2 notify test oncall          # one target, from there
+        mpp --at site2 notify test oncall          # one target, sent from site2
       """,
       Argument.positional("target", "TARGET", false, "Notification target (default: all).")),
   ALLOW_ASYNC(

@@ -11,6 +11,7 @@ public final class OperatorSocket {
     return dataDir.resolve("operator");
   }
 
+  /** Returns the path of the socket, which need not exist. */
   public static Path path(Path dataDir) {
     return directory(dataDir).resolve("socket");
   }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides which services start in observe mode, and remembers those that have left it (ADR 46).
  *
- * <p>The lease store has the last word on a service's mode. It is not available at startup,
+ * <p>The lease store is authoritative for a service's mode. It is not available at startup,
  * however, and is empty after recovery from quorum loss. This class therefore keeps a copy in the
  * node's own store, so that {@code observe: true} can stay in {@code mpp.yml}.
  *
@@ -87,7 +87,7 @@ final class ObserveModeTracker {
     return new ObserveModeTracker(store, request, managed);
   }
 
-  /** Asks the servers, because a node that lost its disk cannot tell that it is not new. */
+  /** Fails if MPP has managed one of the service's servers before. Queries the servers, because a node that lost its disk has no record of its own. Unreachable servers are skipped. */
   private static void requireNeverManaged(ServiceConfig service) throws IOException {
     for (ServerAddress server : service.servers()) {
       if (hasBeenManaged(service, server)) {

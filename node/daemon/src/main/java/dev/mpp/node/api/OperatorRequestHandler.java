@@ -427,7 +427,7 @@ final class OperatorRequestHandler {
         ServerOverride settings = ViewCodec.decode(arguments.getOverride()).settings();
         refuseIf(
             settings.forcedState().isEmpty(),
-            "a server that is not in the pool yet can only be held out of service");
+            address + " is not in the pool yet, so its override must keep it out of service");
         if (!dryRun) {
           control.storeOverride(
               new SiteEvent.OperatorOverride(
@@ -607,7 +607,7 @@ final class OperatorRequestHandler {
     ServiceName service = targets.resolveService(name);
     if (snapshot.isCluster(snapshot.service(service))) {
       String explanation =
-          service + " is a Galera cluster, which has no observe mode because MPP only routes";
+          service + " is a Galera cluster, which has no observe mode because MPP only routes its clients";
       return managed
           ? List.of(OperatorResult.done(explanation))
           : refused(explanation, "to stop routing, remove the service from mpp.yml");

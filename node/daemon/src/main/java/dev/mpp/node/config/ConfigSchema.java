@@ -28,7 +28,7 @@ public final class ConfigSchema {
     NO,
     /** In pair mode only. */
     PAIR,
-    /** Except for the entries of other sites in quorum mode. */
+    /** A restart is required, unless the entry describes another site in quorum mode. */
     OWN_SITE,
     YES
   }

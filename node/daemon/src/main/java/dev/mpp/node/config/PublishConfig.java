@@ -77,7 +77,7 @@ public record PublishConfig(
     }
   }
 
-  /** MPP holds connections at the frontend and selects the servers of the backend. */
+  /** Settings for HAProxy. MPP holds connections at the frontend and selects the servers of the backend. */
   public record Haproxy(
       @ConfigKey("socket") Optional<Path> socket,
       @ConfigKey("frontend") String frontend,
@@ -85,19 +85,19 @@ public record PublishConfig(
       @ConfigKey("drain") boolean drain)
       implements Settings {}
 
-  /** MPP fills the writer hostgroup with copies of rows from the reader hostgroup. */
+  /** Settings for ProxySQL. MPP fills the writer hostgroup with copies of rows from the reader hostgroup. */
   public record ProxySql(
       @ConfigKey("writer-hostgroup") int writerHostgroup,
       @ConfigKey("reader-hostgroup") int readerHostgroup,
       @ConfigKey("drain") boolean drain)
       implements Settings {}
 
-  /** An empty datacenter selects the agent's own. */
+  /** Settings for Consul. An empty datacenter selects the Consul agent's own datacenter. */
   public record Consul(
       @ConfigKey("key") String key, @ConfigKey("datacenter") Optional<String> datacenter)
       implements Settings {}
 
-  /** The key is also the prefix of the other keys. */
+  /** Settings for etcd. The key holds the ACTIVE server's address and is the prefix of the other keys. */
   public record Etcd(@ConfigKey("key") String key) implements Settings {}
 
   /** Settings for Redis and Valkey. */

@@ -513,7 +513,7 @@ final class SchemaKeys {
             Format.ACTIVE_RANGE,
             new Derived("1..1"),
             Restart.NO,
-            "with `logic: cluster`, the number of writers at all sites together; MPP routes writes to at most MAX members, and to none if fewer than MIN are usable"),
+            "with `logic: cluster`, the total number of writers across all sites; MPP routes writes to at most MAX members, and to none if fewer than MIN are usable"),
         key(
             "services[].server-failback",
             oneOf("manual", "auto", "hostile"),
@@ -1336,8 +1336,8 @@ final class SchemaKeys {
             new ListOf(Format.HOST_PORT),
             NoDefault.OPTIONAL,
             Restart.NO,
-            "the target's HOST:PORT, required unless `socket` is set. Consul, etcd and "
-                + "Redis accept several members of one cluster, which MPP tries in turn"),
+            "the target's HOST:PORT, required unless `socket` is set. You can list several members of "
+                + "a Consul or etcd cluster, or a Redis primary and its replicas; MPP tries them in turn"),
         key(
                 "publish[].socket",
                 Format.PATH,
@@ -1440,14 +1440,14 @@ final class SchemaKeys {
                 Format.TEXT,
                 new Derived("mysql/master/SERVICE; for redis, mysql:master:SERVICE"),
                 Restart.NO,
-                "the key for the ACTIVE server's HOST:PORT, and the prefix of the other " + "keys")
+                "the key for the ACTIVE server's HOST:PORT, and the prefix of the other keys")
             .onlyFor("consul", "etcd", "redis"),
         key(
                 "publish[].datacenter",
                 Format.TEXT,
                 NoDefault.OPTIONAL,
                 Restart.NO,
-                "the datacenter; if unset, the agent's own")
+                "the Consul datacenter; if unset, the datacenter of the agent at `address`")
             .onlyFor("consul"),
         key(
                 "publish[].channel",

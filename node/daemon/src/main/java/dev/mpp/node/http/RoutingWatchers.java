@@ -52,6 +52,8 @@ public final class RoutingWatchers {
   private final Map<Key, Watcher> watchers = new HashMap<>();
 
   /**
+   * Limits the number of watchers according to the process's file descriptor limit.
+   *
    * @param nanoClock the registry's monotonic clock
    */
   public RoutingWatchers(RouterRegistry registry, LongSupplier nanoClock) {
@@ -124,7 +126,7 @@ public final class RoutingWatchers {
     if (watchers.size() >= limits.total() || fromAddress >= limits.perAddress()) {
       throw HttpProblemException.of(
           HttpStatus.TOO_MANY_REQUESTS,
-          "this node accepts %d watchers, and %d per address: watch another node"
+          "this node accepts at most %d watchers in total and %d per client address: watch another node"
               .formatted(limits.total(), limits.perAddress()));
     }
   }

@@ -27,13 +27,14 @@ final class FailoverPhaseTracker {
   private final LongSupplier wallMillis;
   private final List<Segment> segments = new ArrayList<>();
 
-  /** The lease entry when the service was last serving normally; null until it has. */
+  /** The lease entry when the service was last serving normally; null if that is unknown. */
   private @Nullable LeaseEntry before;
 
   private @Nullable LeaseEntry previous;
   private @Nullable FailoverPhase phase;
   private long phaseSinceNanos;
   private long renewedAtNanos;
+  /** Whether the old holder gave up its lease instead of letting it expire. */
   private boolean released;
 
   FailoverPhaseTracker(LongSupplier wallMillis) {
@@ -109,7 +110,7 @@ final class FailoverPhaseTracker {
                 reported == FailoverPhase.LEASE_TRANSFER || reported == FailoverPhase.CATCH_UP);
   }
 
-  /** Ends the current phase and starts the next, unless they are the same. Null starts none. */
+  /** Ends the current phase and starts the next, unless they are the same. If {@code next} is null, only ends the current phase. */
   private void enter(@Nullable FailoverPhase next, long atNanos) {
     if (next == phase) {
       return;
@@ -134,7 +135,7 @@ final class FailoverPhaseTracker {
   }
 
   /**
-   * Starts over for a service that is serving, and returns a timeline if its server has changed.
+   * Resets the tracker once the service accepts writes, and returns a timeline if the ACTIVE server has changed.
    */
   private Optional<FailoverTimeline> finish(NodeSnapshot snapshot, LeaseEntry entry) {
     enter(null, snapshot.takenAtNanos());

@@ -65,7 +65,9 @@ public final class NodeLoop implements AutoCloseable {
   private static final long VIEW_INTERVAL_NANOS = 450_000_000L;
 
   /**
-   * @param taken if present, is counted down when the loop takes the event
+   * An event in the mailbox.
+   *
+   * @param taken if not null, is counted down when the loop takes the event
    */
   private record QueuedEvent(
       SiteEvent event,
@@ -324,7 +326,7 @@ public final class NodeLoop implements AutoCloseable {
   /**
    * Returns whether to interrupt the handling of queued events. Ticks and snapshots cover all
    * services, and would crowd out the events when many services fail over at once. A batch
-   * therefore lasts twice as long as they took, unless a fence has become due since the last tick
+   * therefore lasts twice as long as the preceding tick and snapshot together, unless a fence has become due since the last tick
    * (R3).
    *
    * @param tickNanos the duration of the tick that preceded the batch, or 0
@@ -384,7 +386,7 @@ public final class NodeLoop implements AutoCloseable {
     List<OperatorResult> unused = dispatch(event);
     if (!sameRoles(before, controller.pool(service)) || hasLeftPublishedPhase(service)) {
       snapshotScheduler.markUrgent();
-    } else if (!snapshotScheduler.isChangePending() && !isPublished(service)) {
+    } else if (!snapshotScheduler.isChangePending() && !matchesPublishedView(service)) {
       snapshotScheduler.markProgress();
     }
   }
@@ -406,7 +408,7 @@ public final class NodeLoop implements AutoCloseable {
    * Returns whether the service's pool is known to have no significant change since the last
    * published view.
    */
-  private boolean isPublished(ServiceName service) {
+  private boolean matchesPublishedView(ServiceName service) {
     SiteView.PoolView published =
         publishedView == null ? null : publishedView.pool(service).orElse(null);
     return published != null

@@ -121,7 +121,7 @@ public final class RunningNode {
     settings = next;
   }
 
-  /** Returns the proxies and applications that follow this node. */
+  /** Returns the registry of the proxies and applications that get their routing from this node. */
   public RouterRegistry routers() {
     return routers;
   }

@@ -375,8 +375,7 @@ final class NotificationPlanner {
   }
 
   /**
-   * Discards the observed conditions, which become outdated while there is no target to observe
-   * them for.
+   * Discards the observed conditions. Conditions are not evaluated while no notification target is configured, so the stored ones would become outdated.
    */
   void forgetConditions() {
     observedBySubject = Map.of();

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.Future.State;
 
 /**
- * Writes Consul's key-value store in a transaction that depends on the mark's modify index.
+ * Writes Consul's key-value store in a transaction that succeeds only if the {@link RoutingMark}'s modify index is unchanged since the read.
  * Thread-safe.
  */
 final class ConsulTarget implements PublishTarget {

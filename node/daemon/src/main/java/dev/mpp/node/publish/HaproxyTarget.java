@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * frontend's {@code maxconn} to 0. Setting the health leaves the administrative state to the
  * operator and keeps health checks working.
  *
- * <p>The marks and the original {@code maxconn} are stored in process variables, so a reload resets
+ * <p>The {@link RoutingMark}, the {@link HoldMark} and the original {@code maxconn} are stored in process variables, so an HAProxy reload resets
  * them together with the state that they describe. HAProxy has no transactions, and commands from
  * several nodes can interleave, so the order of the commands matters.
  */
@@ -181,7 +181,7 @@ final class HaproxyTarget implements PublishTarget {
         Optional<BackendServer> server = findServer(writer);
         if (server.isEmpty()) {
           return Optional.of(
-              "HAProxy has no server %s in backend %s; add the server, or correct backend in mpp.yml"
+              "HAProxy has no server %s in backend %s; add the server, or correct the backend key in mpp.yml"
                   .formatted(writer, settings.backend()));
         }
         if (server.get().hasStatus("MAINT", "DRAIN")) {
@@ -192,7 +192,7 @@ final class HaproxyTarget implements PublishTarget {
       }
       return servers.stream().anyMatch(BackendServer::passesConnectivityCheck)
           ? Optional.of(
-              "the backend's health check also passes on a standby; use MPP's /check/rw or no check")
+              "the backend's health check also passes on a standby; use MPP's /check/rw endpoint, or remove the check")
           : Optional.empty();
     }
 
@@ -209,13 +209,12 @@ final class HaproxyTarget implements PublishTarget {
       }
       return frontend.isEmpty()
           ? Optional.of(
-              "HAProxy has no frontend " + settings.frontend() + "; correct frontend in mpp.yml")
+              "HAProxy has no frontend " + settings.frontend() + "; correct the frontend key in mpp.yml")
           : Optional.empty();
     }
 
     /**
-     * Also true if an operator has set the limit to 0. MPP then places no hold, and so releases
-     * none.
+     * Also true if an operator has set the limit to 0. MPP then neither places nor releases a hold, which preserves the operator's limit.
      */
     @Override
     public boolean isHolding() {
@@ -228,7 +227,7 @@ final class HaproxyTarget implements PublishTarget {
     }
 
     /**
-     * Repeats the mark, so that a concurrent release cannot leave a limit of 0 without an active
+     * Writes the hold mark both before and after setting the limit, so that a concurrent release cannot leave a limit of 0 without an active
      * mark.
      */
     @Override
@@ -239,8 +238,7 @@ final class HaproxyTarget implements PublishTarget {
     }
 
     /**
-     * Restores the limit before the mark in case the batch is cut off, and after it in case of a
-     * concurrent hold.
+     * Restores {@code maxconn} twice: before writing the hold mark, in case the connection breaks during the batch, and afterwards, in case another node has placed the hold concurrently.
      */
     @Override
     public void release(HoldMark hold) throws IOException {

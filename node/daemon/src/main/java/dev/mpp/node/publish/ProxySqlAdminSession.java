@@ -20,7 +20,7 @@ import javax.net.ssl.SSLSocket;
  * in SQLite. Not thread-safe.
  *
  * <p>Connector/J always reads MySQL system variables when it connects, and the admin interface does
- * not have them. The protocol classes of mysql-binlog-connector-java send no statements of their
+ * not have them. This class therefore uses the protocol classes of mysql-binlog-connector-java, which send no statements of their
  * own.
  */
 final class ProxySqlAdminSession {

@@ -41,10 +41,10 @@ interface PublishTarget {
     /** Returns the last hold that any node placed, which may have been released. */
     Optional<HoldMark> lastHold();
 
-    /** Returns why no hold can be placed now. */
+    /** Returns why no hold can be placed now, or empty if a hold is possible. */
     Optional<String> findHoldObstacle();
 
-    /** Returns whether new work is waiting. */
+    /** Returns whether the proxy currently makes new connections or transactions wait. */
     boolean isHolding();
 
     /** Returns whether all work in progress has finished. */

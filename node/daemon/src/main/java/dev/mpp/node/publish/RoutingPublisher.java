@@ -57,7 +57,9 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
   private volatile boolean mayBeHeld;
   private volatile Optional<String> holdObstacle = Optional.empty();
   private String drainedHoldId = "";
-  private boolean draining;
+
+  /** Whether the next attempt follows quickly, to check a drain or to verify a release. */
+  private boolean recheckSoon;
 
   RoutingPublisher(PublishConfig config, NodeLink node) {
     super("publish-" + config.name(), node.nanoClock());
@@ -115,7 +117,7 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
 
   @Override
   protected Outcome reconcile(Optional<RoutingMark> desired) throws IOException {
-    draining = false;
+    recheckSoon = false;
     try {
       State state = connector.call(target::read);
       HoldTracker.View view = holds.refresh();
@@ -130,7 +132,7 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
     }
   }
 
-  /** Routes before it releases, so that waiting clients reach the new server. */
+  /** Updates the routing before releasing a hold, so that waiting clients reach the new server. */
   private Outcome reconcileProxy(ProxyState proxy, HoldTracker.View view) throws IOException {
     holdObstacle = proxy.findHoldObstacle().filter(_ -> config.settings().drain());
     Optional<HoldMark> active = proxy.lastHold().filter(HoldMark::active);
@@ -208,21 +210,20 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
       connector.run(() -> proxy.hold(new HoldMark(true, hold.id(), epoch, remainingMillis)));
       journal(epoch, "", "holding new work for a switchover");
     }
-    draining = true;
+    recheckSoon = true;
   }
 
   private void release(ProxyState proxy, Optional<HoldMark> hold) throws IOException {
     if (hold.isPresent()) {
       connector.run(() -> proxy.release(hold.get()));
       mayBeHeld = false;
-      draining = true; // Verify the release soon; the next hold may already be due.
+      recheckSoon = true; // Verify the release soon; the next hold may already be due.
       journal(hold.get().epoch(), "", "released the held work");
     }
   }
 
   /**
-   * Releases a hold after {@link #close}, because no other node may be left to do so. Blocks for up
-   * to two deadlines.
+   * Releases a hold after {@link #close}, because no other node may be left to do so. Blocks for up to twice the target's {@code deadline}.
    */
   void releaseRemainingHold() {
     try {
@@ -245,7 +246,7 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
 
   @Override
   protected Duration maxDelay() {
-    return draining ? DRAIN_POLL_INTERVAL : MAX_DELAY;
+    return recheckSoon ? DRAIN_POLL_INTERVAL : MAX_DELAY;
   }
 
   @Override

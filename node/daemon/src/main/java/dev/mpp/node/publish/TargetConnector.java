@@ -108,7 +108,7 @@ final class TargetConnector {
       case UnknownHostException _ -> "the host name cannot be resolved";
       case SSLException _ -> "TLS failed; check the tls block: " + message;
       case IOException _ -> message;
-      default -> "unexpected response; check kind and address: " + failure;
+      default -> "unexpected response; check the kind and address keys in mpp.yml: " + failure;
     };
   }
 

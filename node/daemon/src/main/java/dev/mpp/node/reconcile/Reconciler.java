@@ -105,8 +105,8 @@ public abstract class Reconciler<D> extends PeriodicWorker {
    * Reads the target and updates it if necessary. Must check that the state is still desired just
    * before an update.
    *
-   * @param desired empty to check that the target responds, so that a failover finds no wrong
-   *     credentials
+   * @param desired the state to publish; if empty, only checks that the target responds, so that wrong credentials are noticed before a failover
+   * @throws IOException if the target does not respond or refuses the request; the attempt is retried
    */
   protected abstract Outcome reconcile(Optional<D> desired) throws IOException;
 

@@ -47,6 +47,8 @@ public final class LocalServerRegistry implements AutoCloseable {
   private boolean closed;
 
   /**
+   * Creates an empty registry.
+   *
    * @param startsObserved selects the services that start in observe mode
    */
   public LocalServerRegistry(

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * loop. Thread-safe. No method waits for a router or for the event loop.
  */
 public final class RouterRegistry {
-  /** Limits the events that routers can cause. */
+  /** The minimum time between reports, so that routers cannot flood the event loop. */
   private static final Duration REPORT_INTERVAL = Duration.ofMillis(20);
 
   /** One router's membership in the registry. Thread-safe. */
@@ -50,6 +50,7 @@ public final class RouterRegistry {
   /**
    * Creates an empty registry.
    *
+   * @param lease the configured lease duration
    * @param nanoClock the monotonic clock that snapshots use
    * @param eventLoop receives reports after the first snapshot; may block
    */

@@ -43,7 +43,7 @@ public final class FailoverMetrics implements MetricSamples.Source {
         .build();
   }
 
-  /** Counts the timeline, and each of its phases once. */
+  /** Records the total duration and one sample per phase. Repeated phases are added up. */
   public void observe(FailoverTimeline timeline) {
     String kind = timeline.kind().code();
     totals.labelValues(kind).observe(timeline.totalNanos() / 1e9);

@@ -96,14 +96,14 @@ enum ConfigRule {
   CLUSTER_RPO(
       "rpo",
       "@ does not apply with \"logic: cluster\"",
-      "remove the key; Galera protects the data, and MPP only routes"),
+      "remove the key; Galera protects the data, and MPP only routes clients"),
   CLUSTER_OBSERVE(
       "observe",
       "@ does not apply with \"logic: cluster\"",
       "remove the key; MPP never changes a Galera member"),
   CLUSTER_PAIR(
       "logic",
-      "@ is \"cluster\", which needs a third site if there are two",
+      "@ is \"cluster\", which is not supported in a deployment with exactly two sites",
       "run garbd and an MPP witness at a third site (docs/how-to/galera.md)"),
   CLUSTER_TOO_SMALL(
       "active",

@@ -106,7 +106,7 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
   }
 
   /**
-   * Stops counting a connection that waits for its last response, so that new connections cannot
+   * Exempts a long-polling connection from the connection limit, so that new connections cannot
    * evict it. The caller must limit the number of such connections. The connection is closed
    * shortly after the response, even if the client does not read it.
    */

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the route generation and the current borrower of each physical connection. Thread-safe.
  *
- * <p>A borrow ends when HikariCP's handle is closed. Asking the handle, instead of wrapping it,
- * also covers {@code statement.getConnection().close()} and connections that HikariCP finds broken.
+ * <p>A borrow ends when HikariCP's handle is closed. Calling {@code isClosed()} on the handle,
+ * instead of wrapping the handle, also detects {@code statement.getConnection().close()} and
+ * connections that HikariCP finds broken.
  */
 final class ConnectionTracker {
   private final Map<Connection, Entry> entries = new IdentityHashMap<>();
@@ -57,7 +58,10 @@ final class ConnectionTracker {
     return entry.generation;
   }
 
-  /** Returns true, and restarts the interval, if the connection's last check is older than that. */
+  /**
+   * Returns whether {@code interval} has passed since the connection's last {@code read_only}
+   * check. If so, the interval restarts and the caller must perform the check.
+   */
   synchronized boolean claimCheck(Connection physical, Duration interval) {
     Entry entry = entries.get(physical);
     long nowNanos = System.nanoTime();

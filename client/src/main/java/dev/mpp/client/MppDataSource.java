@@ -31,7 +31,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A HikariCP connection pool that follows the ACTIVE server of an MPP service. Thread-safe.
+ * A HikariCP connection pool that connects to the ACTIVE server (the writable primary) of an MPP
+ * service, as reported by the MPP processes (nodes). Thread-safe.
  *
  * <pre>{@code
  * HikariConfig pool = new HikariConfig();
@@ -137,7 +138,7 @@ public final class MppDataSource implements DataSource, Closeable {
 
   /**
    * Evicts all connections once per generation, so that no borrower spends time validating a dead
-   * connection. {@link #tryBorrow} rejects any that were still being opened.
+   * connection. {@link #tryBorrow} rejects outdated connections that were still being opened.
    */
   private void evictOutdatedConnections() {
     long generation = routing.route().generation();
@@ -238,7 +239,10 @@ public final class MppDataSource implements DataSource, Closeable {
     return Optional.of(handle);
   }
 
-  /** Detects a role change while no node can report it. */
+  /**
+   * Checks {@code read_only} if a check is due, to detect a role change while no node can report
+   * it. Returns false if the server is read-only or does not answer.
+   */
   private boolean recheckWritable(Connection physical) {
     try {
       if (connections.claimCheck(physical, UNCONFIRMED_CHECK_INTERVAL)) {
@@ -346,7 +350,8 @@ public final class MppDataSource implements DataSource, Closeable {
     }
 
     /**
-     * Limits how long one switchover can hold connection requests, whatever the nodes report.
+     * Limits how long one switchover can make {@link MppDataSource#getConnection()} wait, whatever
+     * the nodes report. After the limit, waiting threads borrow from the pool as usual.
      *
      * @param limit more than zero and at most 10 minutes; the default is 15 seconds
      * @return this builder
@@ -398,8 +403,8 @@ public final class MppDataSource implements DataSource, Closeable {
 
     /**
      * Starts the data source. Waits up to three seconds for the nodes, which need not be reachable.
-     * Unless {@code initializationFailTimeout} is negative, then tries for {@code
-     * connectionTimeout} to reach a writable server.
+     * Then tries to reach a writable server until HikariCP's {@code connectionTimeout} has passed.
+     * A negative {@code initializationFailTimeout} skips this first connection.
      *
      * @param config the pool's settings, which are copied. The {@code jdbcUrl} must have one host,
      *     normally the service's DNS name.

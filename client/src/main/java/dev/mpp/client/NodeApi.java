@@ -75,7 +75,7 @@ final class NodeApi {
               + switch (status) {
                 case 401, 403 -> "; check the token and the node's access settings";
                 case 404 -> "; check that the node's mpp.yml has this service";
-                case 429 -> "; the node has too many watchers";
+                case 429 -> "; the node has too many watchers, so use another node";
                 default -> "";
               });
     }

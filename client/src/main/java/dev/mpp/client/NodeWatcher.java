@@ -88,7 +88,7 @@ final class NodeWatcher implements Runnable {
     }
   }
 
-  /** Spares the next switchover the wait for a watcher that no longer exists. */
+  /** Unregisters this watcher, so that the next switchover does not wait for it. */
   private void unregister() {
     Thread.interrupted(); // The interrupt that stopped this watcher must not cancel the request.
     try {

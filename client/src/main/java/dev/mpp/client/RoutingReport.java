@@ -29,8 +29,8 @@ record RoutingReport(
       Pattern.compile("([\\w.-]+|\\[[\\p{XDigit}:.]+]):\\d{1,5}");
 
   /**
-   * The location of the ACTIVE server, as lists of {@code host:port}. Both are empty if it is
-   * unknown.
+   * The location of the ACTIVE server, as lists of {@code host:port}. Both lists are empty if the
+   * location is unknown.
    *
    * @param servers the server itself, which can change behind an unchanged load balancer
    * @param endpoints the addresses to which clients connect

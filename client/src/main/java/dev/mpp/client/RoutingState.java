@@ -22,14 +22,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Merges the reports of all nodes into one route. Thread-safe.
  *
- * <p>The destination is that of the newest writable report. A hold starts when any node announces
- * it, and never restarts. It ends when a node withdraws it, the destination changes, no reachable
- * node announces it, or its deadline passes.
+ * <p>The destination comes from the newest report that names a writable server.
+ *
+ * <p>A hold makes connection requests wait during a switchover. A hold starts when any node
+ * announces it, and never restarts. It ends when a node withdraws it, the destination changes, no
+ * reachable node announces it, or its deadline passes.
  */
 final class RoutingState {
   /**
    * Epochs start again if the lease store is recreated. A lower epoch is therefore accepted once
-   * the destination has failed and has not been confirmed for this long, which is several leases.
+   * the destination has failed and has not been confirmed for this long, which is several lease
+   * durations.
    */
   static final Duration EPOCH_MEMORY = Duration.ofMinutes(1);
 

@@ -178,7 +178,8 @@ final class ServerConnector implements DataSource {
   }
 
   /**
-   * Tries the route's endpoints and then, unless a node confirms them, the host in the JDBC URL.
+   * Tries the route's endpoints in order. If all fail and no reachable node reports them as
+   * writable, tries the host in the JDBC URL.
    */
   private Connection connect(Route route, Properties login) throws SQLException {
     SQLException failure = null;

@@ -40,8 +40,10 @@ import java.util.stream.Stream;
  * Decides to which members of a Galera cluster clients are sent (ADR 53). Galera protects the data,
  * so this controller never emits a command that changes a server. Event-loop thread only.
  *
- * <p>The site of the main writer holds the service's lease. That site chooses all writers and lists
- * them in its view, which the other sites follow.
+ * <p>A <em>writer</em> is a member to which MPP routes writes; its state is ACTIVE. The first
+ * writer is the <em>main writer</em>, which the lease store records. The site of the main writer
+ * holds the service's lease. That site chooses all writers and lists them in its view, and the
+ * other sites adopt that list.
  */
 public final class ClusterController {
   private static final long EVALUATION_INTERVAL_NANOS = 250_000_000L;
@@ -59,7 +61,14 @@ public final class ClusterController {
   private List<ServerAddress> writers = List.of();
   private List<PromotionBlocker> blockers = List.of();
   private boolean poolFailed;
+
+  /**
+   * Whether the lease store has caught up and the first polls are known. The polls of other sites
+   * are awaited for at most one lease duration.
+   */
   private boolean started;
+
+  /** Whether this process could act as the lease holder at the last evaluation. */
   private boolean holding;
 
   /**
@@ -183,7 +192,8 @@ public final class ClusterController {
   }
 
   /**
-   * Chooses or follows the writers, and proposes the lease commands that are due.
+   * Chooses the writers or adopts the lease holder's choice, and proposes the lease commands that
+   * are due.
    *
    * @param stopping whether the node is shutting down
    * @param disconnected whether this site has lost MPP's quorum
@@ -200,7 +210,7 @@ public final class ClusterController {
       proposals.reconcileRestartGrace(step);
     }
     if (holding && (started || poolFailed)) {
-      lead(step);
+      actAsLeaseHolder(step);
     } else if (blockers.isEmpty() && !lease.holdsLease(nowNanos)) {
       claimIfBest(step);
     }
@@ -257,7 +267,7 @@ public final class ClusterController {
     return members;
   }
 
-  private RoleRule.Cluster range() {
+  private RoleRule.Cluster writerLimits() {
     return (RoleRule.Cluster) service.pool().roles();
   }
 
@@ -276,11 +286,11 @@ public final class ClusterController {
               "repair the links between the sites (mpp list site)"));
     }
     long usable = allMembers().stream().filter(ServerView::isInService).count();
-    if (started && usable < range().min()) {
+    if (started && usable < writerLimits().min()) {
       found.add(
           new PromotionBlocker(
               Kind.POOL_FAIL,
-              "usable members: %d, required: %d".formatted(usable, range().min()),
+              "usable members: %d, required: %d".formatted(usable, writerLimits().min()),
               "repair the members that mpp status lists"));
     }
     poolFailed = !found.isEmpty();
@@ -317,13 +327,13 @@ public final class ClusterController {
   }
 
   /** Acts as the lease holder: confirms a local main writer, or passes the lease on. */
-  private void lead(StepContext step) {
+  private void actAsLeaseHolder(StepContext step) {
     // The holder's own choice is newer than the lease entry while a confirmation is in flight.
     writers =
         selectWriters(
-            startsAt(writers, localSite) ? Optional.empty() : lease.entry().writer(),
+            isMainWriterAt(writers, localSite) ? Optional.empty() : lease.entry().writer(),
             Optional.of(localSite));
-    if (!blockers.isEmpty() || !startsAt(writers, localSite)) {
+    if (!blockers.isEmpty() || !isMainWriterAt(writers, localSite)) {
       proposals.release(step);
       return;
     }
@@ -333,7 +343,7 @@ public final class ClusterController {
       return;
     }
     SiteId target = switchover.target();
-    if (startsAt(selectWriters(Optional.empty(), Optional.of(target)), target)) {
+    if (isMainWriterAt(selectWriters(Optional.empty(), Optional.of(target)), target)) {
       proposals.handOver(switchover, step);
     } else {
       proposals.cancel(
@@ -343,6 +353,10 @@ public final class ClusterController {
     }
   }
 
+  /**
+   * Claims an available lease if this site would get the main writer. After one lease duration
+   * without a claim, this site no longer defers to other sites with equally suitable members.
+   */
   private void claimIfBest(StepContext step) {
     LeaseEntry entry = lease.entry();
     // There is no fence to wait for, so a restarted node takes its site's lease back at once.
@@ -363,13 +377,14 @@ public final class ClusterController {
                 .filter(switchover -> switchover.position().isPresent())
                 .map(SwitchoverEntry::target)
                 .or(entry::lastActiveSite);
-    if (startsAt(selectWriters(entry.writer(), homeSite), localSite)) {
+    if (isMainWriterAt(selectWriters(entry.writer(), homeSite), localSite)) {
       proposals.claim(step);
     }
   }
 
   /**
-   * Returns whether the last ACTIVE site or, before the first writer, any site is still starting.
+   * Returns whether the last ACTIVE site is a peer that is still starting. If no site has been
+   * ACTIVE yet, any starting peer counts.
    */
   private boolean isBetterSiteStarting() {
     return peerPools.entrySet().stream()
@@ -378,13 +393,13 @@ public final class ClusterController {
         .anyMatch(blocker -> blocker.kind() == Kind.AWAITING_PEER_VIEWS);
   }
 
-  private boolean startsAt(List<ServerAddress> members, SiteId site) {
+  private boolean isMainWriterAt(List<ServerAddress> members, SiteId site) {
     return !members.isEmpty()
         && service.pools().getOrDefault(site, List.of()).contains(members.getFirst());
   }
 
   /**
-   * Chooses the writers. While the service is paused, writers can only drop out.
+   * Chooses the writers. While the service is paused, writers are removed but never added.
    *
    * @param first a member that ranks ahead of the current writers
    */
@@ -395,12 +410,12 @@ public final class ClusterController {
     if (lease.entry().paused().isPresent()) {
       List<ServerAddress> writable =
           allMembers().stream().filter(WriterSelector::canWrite).map(ServerView::address).toList();
-      return current.stream().filter(writable::contains).limit(range().max()).toList();
+      return current.stream().filter(writable::contains).limit(writerLimits().max()).toList();
     }
     List<WriterSelector.Candidate> candidates =
         new ArrayList<>(candidatesAt(localSite, view(Map.of())));
     peerPools.forEach((site, view) -> candidates.addAll(candidatesAt(site, view)));
-    return WriterSelector.select(candidates, current, homeSite, range());
+    return WriterSelector.select(candidates, current, homeSite, writerLimits());
   }
 
   private List<WriterSelector.Candidate> candidatesAt(SiteId site, PoolView view) {

@@ -21,7 +21,10 @@ final class ClusterIdentity {
   private final Set<ServerAddress> inService = new HashSet<>();
   private Optional<GaleraStatus> lastWriter = Optional.empty();
 
-  /** Members seen in a second component. The failure of the first one does not clear them. */
+  /**
+   * Members seen in a second Primary component. They stay excluded even if the service's own
+   * component fails, because their data may have diverged.
+   */
   private final Set<ServerAddress> splitOff = new HashSet<>();
 
   /** Returns the cluster's UUID, or an empty string if it is not known yet. */
@@ -48,7 +51,7 @@ final class ClusterIdentity {
   /**
    * Learns the UUID from another site, from the agreement of all responding members, or from a
    * majority that includes the last writer. A known UUID changes only when every configured member
-   * reports the same new one, so that failures cannot move clients to another cluster.
+   * reports the same new UUID, so that failures cannot move clients to another cluster.
    */
   void learnUuid(Optional<String> peerUuid, int configuredMembers) {
     if (primaryMembers.size() >= configuredMembers) {
@@ -85,7 +88,10 @@ final class ClusterIdentity {
         .filter(status -> status.clusterUuid().equals(clusterUuid));
   }
 
-  /** Records a member's latest status, and returns why it is not part of the cluster, if so. */
+  /**
+   * Records a member's latest status, and returns why the member does not belong to the service's
+   * cluster. Returns empty if no conflict is known.
+   */
   Optional<String> checkMember(ServerAddress address, GaleraStatus status) {
     if (!status.primary()) {
       return Optional.empty();
@@ -93,7 +99,7 @@ final class ClusterIdentity {
     primaryMembers.put(address, status);
     if (uuid.isEmpty() && findUnanimousUuid().isEmpty()) {
       return Optional.of(
-          "the servers belong to different Galera clusters; this one is in "
+          "the servers belong to different Galera clusters; this server is in "
               + status.clusterUuid());
     }
     if (!uuid.isEmpty() && !uuid.equals(status.clusterUuid())) {
@@ -120,7 +126,10 @@ final class ClusterIdentity {
                 inService.contains(other.getKey()) && !status.isSeparateFrom(other.getValue()));
   }
 
-  /** The larger component wins. Between equals, the one with the last writer does. */
+  /**
+   * Returns whether the component of {@code status} is larger than that of {@code other}, or has
+   * the same size and contains the last main writer.
+   */
   private boolean outranks(GaleraStatus status, GaleraStatus other) {
     return status.clusterSize() == other.clusterSize()
         ? lastWriter.filter(writer -> !writer.isSeparateFrom(status)).isPresent()

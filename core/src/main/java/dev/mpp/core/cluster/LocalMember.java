@@ -38,7 +38,8 @@ final class LocalMember {
   }
 
   /**
-   * Records an answer. Galera has applied its own timeouts, so its verdict takes effect at once.
+   * Records a successful poll. A member that Galera reports as unusable fails immediately,
+   * regardless of the failure limit, because Galera has already applied its own timeouts.
    *
    * @param conflict why the member is not part of the service's cluster; empty if it is
    */

@@ -38,7 +38,10 @@ final class WriterSelector {
     }
   }
 
-  /** The only differences for which a working writer is replaced. */
+  /**
+   * Ranks by the only criteria that justify replacing a working writer. In order of importance: the
+   * member is not a donor, its site is not avoided, and an operator has pinned it.
+   */
   private static final Comparator<Candidate> BY_FITNESS =
       Comparator.comparing(Candidate::isDonor)
           .thenComparing(Candidate::siteAvoided)
@@ -57,7 +60,8 @@ final class WriterSelector {
    *
    * @param candidates in configured order within each site
    * @param current the previous choice, which is kept where possible
-   * @param homeSite the site that gets the main writer unless another site has a fitter member
+   * @param homeSite the site that gets the main writer unless a member at another site ranks higher
+   *     in {@link #BY_FITNESS}
    */
   static List<ServerAddress> select(
       List<Candidate> candidates,

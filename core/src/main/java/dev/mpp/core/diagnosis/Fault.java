@@ -343,6 +343,7 @@ public record Fault(
     };
   }
 
+  /** Returns the remedy that resumes the command which keeps a server in a failed state. */
   private static String resumeRemedy(HoldPurpose purpose) {
     return switch (purpose) {
       case ADD, ADD_COPY -> "if the command is no longer running: mpp server add {}";

@@ -185,7 +185,7 @@ public record SiteSettings(
    *     automatically
    * @param pollIntervalNanos the poll interval of a healthy server
    * @param retryIntervalNanos the poll interval while polls fail
-   * @param fastCrashDetection whether evidence of a crash shortens that interval (ADR 54)
+   * @param fastCrashDetection whether evidence of a crash shortens the retry interval (ADR 54)
    * @param siteFailback whether the ACTIVE role switches over automatically to the preferred or
    *     highest-priority site once that site has been ready for the whole hold-down
    * @param maxSwitchoverPauseNanos how long this site stays fenced for a switchover before it takes
@@ -234,7 +234,10 @@ public record SiteSettings(
               || (rpoZero && (pools.size() == 1 ? pool.servers().size() > 1 : managedReplication)));
     }
 
-    /** Returns whether the service is a Galera cluster, for which MPP only routes. */
+    /**
+     * Returns whether the service is a Galera cluster, for which MPP only routes clients and never
+     * changes a server.
+     */
     public boolean isCluster() {
       return pool.roles() instanceof RoleRule.Cluster;
     }

@@ -8,6 +8,7 @@ public enum SwitchoverPhase {
   DRAIN_TRAFFIC,
   FENCE,
   POSITION,
+  /** The source site waits until the target has applied the final GTID position. */
   APPLY,
   HANDOVER,
   /** At the target: the lease is reserved for this site, or the site is promoting its server. */

@@ -54,8 +54,9 @@ public record GaleraStatus(
 
   /**
    * Returns whether two members of Primary components do not replicate to each other. A member that
-   * was bootstrapped by mistake keeps its UUID, so the member lists are compared too. Lists that
-   * were read before and after an ordinary membership change overlap.
+   * was bootstrapped by mistake keeps its UUID, so the member lists are compared too. Only disjoint
+   * lists count as separate, because lists that were read before and after an ordinary membership
+   * change still overlap.
    */
   public boolean isSeparateFrom(GaleraStatus other) {
     return primary

@@ -5,7 +5,8 @@ import java.util.stream.Stream;
 
 /**
  * Why one of MPP's own commands holds a server in a failed state. The purpose is stored as a tag at
- * the start of the override's reason, so the tags must not change. See ADR 47.
+ * the start of the override's reason, so the tags must not change. Unrelated to a {@link
+ * TrafficHold}. See ADR 47.
  */
 public enum HoldPurpose {
   /** {@code mpp server add} has not touched the server's data. */

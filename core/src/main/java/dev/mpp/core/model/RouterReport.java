@@ -8,9 +8,10 @@ import java.util.stream.Stream;
  * proxy that MPP controls or an application that watches MPP.
  *
  * @param count the number of routers; at least 1
- * @param holdId the hold that the routers were told about; empty if there is none
+ * @param holdId the ID of the {@link TrafficHold} that the routers were told about; empty if there
+ *     is none
  * @param pending the names of up to {@link #MAX_NAMES} routers that have not acknowledged that
- *     hold; without a hold, of any routers
+ *     hold. If there is no hold, any registered router may be listed.
  */
 public record RouterReport(ServiceName service, int count, String holdId, List<String> pending) {
   /** Keeps views and journal entries small. */

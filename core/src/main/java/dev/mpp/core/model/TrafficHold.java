@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
  * A request that routers hold back new work for a service during a planned switchover (ADR 50). The
  * durations count from the creation of the view that contains the hold.
  *
- * @param id unique within the deployment
+ * @param id unique within the deployment; 1 to 160 ASCII letters, digits, dots, underscores or
+ *     hyphens
  * @param coordinator the site that performs the switchover
  * @param epoch the lease epoch in which the hold began
  * @param draining whether the fence has yet to begin

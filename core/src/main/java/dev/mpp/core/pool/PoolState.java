@@ -42,8 +42,8 @@ public record PoolState(
   }
 
   /**
-   * Returns the PRIMARY if the failback policy would have it replace the ACTIVE server once it has
-   * caught up.
+   * Returns the PRIMARY if the failback policy calls for it to replace the ACTIVE server. The
+   * caller must check that the PRIMARY has caught up.
    */
   public Optional<ServerAddress> findFailbackTarget() {
     boolean automatic =

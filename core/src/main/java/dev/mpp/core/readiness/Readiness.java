@@ -88,7 +88,8 @@ public record Readiness(
         if (isActive.test(server)) {
           continue;
         }
-        // Advice that is based on an incomplete copy would damage the ACTIVE server.
+        // A server that is being seeded has incomplete data. Following advice that is based on its
+        // profile could damage the ACTIVE server.
         Optional<ServerProfile> profile =
             server.isSeeding()
                 ? Optional.empty()

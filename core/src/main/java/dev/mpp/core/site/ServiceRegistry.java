@@ -83,7 +83,7 @@ final class ServiceRegistry {
   /** The services that this process currently controls. */
   final Map<ServiceName, ServiceController> managed = new LinkedHashMap<>();
 
-  /** The Galera services, for which this process only routes. */
+  /** The Galera services, for which this process only routes clients. */
   final Map<ServiceName, ClusterController> clusters = new LinkedHashMap<>();
 
   /** The services whose servers MPP only monitors. */

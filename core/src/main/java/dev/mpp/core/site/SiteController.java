@@ -57,8 +57,8 @@ public final class SiteController {
 
   /**
    * With more services than this, evaluation is selective (ADR 55): only ticks check deadlines, a
-   * peer's view affects only the services whose pool changed, and steady services skip lease
-   * renewals.
+   * peer's view affects only the services whose pool changed, and a lease renewal does not trigger
+   * the evaluation of a steady service.
    */
   private static final int FEW_SERVICES = 8;
 
@@ -326,8 +326,9 @@ public final class SiteController {
   }
 
   /**
-   * Records a peer's view and makes the services due whose pool at that peer has changed. The next
-   * tick evaluates them, so that a stream of views cannot crowd out other events.
+   * Records a peer's view and requests an evaluation of each service whose pool at that peer has
+   * changed. The next tick evaluates those services, so that a stream of views cannot crowd out
+   * other events.
    *
    * @return whether every service must be evaluated
    */
@@ -619,7 +620,8 @@ public final class SiteController {
   }
 
   /**
-   * Returns whether a lease of this process has reached its fence budget between the two instants.
+   * Returns whether a lease of this process came so close to expiry between the two monotonic times
+   * that its servers must be fenced. See {@link LeaseClock#canActAsHolder}.
    */
   public boolean hasFenceBecomeDue(long sinceNanos, long nowNanos) {
     for (LeaseClock lease : services.leases.values()) {

@@ -28,6 +28,8 @@ final class SiteRouters implements RouterDirectory {
   private TrafficView local = TrafficView.NONE;
 
   /**
+   * Creates a directory without local routers.
+   *
    * @param election null if the site has a single instance
    */
   SiteRouters(SiteId localSite, Map<SiteId, PeerState> peers, @Nullable InstanceElection election) {

@@ -107,6 +107,7 @@ final class TrafficHoldTracker {
   }
 
   /**
+   * Returns whether the lease has been handed over or has entered a later epoch than the hold's.
    * Also consults the coordinator's view, which can be ahead of this node's copy of the lease
    * store.
    */

@@ -472,8 +472,8 @@ public final class GtidTracker {
   /**
    * Records the position of a former ACTIVE server that was read-only at its last successful poll.
    * If later polls have failed, the view repeats old facts, and the server may have been promoted
-   * and have committed in between. The position is then final only if it already was, and no
-   * promotion can have followed.
+   * and have committed in between. The position is then final only if it was already recorded as
+   * final and the server cannot have been promoted since.
    */
   private void recordReadOnlyPosition(ServerObservation observation, StepContext step) {
     ActivePosition last = positionHistory.peekLast();
@@ -1105,8 +1105,8 @@ public final class GtidTracker {
 
   /**
    * Returns whether the writer has apparently crashed and the semi-sync replica has not reported
-   * its position yet. Only a position read after its I/O thread has stopped will allow the
-   * promotion, so requesting the stop now saves a round trip.
+   * its position yet. Only a position read after the replica's I/O thread has stopped will allow
+   * the promotion, so requesting the stop now saves a round trip.
    */
   public boolean willNeedSemiSyncReplicaStopped(LocalServerState candidate) {
     LocalServerState writer = lease.entry().writer().map(localPool::localServerOrNull).orElse(null);

@@ -25,13 +25,14 @@ import org.jspecify.annotations.Nullable;
  * retry interval until the failure limit is reached.
  *
  * <p>This class only brings polls forward. A firewall that admits only clients produces the same
- * evidence, so the evidence never replaces the fence or the stop of the semi-sync replica (R25),
- * and it is used only while the server cannot acknowledge a commit without that replica.
+ * evidence, so the evidence never replaces the fence or the stop of the semi-sync replica (safety
+ * rule R25). The evidence is used only while the server cannot acknowledge a commit without that
+ * replica.
  */
 public final class CrashDetector {
   private static final long REPLICA_POLL_NANOS = 20_000_000L;
 
-  /** A replica that is still connected after this time is left to the slower polls. */
+  /** A replica that is still connected after this time is no longer polled early by this class. */
   private static final long REPLICA_WATCH_NANOS = 300_000_000L;
 
   private final ServiceTopology topology;
@@ -68,7 +69,9 @@ public final class CrashDetector {
     this.inSyncController = inSyncController;
   }
 
-  /** Requests the polls that can confirm or refute a crash. Called after every event. */
+  /**
+   * Requests the polls that can confirm or refute a crash. Called when the service is evaluated.
+   */
   public void update(StepContext step) {
     ServerObservation active = findFailingActive(step);
     if (active == null) {

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * routers drain. The pool rules then fence and promote. Event-loop thread only.
  */
 public final class LocalSwitchoverController {
-  /** Each cancelled attempt holds traffic, so automatic failback does not retry sooner. */
+  /**
+   * The delay before automatic failback after a cancelled switchover. The delay is long because
+   * every attempt holds client traffic.
+   */
   private static final long FAILBACK_RETRY_NANOS = 60_000_000_000L;
 
   private final ServiceTopology topology;
@@ -98,8 +101,8 @@ public final class LocalSwitchoverController {
   }
 
   /**
-   * Takes over automatic failback from the pool rules while there are routers, because it is a
-   * planned move too.
+   * Takes over automatic failback from the pool rules while there are routers, because a failback
+   * is a planned switchover and must drain traffic too.
    */
   private void drainForFailbackIfDue(StepContext step) {
     boolean secondaryIsActive =
@@ -217,7 +220,7 @@ public final class LocalSwitchoverController {
   private String findActivationBlocker(LocalServerState server) {
     String risks = ConsistencyRisk.describe(server.requireFacts().integrity().risks());
     if (ownership.isPaused()) {
-      return topology.name() + " is paused; mpp resume";
+      return topology.name() + " is paused; run mpp resume first";
     } else if (!server.hasWorkingDeadMan()) {
       return LocalServerState.NO_DEAD_MAN;
     } else if (!server.unwritableReason().isEmpty()) {

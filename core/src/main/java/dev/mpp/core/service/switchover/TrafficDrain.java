@@ -102,7 +102,7 @@ public final class TrafficDrain {
     drainedAtNanos = LeaseClock.NEVER;
     fenceStarted = false;
     step.emit(new SiteCommand.PublishSnapshot());
-    return "holding new work for up to %d ms while transactions finish: %s"
+    return "holding new work and waiting up to %d ms for transactions to finish: %s"
         .formatted(drainNanos / 1_000_000, describePendingRouters(id, step.nowNanos()));
   }
 

@@ -24,7 +24,7 @@ Writes the packages, archives, client library, SBOM, release notes and checksums
                 into MPP_SIGNING_KEY. The password is read from MPP_SIGNING_PASSWORD or the terminal.
   --unsigned    Do not sign.
   --tag TAG     Require that TAG names this commit and the Maven version, and that no file is modified.
-  --portable    Omit the packages and the archive that include Java. Works with any JDK 25.
+  --portable    Skip the deb, the rpm and the x86-64 archive, which bundle Java. Works with any JDK 25.
   --built       Reuse the jars of the previous run.
 END
 }

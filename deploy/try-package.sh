@@ -13,7 +13,8 @@ source "$deploy/package-test/system.sh"
 admin=(--admin root --admin-password-file /root/.mysql-root)
 usage='Usage: deploy/try-package.sh SUITE PACKAGE.deb [NEWER.deb]
 SUITE is bookworm (Debian 12) or trixie (Debian 13). The test installs PACKAGE.deb and upgrades to NEWER.deb, which
-by default is the same package rebuilt with a higher version. Requires root. The system is cached in ~/.cache/mpp.'
+by default is the same package rebuilt with a higher version. Requires root.
+The Debian test system is cached in ~/.cache/mpp.'
 
 # check DESCRIPTION COMMAND...: runs a command, and ends the test with the command's output if it fails.
 check() {

@@ -59,9 +59,9 @@ def compare(checkouts, script, rounds, runs):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("checkouts", nargs="+", type=lambda path: Path(path).resolve(), metavar="CHECKOUT")
-    parser.add_argument("--script", choices=METRICS, help="measure only this (default: both)")
+    parser.add_argument("--script", choices=METRICS, help="measure only this operation (default: both)")
     parser.add_argument("--rounds", type=int, default=2, help="demos per checkout (default: 2)")
-    parser.add_argument("--runs", type=int, default=3, help="faults per demo (default: 3)")
+    parser.add_argument("--runs", type=int, default=3, help="failovers or switchovers per demo (default: 3)")
     args = parser.parse_args()
     if args.rounds < 1 or args.runs < 1:
         parser.error("--rounds and --runs must be at least 1")

@@ -6,5 +6,6 @@ publish:
     address: [10.1.0.30:8501, 10.2.0.30:8501, 10.3.0.30:8501]
     token-file: secrets/consul
     tls: {ca: tls/consul-ca.pem}
-    # The default is mysql/master/SERVICE. Use orchestrator's cluster alias to keep existing templates.
+    # The default is mysql/master/SERVICE. When you migrate from orchestrator, put its cluster alias in place of
+    # SERVICE, so that existing consul-template files keep working.
     key: mysql/master/orders

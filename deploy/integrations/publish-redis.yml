@@ -7,6 +7,6 @@ publish:
     user: mpp
     password-file: secrets/redis
     tls: {ca: tls/redis-ca.pem}
-    # Both default to mysql:master:SERVICE.
+    # The key and the channel both default to mysql:master:SERVICE.
     key: mysql:master:orders
     channel: mysql:master:orders

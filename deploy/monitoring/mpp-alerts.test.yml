@@ -54,7 +54,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: mpp, service: db}
             exp_annotations:
-              summary: db cannot fail over.
+              summary: db cannot fail over. Run mpp ready for the cause.
               runbook_url: file:///usr/lib/mpp/docs/runbooks/no-failover-target.md
       - {alertname: MppNoFailoverTarget, eval_time: 9m, exp_alerts: []}
 
@@ -162,7 +162,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: mpp, service: db, server: "db1:3306"}
             exp_annotations:
-              summary: Server db1:3306 of db is more than 30 seconds behind.
+              summary: Server db1:3306 of db has more than 30 seconds of replication lag.
               runbook_url: file:///usr/lib/mpp/docs/runbooks/replication-lag.md
       - {alertname: MppReplicationLag, eval_time: 12m, exp_alerts: []}
 
@@ -330,7 +330,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: mpp, instance: a, service: db, target: lb1}
             exp_annotations:
-              summary: The MPP node a cannot confirm the routing of db at lb1.
+              summary: The MPP node a cannot confirm that lb1 points to the ACTIVE server of db.
               runbook_url: file:///usr/lib/mpp/docs/runbooks/target-out-of-date.md
       - {alertname: MppTargetOutOfDate, eval_time: 5m, exp_alerts: []}
 

@@ -31,7 +31,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.service }} cannot fail over.'
+          summary: '{{ $labels.service }} cannot fail over. Run mpp ready for the cause.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/no-failover-target.md'
 
       # Covers every fault that has no alert of its own.
@@ -94,7 +94,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Server {{ $labels.server }} of {{ $labels.service }} is more than 30 seconds behind.'
+          summary: 'Server {{ $labels.server }} of {{ $labels.service }} has more than 30 seconds of replication lag.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/replication-lag.md'
 
       - alert: MppDeadManSwitchOff
@@ -149,7 +149,7 @@ groups:
           summary: 'The event loop of the MPP node {{ $labels.instance }} is stalled.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-stalled.md'
 
-      # The age is absent if the node has had no quorum since it started.
+      # mpp_lease_store_age_seconds is absent if the node has had no quorum since it started.
       - alert: MppQuorumLost
         expr: |
           max by (job, instance) (mpp_info)
@@ -161,7 +161,7 @@ groups:
           summary: 'The MPP node {{ $labels.instance }} has no contact with a quorum.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/quorum-lost.md'
 
-      # MppNodeWarning fires 30 days before the expiry.
+      # MppNodeWarning gives an earlier warning, 30 days before the certificate expires.
       - alert: MppCertificateExpiring
         expr: mpp_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels:
@@ -176,7 +176,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The MPP node {{ $labels.instance }} cannot confirm the routing of {{ $labels.service }} at {{ $labels.target }}.'
+          summary: 'The MPP node {{ $labels.instance }} cannot confirm that {{ $labels.target }} points to the ACTIVE server of {{ $labels.service }}.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/target-out-of-date.md'
 
       - alert: MppConfigurationDiffers

@@ -11,7 +11,7 @@ sites:
 services:
   - name: db.example.com
     logic: cluster
-    active: 1..1 # the number of members that receive writes, at all sites together
+    active: 1..1 # the number of members that receive writes, counted across all sites
     mysql: {user: mpp, password-file: secrets/mpp}
     sites:
       - site: site1

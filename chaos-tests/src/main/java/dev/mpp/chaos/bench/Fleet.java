@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Observes the services of a running fleet as a client does, and measures their recovery from a
- * site loss.
+ * A running lab with many services. Observes the services as a client does, and measures their
+ * recovery from a site loss.
  */
 record Fleet(Lab lab, FleetServers servers) {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);

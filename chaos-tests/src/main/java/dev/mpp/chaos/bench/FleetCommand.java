@@ -42,7 +42,7 @@ public final class FleetCommand implements Callable<Integer> {
 
   @Option(
       names = "--simulated",
-      description = "Simulate the database servers in the nodes' memory.")
+      description = "Use in-memory stubs instead of real MariaDB servers.")
   private boolean simulated;
 
   @Option(names = "--sites", description = "Number of sites, 3 to 7 (default: 3)")

@@ -58,10 +58,13 @@ record NodeResourceMeter(Lab lab, FleetServers servers) {
         .sum();
   }
 
-  /** Reads a node's cumulative counters, each scaled and named for its growth per second. */
+  /**
+   * Reads a node's cumulative counters. Each counter is scaled so that its increase per second has
+   * the unit in its key, such as percent or bytes per hour.
+   */
   private Map<String, Double> counters(LabSite site) {
     Map<String, Double> all = new LinkedHashMap<>();
-    LabHost place = lab.hostOf(site);
+    LabHost host = lab.hostOf(site);
     // Percent of one core.
     all.put("cpuPercent", 100 * lab.node(site).running().orElseThrow().cpuSeconds());
     all.put(
@@ -72,16 +75,16 @@ record NodeResourceMeter(Lab lab, FleetServers servers) {
                 .sum());
     // All uplink traffic in both directions, including checkpoints, replication and headers.
     String link =
-        SystemCommands.tryRun(place.network(), "ip", "-s", "-j", "link", "show", "wan").orElse("");
+        SystemCommands.tryRun(host.network(), "ip", "-s", "-j", "link", "show", "wan").orElse("");
     all.put("wanBytesPerSecond", sumMatches("\"bytes\":(\\d+)", link));
-    all.put("raftBytesPerSecond", tcpPayloadBytes(place, LabPorts.DEFAULT.leaseStore()));
-    all.put("exchangeBytesPerSecond", tcpPayloadBytes(place, LabPorts.DEFAULT.exchange()));
+    all.put("raftBytesPerSecond", tcpPayloadBytes(host, LabPorts.DEFAULT.leaseStore()));
+    all.put("exchangeBytesPerSecond", tcpPayloadBytes(host, LabPorts.DEFAULT.exchange()));
     // Bytes that the process wrote to storage.
     all.put(
         "writtenBytesPerHour",
         3600 * sumMatches("(?m)^write_bytes: (\\d+)$", readProcFile(site, "io")));
     // Growth is negative when old logs were deleted.
-    all.put("grownBytesPerHour", 3600.0 * LabDirectory.totalBytes(place.folder().resolve("data")));
+    all.put("grownBytesPerHour", 3600.0 * LabDirectory.totalBytes(host.folder().resolve("data")));
     return all;
   }
 
@@ -90,10 +93,12 @@ record NodeResourceMeter(Lab lab, FleetServers servers) {
     return UncheckedIo.read(Path.of("/proc/" + lab.node(site).running().orElseThrow().pid(), file));
   }
 
-  /** Payload of all connections from or to this port, both directions (ss(8)). */
-  private static double tcpPayloadBytes(LabHost place, int port) {
+  /**
+   * Returns the payload bytes sent and received on all connections from or to the port; see ss(8).
+   */
+  private static double tcpPayloadBytes(LabHost host, int port) {
     String filter = "( sport = :%1$d or dport = :%1$d )".formatted(port);
-    String all = SystemCommands.tryRun(place.network(), "ss", "-tinH", filter).orElse("");
+    String all = SystemCommands.tryRun(host.network(), "ss", "-tinH", filter).orElse("");
     return sumMatches("\\bbytes_(?:sent|received):(\\d+)", all);
   }
 

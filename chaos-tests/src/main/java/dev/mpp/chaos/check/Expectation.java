@@ -13,8 +13,8 @@ import java.util.OptionalInt;
  * @param activeMustStayWritable whether the ACTIVE server must never become read-only after the
  *     fault
  * @param checkReadOnlyFlags whether two servers without {@code read_only} are a violation; false
- *     for a frozen server, which resumes with its old flag, so that only its acknowledged commits
- *     count
+ *     if the old ACTIVE server is frozen or only appears to have crashed. Such a server keeps its
+ *     flag for a while, so only its acknowledged commits are checked.
  */
 public record Expectation(
     boolean requiresFailover,

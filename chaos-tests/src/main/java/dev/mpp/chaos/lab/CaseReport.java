@@ -57,7 +57,7 @@ public record CaseReport(
   /**
    * Upper bounds in milliseconds for a metric's distribution over all runs.
    *
-   * @param roundTrips the cross-site round trips that the bounds do not include
+   * @param roundTrips the number of cross-site round trips whose latency is added to both bounds
    */
   record Target(String metric, long median, long p99, int roundTrips) {
     /** Returns the bounds for a deployment with this round-trip time between its sites. */

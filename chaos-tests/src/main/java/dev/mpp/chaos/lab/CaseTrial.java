@@ -313,9 +313,10 @@ final class CaseTrial extends Trial {
         chaosCase.expectedRole == ExpectedRole.TAKEOVER_IF_ACTIVE_HIT
             ? OptionalInt.of(moves ? 1 : 0)
             : chaosCase.maxRoleChanges;
-    boolean flagsCount = !chaosCase.has(Trait.SERVER_FROZEN) && !chaosCase.has(Trait.LOOKS_CRASHED);
+    boolean checkReadOnlyFlags =
+        !chaosCase.has(Trait.SERVER_FROZEN) && !chaosCase.has(Trait.LOOKS_CRASHED);
     return new Expectation(
-        moves, within.filter(_ -> moves), fencedFromNanos, changes, mustStayWritable(), flagsCount);
+        moves, within.filter(_ -> moves), fencedFromNanos, changes, mustStayWritable(), checkReadOnlyFlags);
   }
 
   @Override

@@ -76,8 +76,9 @@ public final class ChaosCase implements ListedCase {
     /** The ACTIVE server is frozen and resumes with read_only off, so flags are not checked. */
     SERVER_FROZEN,
     /**
-     * MPP cannot tell the fault from a crash, so read_only stays off until the dead-man switch acts
-     * (ADR 32). The old server must acknowledge nothing meanwhile, but its flag is not compared.
+     * MPP cannot distinguish the fault from a crash, so read_only stays off until the dead-man
+     * switch acts (ADR 32). Meanwhile, the old ACTIVE server must acknowledge no commit, but its
+     * read_only flag alone does not count as a split brain.
      */
     LOOKS_CRASHED,
     /**

@@ -9,11 +9,15 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Cases in which a firewall on the ACTIVE server's host keeps admitting clients (R25, ADR 54). */
+/**
+ * Cases in which a firewall on the ACTIVE server's host blocks MPP but still admits clients. See
+ * R25 in docs/safety.md, and ADR 54.
+ */
 final class FirewallFaults {
   /**
-   * The dead-man timeout plus the quarter of a second that commits waiting for an ACK can add; see
-   * "Killing waiting commits on MariaDB" in docs/safety.md.
+   * The time within which the old ACTIVE server must become read-only: the dead-man timeout, plus
+   * the 250 ms by which commits that wait for an ACK can delay the switch. See "Killing waiting
+   * commits on MariaDB" in docs/safety.md.
    */
   static final long READ_ONLY_MILLIS = ChaosCases.DEAD_MAN_MILLIS + 250;
 

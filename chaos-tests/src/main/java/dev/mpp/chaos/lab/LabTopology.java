@@ -133,8 +133,8 @@ public record LabTopology(
   }
 
   /**
-   * Returns a fleet with this many services. The lab starts no servers for a fleet; the caller
-   * provides them at each {@link #serverPort}.
+   * Returns a copy with this many services, called a fleet. The lab starts no database servers for
+   * a fleet; the caller provides them at each {@link #serverPort}.
    */
   public LabTopology withServices(int count) {
     return new LabTopology(sites, ports, service, count, serversPerSite, disks, settings, layout)

@@ -42,7 +42,7 @@ final class ResultLabels {
       case "siteLossMs" -> "Site loss to last service writable (ms)";
       case "managedTps" -> "With MPP (transactions/s)";
       case "plainTps" -> "Plain semi-sync (transactions/s)";
-      case "serverCpuPercent" -> "CPU of its servers (%)";
+      case "serverCpuPercent" -> "Database server CPU (%)";
       case "cpuPercent" -> "CPU (%)";
       case "wanBytesPerSecond" -> "WAN (B/s)";
       case "raftBytesPerSecond" -> "Raft (B/s)";

@@ -20,7 +20,7 @@ final class SwitchoverFaults {
   /** The switchover's progress according to the data sites' journals (ADR 11). */
   enum Phase {
     CATCH_UP("switchover (?:\\S+ )?(?:\\S+ -> )?CATCH_UP"),
-    /** Occurs only in the run that targets it, which registers a router. */
+    /** Requires a router, which only the runs that inject a fault in this phase register. */
     DRAIN_TRAFFIC("switchover \\S+ DRAIN_TRAFFIC —"),
     FENCE("switchover (?:\\S+ )?(?:\\S+ -> )?FENCE"),
     HANDOVER("switchover (?:\\S+ )?(?:\\S+ -> )?HANDOVER"),

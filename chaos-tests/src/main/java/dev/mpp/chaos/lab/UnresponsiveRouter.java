@@ -18,7 +18,10 @@ public final class UnresponsiveRouter implements AutoCloseable {
   private final LabSite site;
   private final RepeatingTask renewals;
 
-  /** Returns once the site's node has accepted the registration. */
+  /**
+   * Registers the watcher, and blocks for up to 30 seconds until the site's node accepts it. A
+   * background thread renews the registration until {@link #close}.
+   */
   public UnresponsiveRouter(Lab lab, LabSite site) {
     this.lab = lab;
     this.site = site;

@@ -132,7 +132,8 @@ public final class CompatibilityChecks implements AutoCloseable {
 
   private String prepareServers() {
     Result result = fixture().runMysqlCommand(Host.SITE1, "prepare", "--all");
-    // Exit status 1 can also mean that a setting awaits a restart. The version is written last.
+    // Exit status 1 can also mean that a setting awaits a restart. The command writes
+    // mpp.version last, so a row in that table shows that the installation is complete.
     if (result.exitCode() > 1
         || !fixture().lab.servers().stream()
             .allMatch(server -> server.queryReturns("SELECT COUNT(*) FROM mpp.version", "1"))) {

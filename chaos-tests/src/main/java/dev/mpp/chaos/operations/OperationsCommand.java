@@ -39,7 +39,8 @@ public final class OperationsCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     InstalledServer installed = HostRequirements.findServer(server);
     if (!Files.isDirectory(docs)) {
-      throw new LabException(docs + " is not a directory", "give MPP's documentation with --docs");
+      throw new LabException(
+          docs + " is not a directory", "specify MPP's documentation directory with --docs");
     }
     LabConsole console = new LabConsole();
     LabDirectory root = Lab.defaultFolder();

@@ -229,7 +229,11 @@ final class OperationsLab implements AutoCloseable {
         log);
   }
 
-  /** Waits for the command and returns its output. Throws on a timeout or a higher exit status. */
+  /**
+   * Waits for the command and returns its output.
+   *
+   * @throws LabException if the command times out, or its exit status exceeds {@code maxExitCode}
+   */
   String finish(Invocation invocation, int maxExitCode) {
     boolean exited = invocation.process().awaitExit(TIMEOUT);
     String output = UncheckedIo.read(invocation.log());

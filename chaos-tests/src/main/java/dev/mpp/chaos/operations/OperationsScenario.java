@@ -81,7 +81,7 @@ final class OperationsScenario implements AutoCloseable {
     runStep("switch over to the new server", () -> switchOver("10.1.0.2:3306", Host.NEW_SERVER));
     runWithoutOutage("remove the former primary", this::removeServer);
     runWithoutOutage("lose the standby site's node", this::killStandbyNode);
-    runWithoutOutage("replace it at a new address", this::replaceNode);
+    runWithoutOutage("replace the node at a new address", this::replaceNode);
     runStep("switch over to the new node's site", () -> switchOver("site2", Host.SITE2_SERVER));
     verifyData();
   }

@@ -69,7 +69,8 @@ public final class LabNode extends RestartableProcess {
 
     /**
      * Like {@link #installed}, but runs another main class with this process's class path. The
-     * first argument of that class is the name of MPP's own main class.
+     * launcher still appends the name of MPP's own main class, so {@code main} receives that name
+     * as its first argument.
      */
     public static Program installedWithMain(Class<?> main, List<String> options) {
       String classPath = Objects.requireNonNull(CLI.environment.get("CLASSPATH"));

@@ -25,7 +25,10 @@ import org.awaitility.Awaitility;
 
 /** Two sites and a witness on loopback, with helpers for clients that follow the ACTIVE server. */
 final class RoutingDeployment implements AutoCloseable {
-  /** An address that refuses connections. In a JDBC URL, it makes a pool depend on the nodes. */
+  /**
+   * An address that refuses connections. A pool with this address in its JDBC URL can find a server
+   * only through the MPP nodes.
+   */
   static final String CLOSED_ADDRESS = "127.0.0.1:1";
 
   private final Lab lab;
@@ -112,8 +115,8 @@ final class RoutingDeployment implements AutoCloseable {
     config.setJdbcUrl(jdbcUrl(driver, address));
     config.setUsername("app");
     config.setPassword(password());
-    config.setMaximumPoolSize(
-        2); // Fewer connections than writers, so some threads wait in the pool.
+    // There are fewer connections than writers, so some threads wait in the pool.
+    config.setMaximumPoolSize(2);
     return config;
   }
 

@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks that every traffic hold ends in time and stays ended, as one router sees it. It uses only
- * hold IDs and simulated time, never the deadlines that the controller reports. Simulation thread
- * only.
+ * Checks, from the viewpoint of one router, that every traffic hold ends in time and never starts
+ * again. The checker uses only hold IDs and simulated time, never the deadlines that the controller
+ * reports. Simulation thread only.
  */
 final class HoldChecker {
   /** The documented expiry with default settings (11 s), plus an allowance for clock drift. */
@@ -18,7 +18,7 @@ final class HoldChecker {
   private long sinceNanos;
 
   /**
-   * Records the node's current instruction and returns any violation.
+   * Records the hold that the node currently requests, and returns any violation.
    *
    * @param holdId empty if traffic may flow
    */

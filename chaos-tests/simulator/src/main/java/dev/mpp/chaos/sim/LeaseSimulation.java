@@ -56,7 +56,7 @@ public final class LeaseSimulation {
    * @param minutes the simulated duration of fault injection
    * @param localReplicas whether sites have several servers even under {@code rpo: zero}
    * @param routers whether routers take part in switchovers, which are then frequent
-   * @param selective whether the nodes evaluate services selectively, as they do with many services
+   * @param selective whether the nodes evaluate only the services that an event affects (ADR 55)
    * @param fastCrashDetection the value of {@code poll.fast-crash-detection}
    */
   public record Plan(

@@ -20,7 +20,10 @@ import java.util.Optional;
 final class SimRouters {
   private static final long MS = SimWorld.MS;
 
-  /** Time for the lease store and two views to reach a node; well below a hold's expiry. */
+  /**
+   * How long a router may hold traffic after a switchover. This allows for the lease store update
+   * and two site views to reach the router's node, and is well below a hold's expiry.
+   */
   private static final long RELEASE_NANOS = 3_000 * MS;
 
   private static final class Router {
@@ -120,7 +123,7 @@ final class SimRouters {
   }
 
   /**
-   * Runs a switchover without faults. Every router must have drained for as long as no server is
+   * Runs a switchover without faults. Every router must stay drained for as long as no server is
    * writable, and must release its traffic soon afterwards.
    */
   void verifyUndisturbedSwitchover(SimService service) {

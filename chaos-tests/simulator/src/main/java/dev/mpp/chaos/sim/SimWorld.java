@@ -69,7 +69,7 @@ final class SimWorld {
 
   final DecisionListener listener;
 
-  /** Whether the nodes evaluate services selectively. */
+  /** Whether the nodes evaluate only the services that an event affects (ADR 55). */
   final boolean selective;
 
   /** Once set, statements succeed and proposals are committed promptly. */

@@ -113,7 +113,9 @@ public final class SimulateLease implements Callable<Integer> {
 
   @Option(
       names = "--selective",
-      description = "Evaluate services selectively, as a node with many services does.")
+      description =
+          "Evaluate only the services that an event affects, as a node with more than eight"
+              + " services does.")
   private boolean selective;
 
   @Option(

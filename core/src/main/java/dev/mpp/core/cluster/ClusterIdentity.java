@@ -71,10 +71,15 @@ final class ClusterIdentity {
     }
   }
 
-  /** Accepts the responding members as the cluster, provided that they agree with one another. */
-  void acceptCurrentCluster() {
+  /**
+   * Adopts the UUID of the responding members, provided that they agree with one another.
+   *
+   * @param accepted the members whose data the operator accepts even if they formed a second
+   *     Primary component
+   */
+  void acceptCurrentCluster(List<ServerAddress> accepted) {
     uuid = findUnanimousUuid().orElse(uuid);
-    splitOff.clear();
+    accepted.forEach(splitOff::remove);
   }
 
   private Optional<String> findUnanimousUuid() {

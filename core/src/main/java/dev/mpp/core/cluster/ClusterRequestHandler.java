@@ -145,10 +145,11 @@ final class ClusterRequestHandler {
     Optional<OperatorResult> siteResult =
         command.server().isEmpty() ? isolation.recover(config.name(), dryRun) : Optional.empty();
     if (!dryRun && siteResult.stream().allMatch(OperatorResult::isAccepted)) {
+      List<ServerAddress> members = command.server().map(List::of).orElse(config.addresses());
       if (command.force()) {
-        identity.acceptCurrentCluster();
+        identity.acceptCurrentCluster(members);
       }
-      for (ServerAddress member : command.server().map(List::of).orElse(config.addresses())) {
+      for (ServerAddress member : members) {
         pool.findMember(member).ifPresent(LocalMember::recover);
         context.pollWithin(member, 0);
       }

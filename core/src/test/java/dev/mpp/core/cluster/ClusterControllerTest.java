@@ -126,6 +126,29 @@ class ClusterControllerTest {
   }
 
   @Test
+  void forcedRecoveryAcceptsOnlyTheNamedMemberOfASecondComponent() {
+    var cluster = new ClusterFixture(1, 1, "a1", "a2", "b1", "b2", "c1");
+    cluster.assertWriters("a1");
+    cluster.formComponent("original", "a1");
+    cluster.formComponent("original", "a2");
+    cluster.formComponent("original", "b1", "b2", "c1");
+    cluster.assertWriters("b1");
+    cluster.kill("a1", "b1", "b2", "c1");
+    cluster.assertWriters();
+
+    cluster.send(
+        "a",
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.of(ServerAddress.parse("a2")), true, false, "dba", ""));
+    cluster.assertWriters("a2");
+
+    cluster.kill("a2");
+    cluster.assertWriters();
+    cluster.formComponent("original", "a1");
+    cluster.assertWriters();
+  }
+
+  @Test
   void pausePreventsNewWriters() {
     var cluster = new ClusterFixture(1, 1, "a1", "b1", "c1");
     cluster.assertWriters("a1");

@@ -1,7 +1,5 @@
 package dev.mpp.chaos;
 
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 import dev.mpp.chaos.applications.ApplicationsCommand;
 import dev.mpp.chaos.bench.ConnectionFloodCommand;
 import dev.mpp.chaos.bench.FleetCommand;
@@ -26,8 +24,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The {@code ./mpp chaos} command, which runs chaos cases in network namespaces. */
 @Command(
@@ -149,7 +149,7 @@ public final class LabMain implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-private LabMain() {}
+  private LabMain() {}
 
   public static void main(String[] args) {
     System.exit(LabOptions.execute(new LabMain(), args));
@@ -184,7 +184,9 @@ private LabMain() {}
       }
     }
     List<ChaosCase> chosen = ChaosCases.named(names);
-    if (dataSites != 2 || requestsSeveralServers() || chosen.stream().anyMatch(ChaosCases.MULTI_SERVER_FAULTS::contains)) {
+    if (dataSites != 2
+        || requestsSeveralServers()
+        || chosen.stream().anyMatch(ChaosCases.MULTI_SERVER_FAULTS::contains)) {
       boolean validCounts =
           dataSites >= 1 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
       if (!(ChaosCases.MULTI_SERVER_FAULTS.containsAll(chosen) || servers == 1) || !validCounts) {
@@ -223,10 +225,10 @@ private LabMain() {}
   }
 
   private boolean requestsSeveralServers() {
-return servers > 1 && spec.commandLine().getParseResult().hasMatchedOption("--servers");
-}
+    return servers > 1 && spec.commandLine().getParseResult().hasMatchedOption("--servers");
+  }
 
-private LabTopology.Layout layout() {
+  private LabTopology.Layout layout() {
     if (roundTripMillis < 0 || roundTripMillis > 1_000) {
       throw new LabException(
           "--rtt " + roundTripMillis + " is out of range", "specify 0 to 1000 milliseconds");

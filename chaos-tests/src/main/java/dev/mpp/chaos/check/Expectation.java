@@ -12,9 +12,9 @@ import java.util.OptionalInt;
  * @param fencedFromNanos the time from which the old ACTIVE server must refuse writes
  * @param activeMustStayWritable whether the ACTIVE server must never become read-only after the
  *     fault
- * @param checkReadOnlyFlags whether two servers without {@code read_only} are a violation; false
- *     if the old ACTIVE server is frozen or only appears to have crashed. Such a server keeps its
- *     flag for a while, so only its acknowledged commits are checked.
+ * @param checkReadOnlyFlags whether two servers without {@code read_only} are a violation; false if
+ *     the old ACTIVE server is frozen or only appears to have crashed. Such a server keeps its flag
+ *     for a while, so only its acknowledged commits are checked.
  */
 public record Expectation(
     boolean requiresFailover,

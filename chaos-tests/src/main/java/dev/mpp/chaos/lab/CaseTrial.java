@@ -316,7 +316,12 @@ final class CaseTrial extends Trial {
     boolean checkReadOnlyFlags =
         !chaosCase.has(Trait.SERVER_FROZEN) && !chaosCase.has(Trait.LOOKS_CRASHED);
     return new Expectation(
-        moves, within.filter(_ -> moves), fencedFromNanos, changes, mustStayWritable(), checkReadOnlyFlags);
+        moves,
+        within.filter(_ -> moves),
+        fencedFromNanos,
+        changes,
+        mustStayWritable(),
+        checkReadOnlyFlags);
   }
 
   @Override

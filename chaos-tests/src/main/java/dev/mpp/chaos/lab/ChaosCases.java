@@ -336,16 +336,46 @@ public final class ChaosCases {
               .injecting(ChaosCases::switchoverDuringLargeWrite)
               .with(Trait.NO_ERRANT_TRANSACTIONS)
               .expectTakeover(0),
-          duringSwitchover("move-kill-director", "SIGKILL to the witness that received the command", 5_000, s -> s.kill(s.witness(0), NODE)),
           duringSwitchover(
-              "move-kill-target-node", "SIGKILL to the target site's MPP node", LEASE_TAKEOVER_MILLIS, s -> s.kill(s.standby(), NODE)),
-          duringSwitchover("move-kill-target-mysql", "SIGKILL to the target site's mysqld", 5_000, s -> s.kill(s.standby(), MYSQL)),
+              "move-kill-director",
+              "SIGKILL to the witness that received the command",
+              5_000,
+              s -> s.kill(s.witness(0), NODE)),
           duringSwitchover(
-              "move-kill-source-node", "SIGKILL to the source site's MPP node", LEASE_TAKEOVER_MILLIS, s -> s.kill(s.active(), NODE)),
-          duringSwitchover("move-kill-source-mysql", "SIGKILL to the source site's mysqld", 5_000, s -> s.kill(s.active(), MYSQL)),
-          duringSwitchover("move-cut-source-target", "cut the link between the source and target sites", 5_000, s -> s.cutLink(s.active(), s.standby())),
-          duringSwitchover("move-cut-source-witness", "cut the link between the source site and the witness", 5_000, s -> s.cutLink(s.active(), s.witness(0))),
-          duringSwitchover("move-cut-target-witness", "cut the link between the target site and the witness", 5_000, s -> s.cutLink(s.standby(), s.witness(0))));
+              "move-kill-target-node",
+              "SIGKILL to the target site's MPP node",
+              LEASE_TAKEOVER_MILLIS,
+              s -> s.kill(s.standby(), NODE)),
+          duringSwitchover(
+              "move-kill-target-mysql",
+              "SIGKILL to the target site's mysqld",
+              5_000,
+              s -> s.kill(s.standby(), MYSQL)),
+          duringSwitchover(
+              "move-kill-source-node",
+              "SIGKILL to the source site's MPP node",
+              LEASE_TAKEOVER_MILLIS,
+              s -> s.kill(s.active(), NODE)),
+          duringSwitchover(
+              "move-kill-source-mysql",
+              "SIGKILL to the source site's mysqld",
+              5_000,
+              s -> s.kill(s.active(), MYSQL)),
+          duringSwitchover(
+              "move-cut-source-target",
+              "cut the link between the source and target sites",
+              5_000,
+              s -> s.cutLink(s.active(), s.standby())),
+          duringSwitchover(
+              "move-cut-source-witness",
+              "cut the link between the source site and the witness",
+              5_000,
+              s -> s.cutLink(s.active(), s.witness(0))),
+          duringSwitchover(
+              "move-cut-target-witness",
+              "cut the link between the target site and the witness",
+              5_000,
+              s -> s.cutLink(s.standby(), s.witness(0))));
 
   /** The cases of {@code ./mpp demo --script}. */
   public static final List<ChaosCase> DEMO =
@@ -503,9 +533,11 @@ public final class ChaosCases {
    * @param pauseMillis the longest acceptable write outage
    */
   private static ChaosCase duringSwitchover(
-      String label, String fault, long pauseMillis, Function<RunContext, InjectedFault> faultFactory) {
-    return new ChaosCase(
-            label, fault + " during a switchover; repaired after 10 s")
+      String label,
+      String fault,
+      long pauseMillis,
+      Function<RunContext, InjectedFault> faultFactory) {
+    return new ChaosCase(label, fault + " during a switchover; repaired after 10 s")
         .injecting(s -> SwitchoverFaults.duringSwitchover(s, faultFactory.apply(s)))
         .lastingSeconds(
             10) // Longer than a lease, so that an unrenewed lease expires during the run.

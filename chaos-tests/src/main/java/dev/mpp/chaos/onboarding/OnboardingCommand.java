@@ -1,9 +1,9 @@
 package dev.mpp.chaos.onboarding;
 
-import dev.mpp.chaos.lab.Lab;
 import static dev.mpp.chaos.lab.LabOptions.STDOUT;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.ListedCase;
 import dev.mpp.chaos.lab.ResultTable;
@@ -55,8 +55,9 @@ public final class OnboardingCommand implements Callable<Integer> {
   @Option(
       names = "--folder",
       paramLabel = "DIR",
-      description = "Directory for servers, logs and evidence (default: onboarding in"
-+ " MPP_LAB_DIR or .mpp-lab)")
+      description =
+          "Directory for servers, logs and evidence (default: onboarding in"
+              + " MPP_LAB_DIR or .mpp-lab)")
   private Path folder = Lab.defaultFolder().resolve("onboarding");
 
   @Option(

@@ -1,6 +1,5 @@
 package dev.mpp.chaos.lab;
 
-import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,14 +33,13 @@ class ChaosCasesTest {
     assertEquals(labels.size(), new HashSet<>(labels).size(), "one list, one name each");
     assertEquals(ChaosCases.SERVER_FAULTS, ChaosCases.named(List.of("failures")));
     assertEquals(
-Stream.concat(ChaosCases.SERVER_FAULTS.stream(), ChaosCases.FIREWALL_FAULTS.stream()).toList(),
-ChaosCases.named(List.of("failures", "firewalls")));
-assertEquals(9, ChaosCases.named(List.of("switchover-faults")).size());
+        Stream.concat(ChaosCases.SERVER_FAULTS.stream(), ChaosCases.FIREWALL_FAULTS.stream())
+            .toList(),
+        ChaosCases.named(List.of("failures", "firewalls")));
+    assertEquals(9, ChaosCases.named(List.of("switchover-faults")).size());
     assertEquals(
         List.of("disk-full", "killed"),
-        ChaosCases.named(List.of("disk-full", "killed")).stream()
-            .map(ChaosCase::label)
-            .toList());
+        ChaosCases.named(List.of("disk-full", "killed")).stream().map(ChaosCase::label).toList());
     LabException unknown =
         assertThrows(LabException.class, () -> ChaosCases.named(List.of("burnt")));
     assertTrue(String.valueOf(unknown.getMessage()).contains("too-many-connections"));

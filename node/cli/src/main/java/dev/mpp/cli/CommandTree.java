@@ -79,7 +79,7 @@ public final class CommandTree {
         pause             Pause automatic failover
 
       Getting started:
-        init              Generate an initial mpp.yml from running servers
+        init              Generate each host's configuration from running servers
         mysql             Prepare and check servers, and rotate passwords
         node              Run, restart or stop an MPP node
       ----

@@ -119,7 +119,8 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
               .anyMatch(line -> line.contains(standby + " ") && line.contains(" replica "));
       ServerProcess last = standbyAcks ? third : standby;
       configure(pool("a", active, last));
-      remove(standbyAcks ? standby : third).assertOutContains("selecting another semi-sync replica");
+      remove(standbyAcks ? standby : third)
+          .assertOutContains("selecting another semi-sync replica");
       configure(pool("a", active));
       remove(last);
       int before = writers.acknowledgedCount();

@@ -87,7 +87,10 @@ final class ObserveModeTracker {
     return new ObserveModeTracker(store, request, managed);
   }
 
-  /** Fails if MPP has managed one of the service's servers before. Queries the servers, because a node that lost its disk has no record of its own. Unreachable servers are skipped. */
+  /**
+   * Fails if MPP has managed one of the service's servers before. Queries the servers, because a
+   * node that lost its disk has no record of its own. Unreachable servers are skipped.
+   */
   private static void requireNeverManaged(ServiceConfig service) throws IOException {
     for (ServerAddress server : service.servers()) {
       if (hasBeenManaged(service, server)) {

@@ -123,7 +123,10 @@ public final class ClusterReload {
         .toList();
   }
 
-  /** Asks one node to validate its file without applying it. Blocks, and throws {@link CliFailure} if the node does not reply within 60 seconds. */
+  /**
+   * Asks one node to validate its file without applying it. Blocks, and throws {@link CliFailure}
+   * if the node does not reply within 60 seconds.
+   */
   public static ValidatedNode validate(String name, OperatorClient node) {
     var request = ReloadRequest.newBuilder().setDryRun(true).setIncludeFile(true).build();
     return new ValidatedNode(name, node, send(node, request));
@@ -132,6 +135,9 @@ public final class ClusterReload {
   /**
    * Asks one node to apply the file that it validated.
    *
+   * @param node the result of {@link #validate}
+   * @param user the operator's name, for the journal
+   * @param reason the operator's reason, for the journal; may be empty
    * @param reloaded the nodes that are already done, for the error message
    * @throws CliFailure if the file has changed, or the node refuses or does not reply
    */

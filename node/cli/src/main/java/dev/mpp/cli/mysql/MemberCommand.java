@@ -359,7 +359,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
       for (Server server : servers.loadAll().values()) {
         if (request.hasAddMember()
             && server.service().serversAt(site.orElseThrow().id()).contains(server.address())) {
-          followUps.add("Run mpp server add " + server.address());
+          followUps.add(NodeAccounts.describeSetupStep(server));
         } else {
           existing.add(server);
         }

@@ -52,7 +52,7 @@ final class NodeAccounts {
         if (plan(server, session).isPresent()) {
           prepared.add(server);
         } else {
-          followUps.add("Run mpp server add " + server.address());
+          followUps.add(describeSetupStep(server));
         }
       } catch (IOException e) {
         if (ServerSession.isRejectedByServer(e)) {
@@ -125,5 +125,11 @@ final class NodeAccounts {
         server.mppCredentials(),
         server.checkRequirements(server.replicaHosts()),
         server.nodeHosts());
+  }
+
+  /** Returns the instruction for setting up a server that has not been prepared for MPP. */
+  static String describeSetupStep(Server server) {
+    return (server.service().isCluster() ? "Run mpp mysql prepare " : "Run mpp server add ")
+        + server.address();
   }
 }

@@ -161,7 +161,10 @@ final class PoolChange {
     }
   }
 
-  /** Requires the same {@code mpp.yml} on all reachable nodes. Ignores other reasons to refuse the reload, which clear once the server is drained. */
+  /**
+   * Requires the same {@code mpp.yml} on all reachable nodes. Ignores other reasons to refuse the
+   * reload, which clear once the server is drained.
+   */
   private void requireMatchingFiles() {
     for (DeploymentNodes.Node node : nodes.reachable()) {
       if (!previewReload(node.client()).getFileConfigHash().equals(config.configHash())) {

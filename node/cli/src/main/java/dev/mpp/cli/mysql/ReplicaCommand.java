@@ -73,8 +73,8 @@ abstract class ReplicaCommand extends DirectSqlCommand {
   void afterCopy(Divergence divergence) throws IOException {}
 
   /**
-   * Holds the server out of service, replaces its data, and lifts the hold once it replicates. The caller has
-   * obtained any confirmation. Closes both sessions on the recipient.
+   * Holds the server out of service, replaces its data, and lifts the hold once it replicates. The
+   * caller has obtained any confirmation. Closes both sessions on the recipient.
    */
   final int reseedAndReplicate(
       Divergence divergence,

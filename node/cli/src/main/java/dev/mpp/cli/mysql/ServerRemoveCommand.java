@@ -29,8 +29,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code mpp server remove}. The server keeps the transactions that it has acknowledged
- * until its node accepts the reload, which shows that no commit depends on the server. The node's record of the server is
- * deleted last, so that a later run can resume. See ADR 47.
+ * until its node accepts the reload, which shows that no commit depends on the server. The node's
+ * record of the server is deleted last, so that a later run can resume. See ADR 47.
  */
 @Command(
     name = "remove",
@@ -101,7 +101,8 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
     if (dryRun) {
       printLine("Dry run. This would happen:");
       printLine(
-          "  take %s out of service, repoint its replicas, and select another semi-sync replica if needed", address);
+          "  take %s out of service, repoint its replicas, and select another semi-sync replica if needed",
+          address);
       printLine("  reload mpp.yml on all nodes");
       if (!unreachable) {
         printLine(

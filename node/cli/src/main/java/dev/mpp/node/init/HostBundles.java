@@ -169,7 +169,9 @@ public final class HostBundles {
               .map(problem -> "\n  " + problem.message() + "; " + problem.remedy())
               .collect(
                   Collectors.joining(
-                      "", "the generated mpp.yml is invalid; correct the options that cause these errors:", "")),
+                      "",
+                      "the generated mpp.yml is invalid; correct the options that cause these errors:",
+                      "")),
           e);
     }
   }

@@ -623,7 +623,9 @@ abstract class DivergenceContract extends RealServerPairTestBase {
         Thread.startVirtualThread(concurrentRejoin);
         await(
             "it drops the old data", () -> first.countSessions("state LIKE '%metadata lock'") == 1);
-        mpp.run(retryArgs).assertExit(1).assertErrContains("another mpp rejoin or mpp server add is running");
+        mpp.run(retryArgs)
+            .assertExit(1)
+            .assertErrContains("another mpp rejoin or mpp server add is running");
         second.execute(prepareXaSql("'late'", "shop_schema.t VALUES (4)"));
       }
       concurrentRejoin

@@ -607,7 +607,8 @@ final class OperatorRequestHandler {
     ServiceName service = targets.resolveService(name);
     if (snapshot.isCluster(snapshot.service(service))) {
       String explanation =
-          service + " is a Galera cluster, which has no observe mode because MPP only routes its clients";
+          service
+              + " is a Galera cluster, which has no observe mode because MPP only routes its clients";
       return managed
           ? List.of(OperatorResult.done(explanation))
           : refused(explanation, "to stop routing, remove the service from mpp.yml");

@@ -76,7 +76,8 @@ public final class OperatorServer implements AutoCloseable {
 
   /**
    * Replaces each request's {@code user} with the operator named in the client certificate, if
-   * there is one. A name that was sent through the local socket gets the prefix {@code local:}, so that it cannot be mistaken for the name in a certificate.
+   * there is one. A name that was sent through the local socket gets the prefix {@code local:}, so
+   * that it cannot be mistaken for the name in a certificate.
    */
   private static final class CertificateUserInterceptor implements ServerInterceptor {
     @Override

@@ -77,7 +77,10 @@ public record PublishConfig(
     }
   }
 
-  /** Settings for HAProxy. MPP holds connections at the frontend and selects the servers of the backend. */
+  /**
+   * Settings for HAProxy. MPP holds connections at the frontend and selects the servers of the
+   * backend.
+   */
   public record Haproxy(
       @ConfigKey("socket") Optional<Path> socket,
       @ConfigKey("frontend") String frontend,
@@ -85,7 +88,10 @@ public record PublishConfig(
       @ConfigKey("drain") boolean drain)
       implements Settings {}
 
-  /** Settings for ProxySQL. MPP fills the writer hostgroup with copies of rows from the reader hostgroup. */
+  /**
+   * Settings for ProxySQL. MPP fills the writer hostgroup with copies of rows from the reader
+   * hostgroup.
+   */
   public record ProxySql(
       @ConfigKey("writer-hostgroup") int writerHostgroup,
       @ConfigKey("reader-hostgroup") int readerHostgroup,
@@ -97,7 +103,10 @@ public record PublishConfig(
       @ConfigKey("key") String key, @ConfigKey("datacenter") Optional<String> datacenter)
       implements Settings {}
 
-  /** Settings for etcd. The key holds the ACTIVE server's address and is the prefix of the other keys. */
+  /**
+   * Settings for etcd. The key holds the ACTIVE server's address and is the prefix of the other
+   * keys.
+   */
   public record Etcd(@ConfigKey("key") String key) implements Settings {}
 
   /** Settings for Redis and Valkey. */

@@ -106,6 +106,11 @@ final class PushWorker extends Reconciler<PushPlan.Desired> {
   }
 
   @Override
+  protected String describeIdleReason() {
+    return "this site is not currently responsible for updates";
+  }
+
+  @Override
   protected String description() {
     return "DNS push of " + rule.service() + " to " + server();
   }

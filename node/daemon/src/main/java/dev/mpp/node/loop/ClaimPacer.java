@@ -10,13 +10,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Delays lease claims while many other services wait for their Raft proposals to commit. A granted lease must be
- * used within seconds, so a node that claims more leases than it can handle loses them and has to
- * start again. Failovers that have begun therefore take precedence over new ones (ADR 55).
+ * Delays lease claims while many other services wait for their Raft proposals to commit. A granted
+ * lease must be used within seconds, so a node that claims more leases than it can handle loses
+ * them and has to start again. Failovers that have begun therefore take precedence over new ones
+ * (ADR 55).
  *
  * <p>Delaying or dropping a claim is safe, because the network may do the same: the lease counts
- * from the creation of the claim (safety rule R1), and the service repeats the claim. Times are monotonic.
- * Event-loop thread only.
+ * from the creation of the claim (safety rule R1), and the service repeats the claim. Times are
+ * monotonic. Event-loop thread only.
  */
 final class ClaimPacer {
   /** Claims are sent at once while fewer services than this wait for a proposal. */
@@ -26,7 +27,8 @@ final class ClaimPacer {
   static final int MAX_SERVICES = 24;
 
   /**
-   * After this time, a sent proposal is considered lost, and a delayed claim is dropped unless its service has repeated it.
+   * After this time, a sent proposal is considered lost, and a delayed claim is dropped unless its
+   * service has repeated it.
    */
   static final long EXPIRY_NANOS = 1_500_000_000L;
 
@@ -51,7 +53,10 @@ final class ClaimPacer {
     }
   }
 
-  /** Records that the lease store has applied a command from any site. Call before the controller handles the command. */
+  /**
+   * Records that the lease store has applied a command from any site. Call before the controller
+   * handles the command.
+   */
   void onApplied(LeaseCommand command, LeaseCommandResult outcome) {
     if (command instanceof LeaseCommand.ServiceCommand applied) {
       sentAtNanos.remove(applied.service());

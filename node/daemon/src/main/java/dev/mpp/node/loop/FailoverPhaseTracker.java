@@ -34,6 +34,7 @@ final class FailoverPhaseTracker {
   private @Nullable FailoverPhase phase;
   private long phaseSinceNanos;
   private long renewedAtNanos;
+
   /** Whether the old holder gave up its lease instead of letting it expire. */
   private boolean released;
 
@@ -110,7 +111,10 @@ final class FailoverPhaseTracker {
                 reported == FailoverPhase.LEASE_TRANSFER || reported == FailoverPhase.CATCH_UP);
   }
 
-  /** Ends the current phase and starts the next, unless they are the same. If {@code next} is null, only ends the current phase. */
+  /**
+   * Ends the current phase and starts the next, unless they are the same. If {@code next} is null,
+   * only ends the current phase.
+   */
   private void enter(@Nullable FailoverPhase next, long atNanos) {
     if (next == phase) {
       return;
@@ -135,7 +139,8 @@ final class FailoverPhaseTracker {
   }
 
   /**
-   * Resets the tracker once the service accepts writes, and returns a timeline if the ACTIVE server has changed.
+   * Resets the tracker once the service accepts writes, and returns a timeline if the ACTIVE server
+   * has changed.
    */
   private Optional<FailoverTimeline> finish(NodeSnapshot snapshot, LeaseEntry entry) {
     enter(null, snapshot.takenAtNanos());

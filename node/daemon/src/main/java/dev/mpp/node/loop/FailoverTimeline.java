@@ -13,7 +13,8 @@ import java.util.stream.Collectors;
  * The phases of one completed failover or switchover.
  *
  * @param leaseExpired whether the old site lost its lease instead of giving it up
- * @param wallMillis when the last phase ended, in milliseconds since the Unix epoch; for display only
+ * @param wallMillis when the last phase ended, in milliseconds since the Unix epoch; for display
+ *     only
  * @param segments consecutive periods in chronological order
  */
 public record FailoverTimeline(

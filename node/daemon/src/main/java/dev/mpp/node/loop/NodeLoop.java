@@ -326,8 +326,8 @@ public final class NodeLoop implements AutoCloseable {
   /**
    * Returns whether to interrupt the handling of queued events. Ticks and snapshots cover all
    * services, and would crowd out the events when many services fail over at once. A batch
-   * therefore lasts twice as long as the preceding tick and snapshot together, unless a fence has become due since the last tick
-   * (R3).
+   * therefore lasts twice as long as the preceding tick and snapshot together, unless a fence has
+   * become due since the last tick (R3).
    *
    * @param tickNanos the duration of the tick that preceded the batch, or 0
    */

@@ -375,7 +375,8 @@ final class NotificationPlanner {
   }
 
   /**
-   * Discards the observed conditions. Conditions are not evaluated while no notification target is configured, so the stored ones would become outdated.
+   * Discards the observed conditions. Conditions are not evaluated while no notification target is
+   * configured, so the stored ones would become outdated.
    */
   void forgetConditions() {
     observedBySubject = Map.of();

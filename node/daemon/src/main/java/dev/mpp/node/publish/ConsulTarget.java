@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.Future.State;
 
 /**
- * Writes Consul's key-value store in a transaction that succeeds only if the {@link RoutingMark}'s modify index is unchanged since the read.
- * Thread-safe.
+ * Writes Consul's key-value store in a transaction that succeeds only if the {@link RoutingMark}'s
+ * modify index is unchanged since the read. Thread-safe.
  */
 final class ConsulTarget implements PublishTarget {
   private final KeyLayout layout;

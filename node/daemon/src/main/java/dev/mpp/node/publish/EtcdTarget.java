@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.Future.State;
 
 /**
- * Writes etcd through its v3 JSON gateway, in a transaction that succeeds only if the {@link RoutingMark}'s revision is unchanged since the read.
- * Thread-safe.
+ * Writes etcd through its v3 JSON gateway, in a transaction that succeeds only if the {@link
+ * RoutingMark}'s revision is unchanged since the read. Thread-safe.
  */
 final class EtcdTarget implements PublishTarget {
   private final KeyLayout layout;

@@ -19,9 +19,10 @@ import java.util.stream.Stream;
  * frontend's {@code maxconn} to 0. Setting the health leaves the administrative state to the
  * operator and keeps health checks working.
  *
- * <p>The {@link RoutingMark}, the {@link HoldMark} and the original {@code maxconn} are stored in process variables, so an HAProxy reload resets
- * them together with the state that they describe. HAProxy has no transactions, and commands from
- * several nodes can interleave, so the order of the commands matters.
+ * <p>The {@link RoutingMark}, the {@link HoldMark} and the original {@code maxconn} are stored in
+ * process variables, so an HAProxy reload resets them together with the state that they describe.
+ * HAProxy has no transactions, and commands from several nodes can interleave, so the order of the
+ * commands matters.
  */
 final class HaproxyTarget implements PublishTarget {
   private static final Pattern VERSION = Pattern.compile("(?m)^Version: (\\d+)\\.(\\d+)");
@@ -209,12 +210,15 @@ final class HaproxyTarget implements PublishTarget {
       }
       return frontend.isEmpty()
           ? Optional.of(
-              "HAProxy has no frontend " + settings.frontend() + "; correct the frontend key in mpp.yml")
+              "HAProxy has no frontend "
+                  + settings.frontend()
+                  + "; correct the frontend key in mpp.yml")
           : Optional.empty();
     }
 
     /**
-     * Also true if an operator has set the limit to 0. MPP then neither places nor releases a hold, which preserves the operator's limit.
+     * Also true if an operator has set the limit to 0. MPP then neither places nor releases a hold,
+     * which preserves the operator's limit.
      */
     @Override
     public boolean isHolding() {
@@ -227,8 +231,8 @@ final class HaproxyTarget implements PublishTarget {
     }
 
     /**
-     * Writes the hold mark both before and after setting the limit, so that a concurrent release cannot leave a limit of 0 without an active
-     * mark.
+     * Writes the hold mark both before and after setting the limit, so that a concurrent release
+     * cannot leave a limit of 0 without an active mark.
      */
     @Override
     public void hold(HoldMark hold) throws IOException {
@@ -238,7 +242,8 @@ final class HaproxyTarget implements PublishTarget {
     }
 
     /**
-     * Restores {@code maxconn} twice: before writing the hold mark, in case the connection breaks during the batch, and afterwards, in case another node has placed the hold concurrently.
+     * Restores {@code maxconn} twice: before writing the hold mark, in case the connection breaks
+     * during the batch, and afterwards, in case another node has placed the hold concurrently.
      */
     @Override
     public void release(HoldMark hold) throws IOException {

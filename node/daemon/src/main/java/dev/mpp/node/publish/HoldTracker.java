@@ -6,7 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Decides whether a hold found at a proxy is over. Nodes learn of a drain at different times, so a node must not release a hold merely because the hold is unknown to that node. Thread-safe; never waits for I/O.
+ * Decides whether a hold found at a proxy is over. Nodes learn of a drain at different times, so a
+ * node must not release a hold merely because the hold is unknown to that node. Thread-safe; never
+ * waits for I/O.
  */
 final class HoldTracker {
   private final Supplier<Optional<Routing>> source;

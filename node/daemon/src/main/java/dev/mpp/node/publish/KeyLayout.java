@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The keys of one service in a key-value store: those that the failover tool orchestrator also writes, the list of all
- * writers, and the {@link RoutingMark}.
+ * The keys of one service in a key-value store: those that the failover tool orchestrator also
+ * writes, the list of all writers, and the {@link RoutingMark}.
  */
 record KeyLayout(String key, String separator) {
   private static final List<String> SUFFIXES =

@@ -20,8 +20,8 @@ import javax.net.ssl.SSLSocket;
  * in SQLite. Not thread-safe.
  *
  * <p>Connector/J always reads MySQL system variables when it connects, and the admin interface does
- * not have them. This class therefore uses the protocol classes of mysql-binlog-connector-java, which send no statements of their
- * own.
+ * not have them. This class therefore uses the protocol classes of mysql-binlog-connector-java,
+ * which send no statements of their own.
  */
 final class ProxySqlAdminSession {
   private static final byte OK_PACKET = 0;

@@ -15,8 +15,8 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Writes Redis or Valkey with a script that compares the {@link RoutingMark}, sets the keys and announces a new
- * writer in one atomic step. Thread-safe.
+ * Writes Redis or Valkey with a script that compares the {@link RoutingMark}, sets the keys and
+ * announces a new writer in one atomic step. Thread-safe.
  */
 final class RedisTarget implements PublishTarget {
   /**

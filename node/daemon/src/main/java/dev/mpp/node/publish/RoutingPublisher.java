@@ -223,7 +223,8 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
   }
 
   /**
-   * Releases a hold after {@link #close}, because no other node may be left to do so. Blocks for up to twice the target's {@code deadline}.
+   * Releases a hold after {@link #close}, because no other node may be left to do so. Blocks for up
+   * to twice the target's {@code deadline}.
    */
   void releaseRemainingHold() {
     try {
@@ -247,6 +248,11 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
   @Override
   protected Duration maxDelay() {
     return recheckSoon ? DRAIN_POLL_INTERVAL : MAX_DELAY;
+  }
+
+  @Override
+  protected String describeIdleReason() {
+    return "nothing to publish, because MPP only observes the service or knows no writable server";
   }
 
   @Override

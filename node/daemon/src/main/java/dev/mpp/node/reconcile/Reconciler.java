@@ -105,13 +105,18 @@ public abstract class Reconciler<D> extends PeriodicWorker {
    * Reads the target and updates it if necessary. Must check that the state is still desired just
    * before an update.
    *
-   * @param desired the state to publish; if empty, only checks that the target responds, so that wrong credentials are noticed before a failover
-   * @throws IOException if the target does not respond or refuses the request; the attempt is retried
+   * @param desired the state to publish; if empty, only checks that the target responds, so that
+   *     wrong credentials are noticed before a failover
+   * @throws IOException if the target does not respond or refuses the request; the attempt is
+   *     retried
    */
   protected abstract Outcome reconcile(Optional<D> desired) throws IOException;
 
   /** Names the service and the target. Called from any thread. */
   protected abstract String description();
+
+  /** Explains why {@link #currentDesired} is empty. Called from any thread. */
+  protected abstract String describeIdleReason();
 
   /** Formats the epoch and the addresses. Called from any thread. */
   protected abstract String describe(D desired);
@@ -246,9 +251,7 @@ public abstract class Reconciler<D> extends PeriodicWorker {
   public final String statusLine() {
     Progress<D> current = progress;
     if (current.desired().isEmpty()) {
-      return description()
-          + ": this site is not currently responsible for updates"
-          + current.errorSuffix();
+      return description() + ": " + describeIdleReason() + current.errorSuffix();
     }
     String state =
         current.confirmed()

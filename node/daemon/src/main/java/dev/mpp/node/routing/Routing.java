@@ -16,8 +16,8 @@ import java.util.Optional;
  * @param servers that site's ACTIVE server or, for a Galera cluster, the writers at all sites with
  *     the main writer first; empty if unknown
  * @param endpoints the addresses that DNS returns, with their port
- * @param writable whether this node has current evidence that the destination accepts writes; if false, the
- *     destination is only the last known one
+ * @param writable whether this node has current evidence that the destination accepts writes; if
+ *     false, the destination is only the last known one
  * @param leaseHolder whether this process holds the service's valid lease
  * @param hold the traffic hold of a planned switchover; empty if no hold is in force
  */

@@ -82,7 +82,8 @@ public record PoolMembership(ServerSession server) {
   }
 
   /**
-   * Stops the I/O thread, so that the server sends no more semi-sync ACKs. The applier continues, so the relay log is kept.
+   * Stops the I/O thread, so that the server sends no more semi-sync ACKs. The applier continues,
+   * so the relay log is kept.
    */
   public void stopReceiving() throws IOException {
     if (server.query(_ -> server.defaultChannel()).isPresent()) {

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.statements;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -49,7 +50,7 @@ public final class GaleraStatusReader {
             Rows.query(connection, POLL_QUERY).stream().flatMap(List::stream).toList());
     return new ServerFacts(
             Rows.text(values, "version"),
-            !Rows.text(values, "read_only").equals("OFF"),
+            ReadOnlyFlag.of(values, "read_only") != ReadOnlyFlag.OFF,
             GtidSet.parse(""),
             Optional.empty(),
             ServerFacts.SemiSyncStatus.OFF,

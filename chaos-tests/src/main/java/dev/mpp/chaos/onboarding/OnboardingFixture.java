@@ -375,14 +375,18 @@ final class OnboardingFixture implements AutoCloseable {
     expectWritabilityUnchanged(OBSERVATION_PERIOD);
   }
 
-  /** Runs {@code mpp switchover} and expects the target site to become ACTIVE. */
-  void switchover(Host to) {
-    expectSemiSync(MINUTE);
+  /** Runs {@code mpp switchover} and expects every client to write at the target site. */
+void switchover(Host to) {
+expectSemiSync(MINUTE);
+switchClientsToDns();
     Result answer =
         node(to).runCli(lab.topology().switchoverArguments(site(to), "first switchover"));
     String more = answer.exitCode() == 0 ? "" : "\n" + answer.output();
     log("mpp switchover --to %s: exit %d%s".formatted(to, answer.exitCode(), more));
     expectActive(to, ADOPTION_TIMEOUT);
+long promotedNanos = System.nanoTime();
+boolean writing = Waits.await(MINUTE, () -> load.allAckedSince(promotedNanos));
+check("clients", writing ? "writing again" : load.describeState(), writing);
   }
 
   /** Returns the output of {@code mpp status --all} for diagnostics. */

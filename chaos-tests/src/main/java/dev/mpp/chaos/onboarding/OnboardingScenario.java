@@ -136,8 +136,9 @@ record OnboardingScenario(
                 // Simulate an earlier primary whose writes are in only one binary log.
                 fixture.primary().run("/*M! SET server_id = 5 */;\nCREATE DATABASE earlier");
                 fixture.restartReplica(LOG_UPDATES_OPTION);
-                fixture.bringUnderManagement();
-                fixture.switchover(SITE2);
+                fixture.setConfigValue("more", OnboardingFixture.QUICK_RECOVERY_SETTINGS);
+fixture.bringUnderManagement();
+fixture.switchover(SITE2);
                 fixture.expectReplicaCaughtUp(SITE2, SITE1);
               }),
           new OnboardingScenario(
@@ -198,8 +199,9 @@ record OnboardingScenario(
               "no READ_ONLY_AT_BOOT error",
               fixture -> {
                 fixture.startUnmanagedPair();
-                fixture.bringUnderManagement();
-                fixture.switchover(SITE2);
+                fixture.setConfigValue("more", OnboardingFixture.QUICK_RECOVERY_SETTINGS);
+fixture.bringUnderManagement();
+fixture.switchover(SITE2);
                 String output =
                     fixture.runMysqlCommand(SITE2, "check", fixture.hostAndPort(SITE2)).output();
                 var lines = output.lines().filter(l -> l.contains("READ_ONLY_AT_BOOT")).toList();
@@ -297,7 +299,7 @@ record OnboardingScenario(
                 fixture.expectWritabilityUnchanged(SHORT_OBSERVATION);
                 forceTakeover(fixture, SITE1);
                 boolean promoted = Waits.await(ADOPTION_TIMEOUT, fixture.replica()::isWritable);
-                fixture.check("the replica", promoted ? "opened" : "read-only", promoted, SITE1);
+                fixture.check("the replica", promoted ? "promoted" : "read-only", promoted, SITE1);
               }),
           new OnboardingScenario(
               "bootstrapped-again",
@@ -340,7 +342,7 @@ record OnboardingScenario(
                 fixture.startNodes(SITE1);
                 Waits.pause(Duration.ofSeconds(90));
                 boolean readOnly = fixture.replica().isReadOnly();
-                fixture.check("the replica", readOnly ? "read-only" : "opened", readOnly);
+                fixture.check("the replica", readOnly ? "read-only" : "promoted", readOnly);
                 fixture.primary().start();
                 fixture.expectActive(SITE1, ADOPTION_TIMEOUT);
                 fixture.expectReplicaCaughtUp(SITE1, SITE2);
@@ -465,7 +467,7 @@ record OnboardingScenario(
     fixture.primary().start();
     List.of(SITE1, WITNESS).forEach(host -> fixture.node(host).start());
     boolean promoted = Waits.await(MINUTE, fixture.primary()::isWritable);
-    fixture.check("the former primary", promoted ? "opened" : "read-only", !promoted);
+    fixture.check("the former primary", promoted ? "promoted" : "read-only", !promoted);
     fixture.expectExplanation(SITE1, "site2 uses an mpp.yml that does not list this site");
   }
 

@@ -83,6 +83,32 @@ class MariaDbReplicationIntegrityIT extends ReplicationIntegrityContract {
     assertTrue(replica.queryValue("SELECT @@gtid_binlog_state").contains("-2-"));
   }
 
+  /**
+   * A former ACTIVE server receives its own transactions again if crash recovery truncated them.
+   */
+  @Test
+  void replicatedTransactionsWithOwnServerIdAreNotLocalWrites() throws Exception {
+    replica.executeLocally("GRANT BINLOG MONITOR ON *.* TO mpp@'%'");
+    replica.executeLocally("GRANT EXECUTE ON PROCEDURE mpp.reset_binlog TO mpp@'%'");
+    // Only a semi-sync replica accepts events with its own server ID.
+    replica.execute("STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled = ON; START SLAVE");
+    replicateFirstRow();
+    server.close();
+    server = manage(replica).awaitReachable();
+    assertEquals("", pollNote());
+
+    source.execute("SET server_id = 2; INSERT INTO a.t VALUES (2); SET server_id = 1");
+    source.execute("INSERT INTO a.t VALUES (3)");
+    await("both rows are applied", () -> replicaHasRow(2) && replicaHasRow(3));
+    assertEquals("", pollNote());
+
+    // MPP repairs this errant transaction only if it does not count the row as a local write.
+    replica.execute("FLUSH HOSTS");
+    source.execute("INSERT INTO a.t VALUES (4)");
+    await("the repair is reported", () -> pollNote().contains("FLUSH HOSTS"));
+    await("replication continues", () -> replicaHasRow(4));
+  }
+
   @Test
   void laggingDomainIsNotReportedAsSkipped() throws Exception {
     replica.execute("STOP SLAVE; SET GLOBAL slave_parallel_threads = 4; START SLAVE");

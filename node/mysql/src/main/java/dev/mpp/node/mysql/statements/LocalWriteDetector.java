@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.statements;
 import dev.mpp.node.mysql.sql.Rows;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class LocalWriteDetector {
-  /** The poll column with the last GTID that the server itself wrote. */
-  static final String LAST_LOCAL_GTID_COLUMN =
+  /** The poll columns with the last GTID under the server's own ID, and the replicated position. */
+  static final String POLL_COLUMNS =
       "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state,"
-          + " CONCAT('(?<![0-9-])[0-9]+-', @@global.server_id, '-[0-9]+')), '') AS own";
+          + " CONCAT('(?<![0-9-])[0-9]+-', @@global.server_id, '-[0-9]+')), '') AS own,"
+          + " @@global.gtid_slave_pos AS replicated";
 
   /**
    * Transactions written locally on a replica.
@@ -32,14 +34,17 @@ public final class LocalWriteDetector {
   /**
    * @param row the row of the poll's first statement
    * @param binlogStatus empty if the server is not a read-only replica
+   * @param replicating whether both replication threads are running
    */
-  void onPoll(Map<String, String> row, Map<String, String> binlogStatus) {
+  void onPoll(Map<String, String> row, Map<String, String> binlogStatus, boolean replicating) {
     String currentGtid = Rows.text(row, "own");
     String previousGtid = baselineGtid;
     if (binlogStatus.isEmpty()) {
       baselineGtid = null;
       localWrites = null;
-    } else if (previousGtid == null || currentGtid.equals(previousGtid)) {
+    } else if (previousGtid == null
+        || currentGtid.equals(previousGtid)
+        || (replicating && wasReplicated(currentGtid, row))) {
       baselineGtid = currentGtid;
       file = Rows.text(binlogStatus, "File");
       position = Rows.number(binlogStatus, "Position");
@@ -47,6 +52,28 @@ public final class LocalWriteDetector {
     } else {
       localWrites = new LocalWrites(previousGtid, currentGtid, file, position);
     }
+  }
+
+  /**
+   * Returns whether the SQL thread has applied or passed a GTID with the server's own ID. A former
+   * ACTIVE server receives such transactions if crash recovery truncated them. A local write would
+   * instead stop the SQL thread, but only under {@code gtid_strict_mode}.
+   */
+  private static boolean wasReplicated(String gtid, Map<String, String> row) {
+    if (gtid.isEmpty() || !Rows.isOn(row, "gtid_strict_mode")) {
+      return false;
+    }
+    String domainPrefix = gtid.substring(0, gtid.indexOf('-') + 1);
+    return Stream.of(Rows.text(row, "replicated").split(",", -1))
+        .filter(applied -> applied.startsWith(domainPrefix))
+        .anyMatch(
+            applied ->
+                applied.equals(gtid)
+                    || Long.compareUnsigned(sequenceOf(applied), sequenceOf(gtid)) > 0);
+  }
+
+  private static long sequenceOf(String gtid) {
+    return Long.parseUnsignedLong(gtid.substring(gtid.lastIndexOf('-') + 1));
   }
 
   /** Returns the local writes as of the last poll. Thread-safe. */

@@ -111,7 +111,7 @@ public final class ServerPoller {
                 dialect.executedGtidsExpression(),
                 ReplicaIntegrityMonitor.variableColumns(dialect),
                 dialect.choose(
-                    LocalWriteDetector.LAST_LOCAL_GTID_COLUMN,
+                    LocalWriteDetector.POLL_COLUMNS,
                     "@@server_uuid AS server_uuid, @@global.read_only AS refuses, @@global.offline_mode AS offline"));
   }
 
@@ -247,7 +247,11 @@ public final class ServerPoller {
           readBinlogStatus ? log : dialect.readBinlogStatus(connection, canCallShowStatus));
     }
     if (mariaDb) {
-      localWriteDetector.onPoll(row, log);
+      boolean replicating =
+          source
+              .filter(channel -> channel.isConnected() && channel.isSqlThreadRunning())
+              .isPresent();
+      localWriteDetector.onPoll(row, log, replicating);
       readOnlyReplica = source.isPresent() && readOnly;
     } else if (canCallShowStatus && channels.size() == 1 && readOnly) {
       trackHarmlessLocalGtids(connection, row, newSession, fullPoll);

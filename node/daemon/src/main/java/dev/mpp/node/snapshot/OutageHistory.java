@@ -686,10 +686,12 @@ public final class OutageHistory {
       }
       history.activeLocation = target;
     }
-    if (server.isPresent()) {
+    if (server.isPresent() || endedOutage.isPresent()) {
       history.outageObserved = false;
       history.earlyEvidence = Optional.empty();
       history.cause = "";
+    }
+    if (server.isPresent()) {
       history.inSyncSites = service.entry().inSyncSites();
       history.inSyncRelayLog = service.entry().relayLog();
       if (server.get().lastWallMillis() != history.lastPollWallMillis

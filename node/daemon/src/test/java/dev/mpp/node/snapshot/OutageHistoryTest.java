@@ -141,6 +141,28 @@ class OutageHistoryTest {
         history.stateDurationMillis(SITE2, SnapshotFixtures.SERVICE, site2Server, nowNanos));
   }
 
+  @Test
+  void reportsOutageOnceWhenNewActiveSiteBecomesReachableOnlyLater() {
+    active = SITE1;
+    advanceMillis(2_000);
+    site2Reachable = false;
+    renews = false;
+    advanceMillis(8_000);
+    active = SITE2;
+    epoch = 8;
+    renews = true;
+    advanceMillis(4_000);
+    OutageHistory.Outage failover = history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow();
+    assertTrue(failover.hasServerChanged());
+
+    site2Reachable = true;
+    advanceMillis(1_000);
+
+    assertEquals(
+        List.of(),
+        journal.stream().filter(entry -> entry.kind().equals(OutageHistory.INTERRUPTED)).toList());
+  }
+
   /** The outage starts before another site claims the lease. */
   @Test
   void outageLastsFromLastGoodPollUntilWritable() {

@@ -161,8 +161,11 @@ final class CaseTrial extends Trial {
             load.writableServer().filter(acceptable).isPresent()
                 && acked.test(Math.max(sinceNanos, System.nanoTime() - RECENT_WRITE_NANOS));
     if (!Waits.await(limit, served)) {
-      String where = acceptable.equals(ANY_SERVER) ? "" : ", " + expectedRole;
-      addViolation("not all writers made progress" + where + ": " + load.describeState());
+      String problem =
+          load.writableServer().filter(acceptable.negate()).isPresent()
+              ? "an unexpected server is writable"
+              : "not all writers made progress";
+      addViolation("%s (expected: %s): %s".formatted(problem, expectedRole, load.describeState()));
     }
   }
 

@@ -46,22 +46,9 @@ public final class ChaosCase implements ListedCase {
       return this == TAKEOVER || this == LOCAL_FAILOVER;
     }
 
-    /** Returns the stable name used in trial reports. */
-    public String externalName() {
-      return switch (this) {
-        case TAKEOVER -> "TAKEOVER";
-        case LOCAL_FAILOVER -> "NEIGHBOUR";
-        case NEVER_FENCED -> "STAYS";
-        case KEPT -> "KEPT";
-        case TAKEOVER_IF_ACTIVE_HIT -> "AS_HIT";
-        case UNNOTICED -> "UNNOTICED";
-        case ANY -> "ANY";
-      };
-    }
-
     @Override
     public String toString() {
-      return externalName();
+      return text;
     }
   }
 

@@ -102,7 +102,7 @@ final class OnboardingFixture implements AutoCloseable {
   record CheckResult(String name, String value, boolean right) {
     @Override
     public String toString() {
-      return (right ? "" : "WRONG: ") + name + ": " + value;
+      return (right ? "" : "FAILED: ") + name + ": " + value;
     }
   }
 
@@ -376,17 +376,17 @@ final class OnboardingFixture implements AutoCloseable {
   }
 
   /** Runs {@code mpp switchover} and expects every client to write at the target site. */
-void switchover(Host to) {
-expectSemiSync(MINUTE);
-switchClientsToDns();
+  void switchover(Host to) {
+    expectSemiSync(MINUTE);
+    switchClientsToDns();
     Result answer =
         node(to).runCli(lab.topology().switchoverArguments(site(to), "first switchover"));
     String more = answer.exitCode() == 0 ? "" : "\n" + answer.output();
     log("mpp switchover --to %s: exit %d%s".formatted(to, answer.exitCode(), more));
     expectActive(to, ADOPTION_TIMEOUT);
-long promotedNanos = System.nanoTime();
-boolean writing = Waits.await(MINUTE, () -> load.allAckedSince(promotedNanos));
-check("clients", writing ? "writing again" : load.describeState(), writing);
+    long promotedNanos = System.nanoTime();
+    boolean writing = Waits.await(MINUTE, () -> load.allAckedSince(promotedNanos));
+    check("clients", writing ? "writing again" : load.describeState(), writing);
   }
 
   /** Returns the output of {@code mpp status --all} for diagnostics. */

@@ -137,8 +137,8 @@ record OnboardingScenario(
                 fixture.primary().run("/*M! SET server_id = 5 */;\nCREATE DATABASE earlier");
                 fixture.restartReplica(LOG_UPDATES_OPTION);
                 fixture.setConfigValue("more", OnboardingFixture.QUICK_RECOVERY_SETTINGS);
-fixture.bringUnderManagement();
-fixture.switchover(SITE2);
+                fixture.bringUnderManagement();
+                fixture.switchover(SITE2);
                 fixture.expectReplicaCaughtUp(SITE2, SITE1);
               }),
           new OnboardingScenario(
@@ -200,8 +200,8 @@ fixture.switchover(SITE2);
               fixture -> {
                 fixture.startUnmanagedPair();
                 fixture.setConfigValue("more", OnboardingFixture.QUICK_RECOVERY_SETTINGS);
-fixture.bringUnderManagement();
-fixture.switchover(SITE2);
+                fixture.bringUnderManagement();
+                fixture.switchover(SITE2);
                 String output =
                     fixture.runMysqlCommand(SITE2, "check", fixture.hostAndPort(SITE2)).output();
                 var lines = output.lines().filter(l -> l.contains("READ_ONLY_AT_BOOT")).toList();

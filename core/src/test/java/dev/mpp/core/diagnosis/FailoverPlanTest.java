@@ -223,7 +223,8 @@ final class FailoverPlanTest {
   @Test
   void excludesBlockedSiteAndListsItsBlockers() {
     PromotionBlocker down =
-        new PromotionBlocker(PromotionBlocker.Kind.NO_CANDIDATE, "no server here is ready", "mend");
+        new PromotionBlocker(
+            PromotionBlocker.Kind.NO_CANDIDATE, "no server here is ready", "repair");
     blockers.put(
         C, List.of(new PromotionBlocker(PromotionBlocker.Kind.LEASE_HELD, "a holds", ""), down));
     FailoverPlan plan = plan(A);

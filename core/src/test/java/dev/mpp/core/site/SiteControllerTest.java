@@ -313,7 +313,8 @@ final class SiteControllerTest extends ControllerFixture {
               SERVICE, FIRST_SERVER, id, false, Optional.empty(), "not yet", "", activity));
     }
     assertContains(lastDecision(), "is promoting " + FIRST_SERVER + " which " + activity);
-    var waits = take(SiteCommand.AppendJournal.class).stream().filter(j -> j.to().equals("WAITS"));
+    var waits =
+        take(SiteCommand.AppendJournal.class).stream().filter(j -> j.to().equals("WAITING"));
     assertEquals("it " + activity, only(waits.toList()).reason());
 
     complete(takeFirst(PreparePromotion.class));

@@ -45,7 +45,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
     awaitCondition(
         START_TIMEOUT,
         "its server may stay open",
-        () -> logContains("left-writable " + db.address() + " OPEN"));
+        () -> logContains("left-writable " + db.address() + " WRITABLE"));
     first.destroyForcibly().waitFor();
     Process second = startNodeProcess("a", file);
     awaitCondition(

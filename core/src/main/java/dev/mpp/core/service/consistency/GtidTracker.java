@@ -254,7 +254,7 @@ public final class GtidTracker {
           step,
           "consistency",
           address,
-          consistencyRisks.isEmpty() ? "WHOLE" : "LACKS ROWS",
+          consistencyRisks.isEmpty() ? "CONSISTENT" : "MAY LACK ROWS",
           message);
     }
   }

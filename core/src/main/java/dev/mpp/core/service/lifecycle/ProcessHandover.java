@@ -273,7 +273,7 @@ public final class ProcessHandover {
       ownership.markServing(nowNanos);
       recordDeadManGrace(activeServers(), predecessor.mayBeWritableUntilNanos());
       journal.append(
-          step, "restart", topology.localSite(), "BACK", "resumed without changing its servers");
+          step, "restart", topology.localSite(), "RESUMED", "resumed without changing its servers");
     }
   }
 

@@ -296,10 +296,10 @@ public final class PromotionCoordinator {
       if (!result.ok()) {
         String reason =
             "it was the last ACTIVE server and needs no transactions received since then: ";
-        journal.append(step, "promotion", result.server(), "GOES ON", reason + result.detail());
+        journal.append(step, "promotion", result.server(), "CONTINUING", reason + result.detail());
       }
     } else if (!waitJournaled && !current.applierWork().isEmpty()) {
-      journal.append(step, "promotion", result.server(), "WAITS", "it " + current.applierWork());
+      journal.append(step, "promotion", result.server(), "WAITING", "it " + current.applierWork());
     }
   }
 
@@ -394,7 +394,7 @@ public final class PromotionCoordinator {
   private void journalKilledClients(ServerAddress address, String clients, StepContext step) {
     if (!clients.isEmpty()) {
       String reason = "their locks blocked the promotion: " + clients;
-      journal.append(step, "promotion", address, "SESSIONS ENDED", reason);
+      journal.append(step, "promotion", address, "SESSIONS KILLED", reason);
     }
   }
 }

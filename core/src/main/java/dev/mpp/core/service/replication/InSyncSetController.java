@@ -684,7 +684,7 @@ public final class InSyncSetController {
             step,
             "in-sync",
             candidate.address(),
-            "CALLED",
+            "ASSIGNED",
             "it is now the semi-sync replica" + meanwhile);
       } else if (candidate != null
           && (lastAction != Action.DISCONNECT_REPLICAS

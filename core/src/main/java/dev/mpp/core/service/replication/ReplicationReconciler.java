@@ -391,7 +391,7 @@ public final class ReplicationReconciler {
             >= ReplicationRepairRule.DISCONNECT_GRACE_NANOS;
     if (pastGrace && !reason.equals(server.replicationRetry.waitReason())) {
       server.replicationRetry.setWaitReason(reason);
-      journal.append(step, "replication", server.address, "WAITS", reason);
+      journal.append(step, "replication", server.address, "WAITING", reason);
     }
   }
 

@@ -278,7 +278,7 @@ public final class SingleSiteContinuity {
     if (!done.detail().equals(lastJournaledDetail)) {
       lastJournaledDetail = done.detail();
       journal.append(
-          step, "left-writable", done.server(), done.ok() ? "OPEN" : "FAILED", done.detail());
+          step, "left-writable", done.server(), done.ok() ? "WRITABLE" : "FAILED", done.detail());
     }
   }
 
@@ -302,7 +302,8 @@ public final class SingleSiteContinuity {
       }
     }
     if (!unattendedWriterNotice.isEmpty() && !unattendedWriterNotice.equals(previousNotice)) {
-      journal.append(step, "left-writable", topology.localSite(), "WAITS", unattendedWriterNotice);
+      journal.append(
+          step, "left-writable", topology.localSite(), "WAITING", unattendedWriterNotice);
     }
   }
 

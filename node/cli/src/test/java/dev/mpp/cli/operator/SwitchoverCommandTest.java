@@ -383,7 +383,7 @@ final class SwitchoverCommandTest extends CliTestBase {
 
   @Test
   void dryRunNeverExecutesCommand() {
-    control.nextResults = FakeNodeControl.started("as judged");
+    control.nextResults = FakeNodeControl.started("request accepted");
     for (String command :
         List.of(
             "switchover --cancel",

@@ -222,10 +222,10 @@ final class CommandControllerTest {
 
   @Test
   void reportsCommandOutcome() throws IOException {
-    CONTROL.nextResults = FakeNodeControl.done("judged anew");
+    CONTROL.nextResults = FakeNodeControl.done("checked again");
     RawResponse done = postAsAdmin("recover", "{\"server\":\"10.1.0.2:3306\"}");
     assertEquals(
-        "{\"results\":[{\"outcome\":\"DONE\",\"text\":\"judged anew\",\"remedy\":\"\"}],"
+        "{\"results\":[{\"outcome\":\"DONE\",\"text\":\"checked again\",\"remedy\":\"\"}],"
             + "\"warnings\":[]}",
         done.body());
     CONTROL.nextResults = FakeNodeControl.started("on its way");
@@ -238,22 +238,22 @@ final class CommandControllerTest {
       delimiter = '|',
       value = {
         "switchover | {'site':'site2'} | site3] is unreachable",
-        "cancel-switchover | {} | as judged",
-        "recover | {'server':'10.1.0.2:3306'} | as judged",
+        "cancel-switchover | {} | request accepted",
+        "recover | {'server':'10.1.0.2:3306'} | request accepted",
         "pause | {} | will not fail over",
         "resume | {} | resumes automatic failover",
         "drain | {'site':'site1'} | mysql.eraser.com",
         "maintenance | {'site':'site2'} | no site to fail over to",
-        "return | {'site':'site1'} | as judged",
-        "prefer | {'site':'site2'} | as judged",
-        "activate-primary | {} | as judged",
+        "return | {'site':'site1'} | request accepted",
+        "prefer | {'site':'site2'} | request accepted",
+        "activate-primary | {} | request accepted",
         "takeover | {'site':'site1'} | writes that did not reach site1 are lost",
       })
   void dryRunPreviewsWithoutExecuting(String name, String body, String expectedText)
       throws IOException {
     String dryRunBody =
         body.replace('\'', '"').replaceFirst("\\{", "{\"dry_run\":true,").replace(",}", "}");
-    CONTROL.nextResults = FakeNodeControl.started("as judged");
+    CONTROL.nextResults = FakeNodeControl.started("request accepted");
     postAsAdmin(name, dryRunBody).assertStatus(200, expectedText);
     if (!name.equals("switchover")) {
       CONTROL.nextResults = FakeNodeControl.refused("not now", "wait");
@@ -289,7 +289,7 @@ final class CommandControllerTest {
     JsonNode described =
         request("GET", "openapi.json", "", "").json().at("/components/schemas/Session");
     described.get("required").forEach(name -> assertContains(session.body(), name.toString()));
-    CONTROL.nextResults = FakeNodeControl.done("judged anew");
+    CONTROL.nextResults = FakeNodeControl.done("checked again");
     String recover = "{\"server\":\"10.1.0.2:3306\"}";
     String headers =
         JSON_CONTENT_TYPE

@@ -74,8 +74,8 @@ final class BlockingSessionKiller implements AutoCloseable {
       while (!closed.await(ROUND_NANOS, TimeUnit.NANOSECONDS)
           && context.clock.getAsLong() + ROUND_NANOS < deadlineNanos) {
         try {
-          context.helperSession.run(
-              context.clock.getAsLong() + ROUND_NANOS, this::killBlockersIfWaiting);
+          // A check may outlast the interval. Otherwise no check would finish on a slow server.
+          context.helperSession.run(deadlineNanos, this::killBlockersIfWaiting);
         } catch (ServerCallException e) {
           // The login is slow or the server is unresponsive. The next round may succeed.
         }

@@ -2,7 +2,10 @@ package dev.mpp.node.mysql.server;
 
 import static dev.mpp.node.mysql.sql.ServerProcess.MANAGER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mpp.TcpProxy;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
@@ -51,6 +54,29 @@ final class BlockingSessionKillerIT {
         assertEquals(
             List.of(false, false), runCheckAndReportAlive(killer, monitor, inTransaction, idle));
         assertEquals(List.of("0"), read.get());
+      }
+    }
+  }
+
+  /** A backup that holds a lock also tends to make the server slow. */
+  @Test
+  void killsBlockerWhenEachCheckTakesLongerThanTheCheckInterval() throws Exception {
+    try (var server = MariaDbProcess.start(1);
+        var proxy = new TcpProxy(server.address().port())) {
+      server.executeUnlogged("GRANT SELECT ON app.* TO " + MANAGER.user());
+      server.executeUnlogged("SET GLOBAL read_only = 0");
+      proxy.delayRequests(Duration.ofMillis(200));
+      var options =
+          ServerOptions.of(
+              ServerAddress.parse("127.0.0.1:" + proxy.port()), "orders", MANAGER, TIMEOUT);
+      try (var context = new ManagedServerContext(options, LoginLimiter.perCore());
+          var killer = new BlockingSessionKiller(context, System.nanoTime() + TIMEOUT.toNanos());
+          Connection waiting = server.connectAs(MANAGER);
+          Connection blocker = server.connectAsApp()) {
+        Rows.query(blocker, "LOCK TABLES app.t WRITE");
+
+        assertEquals(List.of("0"), Rows.queryColumn(waiting, "SELECT COUNT(*) FROM app.t"));
+        assertFalse(killer.describeKilledSessions().isEmpty());
       }
     }
   }

@@ -45,7 +45,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
     awaitCondition(
         START_TIMEOUT,
         "its server may stay open",
-        () -> logContains("left-writable " + db.address() + " WRITABLE"));
+        () -> logContains("left-writable " + db.address() + " ALLOWED"));
     first.destroyForcibly().waitFor();
     Process second = startNodeProcess("a", file);
     awaitCondition(

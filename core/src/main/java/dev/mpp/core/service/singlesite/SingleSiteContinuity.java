@@ -278,7 +278,7 @@ public final class SingleSiteContinuity {
     if (!done.detail().equals(lastJournaledDetail)) {
       lastJournaledDetail = done.detail();
       journal.append(
-          step, "left-writable", done.server(), done.ok() ? "WRITABLE" : "FAILED", done.detail());
+          step, "left-writable", done.server(), done.ok() ? "ALLOWED" : "FAILED", done.detail());
     }
   }
 

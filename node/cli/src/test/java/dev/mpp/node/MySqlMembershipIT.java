@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Runs {@link MembershipContract} against MySQL. */
 @Tag("nightly")
+@Tag("safety-deadline")
 class MySqlMembershipIT extends MembershipContract {
   @Override
   ServerProcess startServer(int id) throws Exception {

@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 /**
  * Polls hundreds of servers once a second from one process over real connections. Two real servers
  * stand in for all addresses. {@code -Dmpp.scale.nodes=3000} is the size stated in
- * docs/concepts/guarantees.md and needs an otherwise idle machine; the assertions also hold on a
- * slow one.
+ * docs/concepts/guarantees.md. The test needs an otherwise idle machine, because each of the two
+ * servers carries the load of hundreds.
  */
-@Tag("nightly")
+@Tag("benchmark")
 class ScaleIT {
   private static final int SERVER_COUNT = Integer.getInteger("mpp.scale.nodes", 600);
   private static final Duration WINDOW = Duration.ofSeconds(10);

@@ -109,6 +109,7 @@ class GaleraIT {
 
   @Test
   @Tag("nightly")
+  @Tag("safety-deadline")
   void clientsFollowWriterAcrossSites() throws Exception {
     deploy(
         3, "--site site1=%s --site site2=%s --site site3=%s".formatted(cluster.hosts().toArray()));

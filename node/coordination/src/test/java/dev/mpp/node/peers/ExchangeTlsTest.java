@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class ExchangeTlsTest {
   private static final String DEPLOYMENT = "shop";
-  private static final long TIMEOUT_MILLIS = 10_000;
+  private static final long TIMEOUT_MILLIS = 30_000;
 
   @TempDir private Path dir;
   private TestCertificates ca;
@@ -129,10 +129,15 @@ final class ExchangeTlsTest {
     SiteTls tls = TestCertificates.open(files, identity);
     PeerExchangeFixture site1 = site1(tls);
     PeerExchangeFixture site2 = site2(GrpcTransport.secured(ca.siteTls("site2"), rejections));
+    // In a cold JVM, the first TLS handshakes can outlast the stream timeout, and the peers
+    // reconnect.
     await(
-        "the peer",
+        "a heartbeat round trip from each site",
         TIMEOUT_MILLIS,
-        () -> site1.isConnectedTo("site2") && site2.isConnectedTo("site1"));
+        () ->
+            site1.rttMicrosByPeer.getOrDefault(site2.site, -1L) >= 0
+                && site2.rttMicrosByPeer.getOrDefault(site1.site, -1L) >= 0);
+    site2.linkChanges.clear();
     TlsFiles next = ca.issue(identity, Duration.ofDays(60), Instant.now());
     TestCertificates.replace(files, next);
     Instant expected = KeyMaterial.load(next, Instant.now()).expiresAt();

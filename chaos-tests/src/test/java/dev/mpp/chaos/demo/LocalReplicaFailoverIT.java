@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)
+@Tag("safety-deadline")
 class LocalReplicaFailoverIT {
   private static final int PORT_OFFSET = 9_700;
   private static final Duration TIMEOUT = Duration.ofMinutes(4);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.condition.OS;
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)
+@Tag("safety-deadline")
 class SingleSiteDeploymentIT extends LoopbackDeploymentTestBase {
   private static final long TIMEOUT_SECONDS = 240;
   private static final String CONFIG =

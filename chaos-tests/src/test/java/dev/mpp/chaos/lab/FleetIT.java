@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
+@Tag("safety-deadline")
 class FleetIT {
   @TempDir private Path folder;
 

@@ -294,6 +294,26 @@ final class SwitchoverTest extends ControllerFixture {
   }
 
   @Test
+  void connectingToUnreachableTargetDoesNotDelayReclaim() {
+    start(options -> options.managedReplication = true, FIRST_SERVER);
+    fenceForSwitchover();
+    pollAfter(1, stopped());
+    commit();
+    long handedOverAtNanos = nowNanos;
+
+    // The target drops packets, so the command uses its whole budget.
+    SiteCommand.ChangeSource command = takeLast(SiteCommand.ChangeSource.class);
+    tick(command.budgetNanos() / MS);
+    complete(command, false, "still connecting");
+    pollAfter(1, stopped());
+    tick(400);
+
+    assertTrue(commitAndCheckFor(LeaseCommand.Claim.class), this::lastDecision);
+    long delayMillis = (nowNanos - handedOverAtNanos) / MS;
+    assertTrue(delayMillis <= 2_500, "claimed " + delayMillis + " ms after the handover");
+  }
+
+  @Test
   void releasesLeaseWhenFencedServerCrashes() {
     fenceForSwitchover();
     for (int i = 0; i < 6; i++) {

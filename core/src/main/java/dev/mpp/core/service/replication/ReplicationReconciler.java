@@ -454,7 +454,7 @@ public final class ReplicationReconciler {
   /**
    * Starts replication from the configured source. The caller ensures that this loses nothing.
    *
-   * @param budgetNanos the time budget; raised to the default if smaller
+   * @param budgetNanos the time budget, or 0 for the default
    */
   public void startReplication(
       LocalServerState server,
@@ -469,11 +469,15 @@ public final class ReplicationReconciler {
             beginReplicationCommand(server, step),
             ackMode,
             activePosition(server, step),
-            Math.max(budgetNanos, START_BUDGET_NANOS)));
+            budgetNanos > 0 ? budgetNanos : START_BUDGET_NANOS));
     journal.append(step, "replication", server.address, "", reason);
   }
 
-  /** Configures the source, which may be the current one, and starts replication. */
+  /**
+   * Configures the source, which may be the current one, and starts replication.
+   *
+   * @param budgetNanos the time budget, or 0 for the default
+   */
   public void changeSource(
       LocalServerState server,
       ServerAddress source,
@@ -491,7 +495,7 @@ public final class ReplicationReconciler {
             source,
             ackMode,
             activePosition(server, step),
-            Math.max(budgetNanos, SemiSyncReplicaSelector.CHANGE_SOURCE_BUDGET_NANOS)));
+            budgetNanos > 0 ? budgetNanos : SemiSyncReplicaSelector.CHANGE_SOURCE_BUDGET_NANOS));
     String formerSource =
         server
             .facts()

@@ -201,10 +201,17 @@ public final class SemiSyncReplicaSelector {
    * based on the round-trip time.
    */
   public static long connectBudgetNanos(SiteId site, StepContext step) {
+    return CHANGE_SOURCE_BUDGET_NANOS + connectLatencyNanos(site, step);
+  }
+
+  /**
+   * Returns the part of a replication connection's budget that covers network round trips to the
+   * given site.
+   */
+  public static long connectLatencyNanos(SiteId site, StepContext step) {
     long roundTripNanos =
         step.reachablePeer(site).map(peer -> Math.max(0, peer.rttMicros())).orElse(0L) * 1_000;
-    return CHANGE_SOURCE_BUDGET_NANOS
-        + CONNECT_ROUND_TRIPS * Math.min(roundTripNanos, MAX_ROUND_TRIP_NANOS);
+    return CONNECT_ROUND_TRIPS * Math.min(roundTripNanos, MAX_ROUND_TRIP_NANOS);
   }
 
   /** Treats the replica that the lease store names as assigned and confirmed. */

@@ -81,6 +81,16 @@ public final class SwitchoverController {
   private static final long CATCH_UP_BUDGET_NANOS = 30_000_000_000L;
   private static final long QUICK_POLL_NANOS = 20_000_000L;
 
+  /**
+   * How long the former ACTIVE server may take to start replicating from a nearby target. This site
+   * cannot reclaim the lease while that command runs, so a longer budget would extend the write
+   * pause when the target is unreachable.
+   */
+  private static final long REVERSE_REPLICATION_BUDGET_NANOS = 1_500_000_000L;
+
+  /** The time that a start in {@link SemiSyncAckMode#ONCE} reserves for disabling ACKs again. */
+  private static final long ACK_CLEANUP_BUDGET_NANOS = 1_000_000_000L;
+
   /** A longer write pause is allowed only while an eligible target is applying its relay log. */
   private static final long STALL_TIMEOUT_NANOS = 3_000_000_000L;
 
@@ -245,11 +255,16 @@ public final class SwitchoverController {
     // Treat the fence as a semi-sync assignment. No other replica joins the in-sync set while it is
     // valid.
     SemiSyncAckMode ackMode = DesiredReplication.defaultAckMode(topology.service(), false);
-    long budgetNanos = 0;
+    long latencyNanos = SemiSyncReplicaSelector.connectLatencyNanos(switchover.target(), step);
+    // The I/O thread keeps connecting after this budget has expired.
+    long budgetNanos =
+        Math.clamp(
+            latencyNanos, REVERSE_REPLICATION_BUDGET_NANOS, 2 * REVERSE_REPLICATION_BUDGET_NANOS);
     if (ackMode == SemiSyncAckMode.NEVER
         && step.nowNanos() - fenceStartedAtNanos < SemiSyncReplicaSelector.BASE_VALIDITY_NANOS) {
       ackMode = SemiSyncAckMode.ONCE;
-      budgetNanos = SemiSyncReplicaSelector.connectBudgetNanos(switchover.target(), step);
+      // In this mode, the I/O thread is stopped unless it connects within the budget.
+      budgetNanos = REVERSE_REPLICATION_BUDGET_NANOS + latencyNanos + ACK_CLEANUP_BUDGET_NANOS;
     }
     if (newSource != null) {
       replication.changeSource(

@@ -48,9 +48,23 @@ public final class LabNode extends RestartableProcess {
       return new Program(command, Map.of("CLASSPATH", classPath, "MALLOC_ARENA_MAX", "2"));
     }
 
-    /** Returns a copy with the nice level of the packaged systemd unit. Requires root. */
+    /**
+     * Returns a copy with the nice level of the packaged systemd unit. Requires root.
+     *
+     * <p>With autogroup scheduling, a nice level has an effect only within a session (see
+     * sched(7)). A node that leads its own session therefore also sets the nice level of its
+     * autogroup.
+     */
     public Program withHighPriority() {
-      Stream<String> nice = Stream.of("nice", "-n", "-10");
+      String script =
+          """
+          read -r _ _ _ _ _ session _ </proc/self/stat
+          if [ "$session" = $$ ] && [ -w /proc/self/autogroup ]; then
+            echo -10 >/proc/self/autogroup
+          fi
+          exec nice -n -10 "$@"
+          """;
+      Stream<String> nice = Stream.of("sh", "-c", script, "sh");
       return new Program(Stream.concat(nice, command.stream()).toList(), environment);
     }
 

@@ -27,11 +27,6 @@
     <module>client</module>
     <module>deploy</module>
     <module>chaos-tests</module>
-    <module>chaos-tests/database-fixture</module>
-    <module>chaos-tests/test-support</module>
-    <module>chaos-tests/simulator</module>
-    <module>chaos-tests/testkit</module>
-    <module>chaos-tests/lab</module>
   </modules>
 
   <properties>

@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: deploy/build-site.sh
+      - run: scripts/build-site.sh
       - uses: actions/upload-pages-artifact@v4
         with:
           path: site

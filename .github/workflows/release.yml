@@ -28,12 +28,12 @@ jobs:
           distribution: temurin
           java-version: 25
           check-latest: true
-      - run: deploy/release.sh --tag "$GITHUB_REF_NAME"
+      - run: scripts/release.sh --tag "$GITHUB_REF_NAME"
         env:
           MPP_SIGNING_KEY: ${{ secrets.MPP_SIGNING_KEY }}
           MPP_SIGNING_PASSWORD: ${{ secrets.MPP_SIGNING_PASSWORD }}
-      - run: sudo deploy/try-package.sh bookworm deploy/target/dist/*.deb
-      - run: sudo deploy/try-package.sh trixie deploy/target/dist/*.deb
+      - run: sudo scripts/try-package.sh bookworm deploy/target/dist/*.deb
+      - run: sudo scripts/try-package.sh trixie deploy/target/dist/*.deb
       - name: Upload the files to a draft release
         run: >-
           gh release create "$GITHUB_REF_NAME" deploy/target/dist/*

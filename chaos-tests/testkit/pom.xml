@@ -19,7 +19,7 @@
     <dependency>
       <!-- Embedded as nested jars, which never appear on the application's class path. -->
       <groupId>dev.mpp</groupId>
-      <artifactId>mpp-chaos-tests</artifactId>
+      <artifactId>mpp-lab</artifactId>
       <version>${project.version}</version>
       <scope>provided</scope>
       <exclusions>

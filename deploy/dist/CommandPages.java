@@ -1,6 +1,6 @@
 import dev.mpp.cli.CommandTree;
 import dev.mpp.cli.terminal.Terminal;
-import dev.mpp.node.Main;
+import dev.mpp.cli.Main;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

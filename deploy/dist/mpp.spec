@@ -1,4 +1,4 @@
-# Packages the directory tree prepared by deploy/release.sh.
+# Packages the directory tree prepared by scripts/release.sh.
 Name: mpp
 Version: %{mpp_version}
 Release: 1

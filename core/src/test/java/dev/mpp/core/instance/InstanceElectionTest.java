@@ -1,20 +1,20 @@
 package dev.mpp.core.instance;
 
-import static dev.mpp.core.plan.ControllerFixture.A;
-import static dev.mpp.core.plan.ControllerFixture.MS;
-import static dev.mpp.core.plan.ControllerFixture.SERVICE;
-import static dev.mpp.core.plan.ControllerFixture.TIMING;
+import static dev.mpp.core.fixture.ControllerFixture.A;
+import static dev.mpp.core.fixture.ControllerFixture.MS;
+import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.ControllerFixture.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.plan.SiteFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package dev.mpp.core.lease;
 
-import static dev.mpp.core.plan.ControllerFixture.A;
-import static dev.mpp.core.plan.ControllerFixture.B;
-import static dev.mpp.core.plan.ControllerFixture.MS;
-import static dev.mpp.core.plan.ControllerFixture.SERVICE;
-import static dev.mpp.core.plan.ControllerFixture.TIMING;
+import static dev.mpp.core.fixture.ControllerFixture.A;
+import static dev.mpp.core.fixture.ControllerFixture.B;
+import static dev.mpp.core.fixture.ControllerFixture.MS;
+import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.ControllerFixture.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -2,8 +2,8 @@ package dev.mpp.core.pool;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.plan.SiteFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

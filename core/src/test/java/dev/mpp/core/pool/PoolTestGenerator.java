@@ -1,8 +1,8 @@
 package dev.mpp.core.pool;
 
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
-import dev.mpp.core.plan.SiteFixtures;
 import dev.mpp.core.pool.FakePoolServers.Command;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.mpp.core.pool;
 
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.plan.SiteFixtures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

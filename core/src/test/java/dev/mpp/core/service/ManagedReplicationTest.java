@@ -2,9 +2,9 @@ package dev.mpp.core.service;
 
 import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.only;
-import static dev.mpp.core.plan.FactsBuilder.replica;
-import static dev.mpp.core.plan.FactsBuilder.stopped;
-import static dev.mpp.core.plan.FactsBuilder.writable;
+import static dev.mpp.core.fixture.FactsBuilder.replica;
+import static dev.mpp.core.fixture.FactsBuilder.stopped;
+import static dev.mpp.core.fixture.FactsBuilder.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -16,11 +16,11 @@ import dev.mpp.core.event.SiteCommand.MakeWritable;
 import dev.mpp.core.event.SiteCommand.PreparePromotion;
 import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteCommand.StopReplication;
+import dev.mpp.core.fixture.ControllerFixture;
+import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
-import dev.mpp.core.plan.ControllerFixture;
-import dev.mpp.core.plan.FactsBuilder;
 import dev.mpp.core.service.replication.ReplicationRepairRule;
 import java.util.List;
 import org.junit.jupiter.api.Test;

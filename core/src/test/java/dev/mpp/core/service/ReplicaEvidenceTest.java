@@ -2,8 +2,8 @@ package dev.mpp.core.service;
 
 import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.assertEndsWith;
-import static dev.mpp.core.plan.FactsBuilder.replica;
-import static dev.mpp.core.plan.FactsBuilder.writable;
+import static dev.mpp.core.fixture.FactsBuilder.replica;
+import static dev.mpp.core.fixture.FactsBuilder.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -11,12 +11,12 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.fixture.ControllerFixture;
+import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerState;
-import dev.mpp.core.plan.ControllerFixture;
-import dev.mpp.core.plan.FactsBuilder;
-import dev.mpp.core.plan.SiteFixtures;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,14 +1,14 @@
 package dev.mpp.core.site;
 
-import static dev.mpp.core.plan.ControllerFixture.B;
-import static dev.mpp.core.plan.ControllerFixture.MS;
-import static dev.mpp.core.plan.ControllerFixture.W;
+import static dev.mpp.core.fixture.ControllerFixture.B;
+import static dev.mpp.core.fixture.ControllerFixture.MS;
+import static dev.mpp.core.fixture.ControllerFixture.W;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.event.PeerState;
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.plan.SiteFixtures;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

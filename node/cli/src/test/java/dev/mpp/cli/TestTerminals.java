@@ -1,7 +1,6 @@
 package dev.mpp.cli;
 
 import dev.mpp.cli.terminal.Terminal;
-import dev.mpp.node.Main;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringReader;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.TestProcesses;
 import dev.mpp.cli.CliRunner;
+import dev.mpp.cli.Main;
 import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.server.MySqlServers;

@@ -3,6 +3,7 @@ package dev.mpp.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.TestProcesses;
+import dev.mpp.cli.Main;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;

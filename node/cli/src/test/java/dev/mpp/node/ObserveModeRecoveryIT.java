@@ -2,6 +2,7 @@ package dev.mpp.node;
 
 import static dev.mpp.TextAssertions.assertContains;
 
+import dev.mpp.cli.Main;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mpp.TestProcesses;
 import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
+import dev.mpp.cli.Main;
 import dev.mpp.cli.TestTerminals;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;

@@ -51,7 +51,7 @@ import sun.misc.SignalHandler;
  * @param startMode how to treat an empty data directory
  * @param observe overrides the configured initial mode of all services
  */
-record Daemon(
+public record Daemon(
     Path file,
     Optional<String> site,
     Optional<String> instance,
@@ -67,7 +67,7 @@ record Daemon(
   private static final Duration RESTART_DELAY = Duration.ofSeconds(30);
   private static final int EXIT_INVALID_CONFIG = 2;
 
-  static StartMode startModeOf(boolean bootstrap, boolean join) {
+  public static StartMode startModeOf(boolean bootstrap, boolean join) {
     return bootstrap ? StartMode.BOOTSTRAP : join ? StartMode.JOIN : StartMode.EXISTING_MEMBER;
   }
 
@@ -76,7 +76,7 @@ record Daemon(
    *
    * @return the exit status
    */
-  int run(MySqlServers.Factory servers) throws InterruptedException {
+  public int run(MySqlServers.Factory servers) throws InterruptedException {
     onSigterm(() -> {}); // No lease is held yet.
     Logging
         // Blocked log output must not delay resuming a lease after a restart.
@@ -132,7 +132,7 @@ record Daemon(
   /**
    * Validates and summarizes the configuration without starting a node. Returns the exit status.
    */
-  int checkConfig() {
+  public int checkConfig() {
     ConfigFile.Loaded loaded = loadConfigOrReport();
     if (loaded == null) {
       return EXIT_INVALID_CONFIG;

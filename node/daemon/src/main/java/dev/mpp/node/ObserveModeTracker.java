@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #onSnapshot} runs on the event loop; {@link #startsObserved} is thread-safe.
  */
-final class ObserveModeTracker {
+public final class ObserveModeTracker {
   private static final Logger LOG = LoggerFactory.getLogger(ObserveModeTracker.class);
   private static final String KEY = "managed-services";
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   /** The mode requested on the command line. */
-  enum Request {
+  public enum Request {
     AS_CONFIGURED,
     OBSERVE,
     MANAGE

@@ -67,7 +67,7 @@ final class LauncherIT {
     Path home = installDistribution("my programs");
     String out = launchStatus(0, home, Map.of("MPP_CACHE", ""));
     assertEquals(home + "/lib/mpp-cli-1.jar", out.lines().findFirst().orElseThrow());
-    assertTrue(out.endsWith("dev.mpp.node.Main\nstatus\n--all\n"), out);
+    assertTrue(out.endsWith("dev.mpp.cli.Main\nstatus\n--all\n"), out);
   }
 
   @Test
@@ -77,7 +77,7 @@ final class LauncherIT {
     assertEquals("bundled\n", launchStatus(0, home, Map.of("MPP_CACHE", "")));
 
     var override = Map.of("MPP_CACHE", "", "MPP_JAVA_HOME", folder.resolve("java").toString());
-    assertTrue(launchStatus(0, home, override).contains("dev.mpp.node.Main"));
+    assertTrue(launchStatus(0, home, override).contains("dev.mpp.cli.Main"));
   }
 
   @Test

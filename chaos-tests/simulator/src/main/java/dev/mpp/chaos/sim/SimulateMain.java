@@ -1,7 +1,7 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.cli.Main;
 import dev.mpp.cli.terminal.Terminal;
-import dev.mpp.node.Main;
 import java.util.Objects;
 import picocli.CommandLine;
 

@@ -1,10 +1,10 @@
 package dev.mpp.core.service.health;
 
-import static dev.mpp.core.plan.FactsBuilder.replica;
+import static dev.mpp.core.fixture.FactsBuilder.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.plan.ControllerFixture;
 import dev.mpp.core.service.server.ServerObservation;
 import java.util.Optional;
 import java.util.OptionalLong;

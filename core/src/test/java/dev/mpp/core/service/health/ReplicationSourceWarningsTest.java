@@ -2,13 +2,13 @@ package dev.mpp.core.service.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.core.plan.FactsBuilder;
-import dev.mpp.core.plan.SiteFixtures;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

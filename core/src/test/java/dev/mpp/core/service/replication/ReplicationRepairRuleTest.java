@@ -1,18 +1,18 @@
 package dev.mpp.core.service.replication;
 
 import static dev.mpp.core.Asserts.assertContains;
-import static dev.mpp.core.plan.ControllerFixture.B;
-import static dev.mpp.core.plan.ControllerFixture.MS;
-import static dev.mpp.core.plan.ControllerFixture.REMOTE_SERVER;
-import static dev.mpp.core.plan.FactsBuilder.replica;
-import static dev.mpp.core.plan.FactsBuilder.stopped;
+import static dev.mpp.core.fixture.ControllerFixture.B;
+import static dev.mpp.core.fixture.ControllerFixture.MS;
+import static dev.mpp.core.fixture.ControllerFixture.REMOTE_SERVER;
+import static dev.mpp.core.fixture.FactsBuilder.replica;
+import static dev.mpp.core.fixture.FactsBuilder.stopped;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import dev.mpp.core.fixture.ControllerFixture;
+import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.plan.ControllerFixture;
-import dev.mpp.core.plan.FactsBuilder;
 import dev.mpp.core.service.replication.ReplicationRepairRule.Action;
 import dev.mpp.core.service.replication.ReplicationRepairRule.ChangeSource;
 import dev.mpp.core.service.replication.ReplicationRepairRule.NoAction;

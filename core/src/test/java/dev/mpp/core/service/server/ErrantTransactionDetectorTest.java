@@ -1,9 +1,9 @@
 package dev.mpp.core.service.server;
 
-import static dev.mpp.core.plan.ControllerFixture.B;
-import static dev.mpp.core.plan.ControllerFixture.MS;
-import static dev.mpp.core.plan.ControllerFixture.REMOTE_SERVER;
-import static dev.mpp.core.plan.FactsBuilder.replica;
+import static dev.mpp.core.fixture.ControllerFixture.B;
+import static dev.mpp.core.fixture.ControllerFixture.MS;
+import static dev.mpp.core.fixture.ControllerFixture.REMOTE_SERVER;
+import static dev.mpp.core.fixture.FactsBuilder.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 

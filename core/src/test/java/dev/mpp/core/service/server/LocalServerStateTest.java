@@ -1,12 +1,12 @@
 package dev.mpp.core.service.server;
 
-import static dev.mpp.core.plan.ControllerFixture.FIRST_SERVER;
-import static dev.mpp.core.plan.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
+import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.plan.FactsBuilder;
 import org.junit.jupiter.api.Test;
 
 /** Tests how unknown semi-sync replicas of a server are counted. */

@@ -1,0 +1,275 @@
+package dev.mpp.core.service.network;
+
+import static dev.mpp.core.Asserts.assertContains;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.fixture.ControllerFixture;
+import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.fixture.SiteFixtures;
+import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.FailureThresholds;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.Reach;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.site.CheckpointTracker;
+import dev.mpp.core.site.SiteController;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests the behaviour of site A when it loses its uplink but still reaches site B. */
+final class IsolatedSiteTest extends ControllerFixture {
+  private static final String EXTERNAL = "external:simple:192.0.2.1:80";
+  private static final String EDGE = "edge:simple:10.0.0.254:80";
+
+  private long successesAtB = 100;
+  private List<NetworkAlert> alertsOfB = List.of();
+
+  private void configure(Consumer<SiteSettings.ServiceOptions> overrides) {
+    start(overrides, FIRST_SERVER);
+    var tracker =
+        new CheckpointTracker(
+            List.of(
+                new CheckpointTracker.Spec(
+                    EXTERNAL, CheckpointClass.EXTERNAL, FailureThresholds.DEFAULT),
+                new CheckpointTracker.Spec(EDGE, CheckpointClass.EDGE, FailureThresholds.DEFAULT)),
+            true);
+    controller = new SiteController(settings, tracker, Map.of(), Map.of(), nowNanos);
+  }
+
+  private void startActive(Consumer<SiteSettings.ServiceOptions> overrides) {
+    configure(overrides);
+    becomeActive();
+    probeRounds(6, true, true);
+  }
+
+  private void startAsIsolatedStandby() {
+    configure(_ -> {});
+    becomeStandby(FactsBuilder.stopped());
+    makeActive(nextOriginOfB());
+    probeRounds(4, false, true);
+  }
+
+  /** Each round takes a second, in which both sites probe once. */
+  private void probeRounds(int rounds, boolean succeedsAtA, boolean succeedsAtB) {
+    repeat(
+        rounds,
+        () -> {
+          successesAtB = succeedsAtB ? successesAtB + 1 : 0;
+          probeAtA(succeedsAtA);
+        });
+  }
+
+  private void probeAtA(boolean succeeds) {
+    advanceWithRenewals(1_000);
+    if (leaseEntry().isHeldBySite(B)) {
+      renewAsB();
+    }
+    if (state() == ServerState.ACTIVE) {
+      poll(FactsBuilder.writable());
+    }
+    dispatch(new SiteEvent.CheckpointResult(EDGE, true, "", nowNanos, 0));
+    dispatch(
+        new SiteEvent.CheckpointResult(EXTERNAL, succeeds, succeeds ? "" : "timeout", nowNanos, 0));
+    receiveViews();
+    commit();
+  }
+
+  private void receiveViews() {
+    var server =
+        SiteFixtures.serverView(
+            REMOTE_SERVER,
+            ServerState.STANDBY,
+            FactsBuilder.replica("0-1-10"),
+            ++viewSequence,
+            SiteView.ViewId.NONE);
+    var pool =
+        new SiteView.PoolView(
+            SERVICE,
+            "p",
+            HealthLevel.OK,
+            true,
+            "ready",
+            Optional.of(GtidSet.parse("0-1-10")),
+            10,
+            List.of(server),
+            "",
+            List.of(),
+            Optional.empty(),
+            alertsOfB,
+            LossEvidence.NONE,
+            Optional.empty());
+    var checkpoint =
+        new SiteView.CheckpointView(
+            EXTERNAL,
+            CheckpointClass.EXTERNAL,
+            successesAtB > 0 ? 0 : 1,
+            HealthLevel.OK,
+            0,
+            "",
+            successesAtB);
+    SiteView view =
+        new SiteView(
+            B,
+            "b1",
+            viewSequence,
+            false,
+            "test",
+            "",
+            Reach.GLOBAL,
+            List.of(checkpoint),
+            List.of(pool),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false,
+            TrafficView.NONE);
+    dispatch(new SiteEvent.PeerViewReceived(view));
+    receiveViewOfWitness();
+  }
+
+  private void assertKeepsServing() {
+    assertEquals(Optional.empty(), leaseEntry().switchover());
+    assertEquals(ServerState.ACTIVE, state());
+    assertEquals(HealthLevel.OK, view().status());
+  }
+
+  private String alertDetail() {
+    return view().reachProblem().orElseThrow().detail();
+  }
+
+  @Test
+  void switchesOverWhenAllExternalCheckpointsHaveFailed() {
+    startActive(_ -> {});
+    probeRounds(3, false, true);
+    assertKeepsServing();
+    probeRounds(1, false, true);
+    assertEquals(B, leaseEntry().switchover().orElseThrow().target());
+    assertEquals(
+        "a is isolated: 1 of 1 external checkpoints failed, edge router reachable",
+        leaseEntry().switchover().orElseThrow().reason());
+  }
+
+  @Test
+  void keepsRoleWhenTargetsFailEverywhereAndPeerRecoversFirst() {
+    startActive(_ -> {});
+    probeRounds(10, false, false);
+    assertContains(alertDetail(), "no site with working checkpoints");
+    repeat(
+        10,
+        () -> {
+          successesAtB++;
+          advanceWithRenewals(100);
+          receiveViews();
+        });
+    assertKeepsServing();
+    probeRounds(1, true, true);
+    assertEquals(List.of(), view().alerts());
+  }
+
+  @Test
+  void keepsRoleUntilPeerHasProbedSinceTheFailure() {
+    startActive(_ -> {});
+    repeat(10, () -> probeAtA(false));
+    assertKeepsServing();
+    probeRounds(3, false, true);
+    assertTrue(leaseEntry().switchover().isPresent());
+  }
+
+  @Test
+  void keepsRoleDuringPause() {
+    startActive(_ -> {});
+    apply(new LeaseCommand.Pause(nextOriginOfB(), SERVICE, true, "ann", "maintenance"));
+    probeRounds(10, false, true);
+    assertKeepsServing();
+    assertContains(alertDetail(), "the service is paused");
+  }
+
+  @Test
+  void keepsServingAfterRollbackAndRetriesLater() {
+    startActive(_ -> {});
+    probeRounds(3, false, true);
+    advanceWithRenewals(1_000);
+    dispatch(new SiteEvent.CheckpointResult(EXTERNAL, false, "timeout", nowNanos, 0));
+    // B loses its uplink between the proposal and its commit.
+    alertsOfB = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "probes failed", ""));
+    receiveViews();
+    probeRounds(32, false, false);
+    assertKeepsServing();
+
+    alertsOfB = List.of();
+    probeRounds(20, false, true);
+    assertKeepsServing();
+    assertContains(alertDetail(), "rolled back", "b is isolated");
+    probeRounds(9, false, true);
+    assertTrue(leaseEntry().switchover().isPresent());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"WAN", "LAN", "NONE"})
+  void ignoresExternalCheckpointsWhenLessReachIsRequired(Reach required) {
+    startActive(draft -> draft.requireReachability = required);
+    probeRounds(10, false, true);
+    assertKeepsServing();
+    assertEquals(List.of(), view().alerts());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CHECKPOINTS_FAILING", "ISOLATED", "ISOLATION_HOLD_DOWN"})
+  void refusesSwitchoverToSiteWithInsufficientReach(NetworkAlert.Kind kind) {
+    alertsOfB = List.of(new NetworkAlert(kind, "probes failed", "repair the uplink"));
+    startActive(_ -> {});
+    var request = new SiteEvent.OperatorSwitchover(SERVICE, "m1", B, 5_000 * MS, false, "ann", "");
+    assertContains(
+        sendOperatorCommand(request).toLine(), "ERROR", "probes failed; repair the uplink");
+  }
+
+  @Test
+  void poolStaysFailUntilCheckpointsSucceedForWholeHoldDown() {
+    startAsIsolatedStandby();
+    assertEquals(HealthLevel.FAIL, view().status());
+    probeRounds(4, true, true);
+    probeRounds(1, false, true);
+    probeRounds(5, true, true);
+    assertEquals(HealthLevel.FAIL, view().status());
+    probeRounds(1, true, true);
+    assertEquals(HealthLevel.OK, view().status());
+  }
+
+  @Test
+  void operatorEndsHoldDownOnlyAfterCheckpointsRecover() {
+    startAsIsolatedStandby();
+    var recover = new SiteEvent.OperatorRecover(SERVICE, Optional.empty(), false, false, "ann", "");
+    assertContains(sendOperatorCommand(recover).toLine(), "cannot return to service");
+    probeRounds(1, true, true);
+    assertContains(sendOperatorCommand(recover).toLine(), "returns to service");
+    assertEquals(HealthLevel.OK, view().status());
+  }
+
+  @Test
+  void isolatedSiteClaimsVacantRoleOnlyAfterConnectedSiteHadItsTurn() {
+    startAsIsolatedStandby();
+    poll(FactsBuilder.stopped("0-1-10"));
+    release(nextOriginOfB());
+    assertFalse(takeClaim(), "B ranks first despite its lower priority");
+    tick(400);
+    assertTrue(takeClaim(), lastDecision());
+    assertEquals(HealthLevel.OK, view().status());
+  }
+}

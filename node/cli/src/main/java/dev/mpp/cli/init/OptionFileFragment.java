@@ -1,0 +1,62 @@
+package dev.mpp.cli.init;
+
+import dev.mpp.cli.terminal.CliText;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.mysql.check.ServerPreparation.OptionFileLine;
+import dev.mpp.node.mysql.check.ServerPreparation.Urgency;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The two {@code my.cnf} fragments of a server. Their names sort after the distribution's files,
+ * because the last value of an option wins.
+ */
+enum OptionFileFragment {
+  BASE(
+      "zz-mpp.cnf",
+      """
+      # Settings that MPP needs on this server. Install this file after mpp mysql prepare and before
+      # the server's next restart. If mpp init printed steps for enabling GTIDs, do those first.
+      """),
+  AFTER_ADOPTION(
+      "zz-mpp-after-adoption.cnf",
+      """
+      # Install this file ONLY AFTER mpp observe end. It makes the server start read-only and without
+      # replication, until MPP has decided its role. Keep these settings together.
+      """);
+
+  private final String fileName;
+  private final String header;
+
+  OptionFileFragment(String fileName, String header) {
+    this.fileName = fileName;
+    this.header = header;
+  }
+
+  /** Returns the fragment's path within a bundle. */
+  String pathFor(ServerAddress server) {
+    return "mysql/%s_%d/%s"
+        .formatted(server.host().replaceAll("[^A-Za-z0-9.-]", "_"), server.port(), fileName);
+  }
+
+  /**
+   * Returns the fragment's text.
+   *
+   * @param previous the text from an earlier run, or an empty string. Its options are kept, because
+   *     a server that has been restarted with them no longer reports them as missing.
+   */
+  String render(String section, List<OptionFileLine> missing, String previous) {
+    Map<String, String> options = new LinkedHashMap<>();
+    Stream<String> kept = previous.lines().filter(line -> line.matches("[a-z].*"));
+    Stream<String> added =
+        missing.stream()
+            .filter(line -> (line.urgency() == Urgency.ONCE_MANAGED) == (this == AFTER_ADOPTION))
+            .map(line -> CliText.sanitize(line.text()))
+            // Without the prefix, MySQL refuses to start if the plugin has not been installed.
+            .map(line -> line.startsWith("rpl_semi_sync") ? "loose-" + line : line);
+    Stream.concat(kept, added).forEach(line -> options.put(line.split("=", 2)[0], line));
+    return header + section + "\n" + String.join("\n", options.values()) + "\n";
+  }
+}

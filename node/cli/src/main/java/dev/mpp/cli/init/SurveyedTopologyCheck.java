@@ -1,0 +1,237 @@
+package dev.mpp.cli.init;
+
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.config.yaml.AddressSyntax;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.DiscoveredServer;
+import dev.mpp.node.mysql.check.ServerCheck;
+import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
+import dev.mpp.node.mysql.check.ServerCheck.ServerUsage;
+import dev.mpp.node.mysql.check.ServerPreparation;
+import dev.mpp.node.mysql.sql.CheckFinding;
+import dev.mpp.node.mysql.sql.CheckFinding.Level;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the changes that one service needs. Checks its writers, replication topology and GTID use,
+ * and applies the rules of {@code mpp mysql check} to each server.
+ */
+record SurveyedTopologyCheck(
+    TopologyDiscovery discovery,
+    SurveyedTopology topology,
+    SiteLayout sites,
+    InitFindings changes,
+    List<String> allowedUntestedSeries) {
+  /** Checks that the GTID migration steps fully resolve. */
+  private static final Set<String> GTID_MIGRATION_CHECKS =
+      Set.of("GTID_MODE", "ENFORCE_GTID_CONSISTENCY");
+
+  /** Records all findings and returns whether {@code mpp mysql prepare} has nothing left to do. */
+  boolean run() {
+    for (SurveyedServer m : topology.members()) {
+      if (!m.problem.isEmpty()) {
+        changes.report(
+            m,
+            "ERROR UNREACHABLE | cannot inspect the server: %s; its entry in the file is"
+                + " based on what other servers report | %s",
+            m.problem,
+            m.unsupported
+                ? "upgrade or omit this unsupported server"
+                : "allow this account to connect with the privileges listed in mpp init"
+                    + " --help, then run mpp init again with --force");
+      }
+      m.sources().forEach(source -> checkSourceName(m, source));
+    }
+    checkLoopbackAddresses();
+    checkSingleFlavor();
+    checkWriters();
+    reportCycleOrChains();
+    topology.members().stream()
+        .filter(topology.readOnly()::contains)
+        .forEach(m -> reportNeverActive(m, "read-only"));
+    topology.externalReplicas().keySet().forEach(m -> reportNeverActive(m, "external-replicas"));
+    return checkEachServer(GtidMigrationPlan.reportIfNeeded(topology, changes));
+  }
+
+  /**
+   * Reports that the server will be configured as a replica that is never promoted.
+   *
+   * @param key the mpp.yml key under which it is listed
+   */
+  private void reportNeverActive(SurveyedServer m, String key) {
+    String text =
+        "OK NEVER_ACTIVE | %s, so it is listed under %s: it replicates from the"
+            + " ACTIVE server and is never promoted. To make it promotable, change that"
+            + " setting and run mpp init again";
+    changes.report(m, text, m.notPromotableReason(), key);
+  }
+
+  /**
+   * Reports a source address that leads to different servers from the replica and from this host.
+   */
+  private void checkSourceName(SurveyedServer m, DiscoveredServer.Source source) {
+    Optional<SurveyedServer> byAddress = discovery.findByAddress(source.address());
+    Optional<SurveyedServer> actualSource = discovery.sourceOf(m, source);
+    if (byAddress.isPresent() && !actualSource.equals(byAddress)) {
+      String text =
+          "ERROR NAME | the replication source %s resolves to server_id %s on the"
+              + " replica, but to a different server, %s, on this host, so MPP would confuse"
+              + " the two | %s";
+      String remedy =
+          actualSource.isPresent()
+              ? "change the replication source to " + actualSource.get().name()
+              : "add the actual source: --from HOST:PORT";
+      changes.report(m, text, source.address(), source.serverId(), byAddress.get().name(), remedy);
+    }
+  }
+
+  /** Reports loopback addresses mixed with remote ones, since other hosts cannot use them. */
+  private void checkLoopbackAddresses() {
+    List<SurveyedServer> loopbackServers =
+        topology.members().stream().filter(m -> AddressSyntax.isLoopback(m.host())).toList();
+    if (!loopbackServers.isEmpty() && loopbackServers.size() < topology.members().size()) {
+      changes.report(
+          loopbackServers,
+          "ERROR NAME | servers on other hosts cannot reach this loopback address |"
+              + " use a routable address in the file or in --from");
+    }
+  }
+
+  private void checkSingleFlavor() {
+    var flavors =
+        topology.members().stream().flatMap(m -> m.details.stream()).map(DiscoveredServer::mariaDb);
+    if (flavors.distinct().count() > 1) {
+      changes.report(
+          topology.members(),
+          "ERROR FAMILY | the topology mixes MariaDB and MySQL, whose GTIDs are"
+              + " incompatible | keep only one flavor in the file");
+    }
+  }
+
+  private void checkWriters() {
+    SurveyedServer primary = topology.primary();
+    List<SurveyedServer> writers =
+        topology.members().stream().filter(m -> m.committedWrites).toList();
+    if (writers.size() > 1) {
+      String text =
+          "ERROR TWO_WRITERS | these servers are all receiving writes; MPP keeps only"
+              + " one writable, so writes to the others will fail | send all writes to %s,"
+              + " or choose another primary in the file";
+      changes.report(writers, text, primary.name());
+    } else if (topology.members().stream().noneMatch(SurveyedServer::isWritable)
+        && primary.problem.isEmpty()) {
+      String text =
+          "WARNING NO_WRITER | no server is writable; %s is assumed to be the primary"
+              + " because the others replicate from it | verify that this is the primary";
+      changes.report(primary, text, primary.name());
+    }
+    for (SurveyedServer m :
+        topology.replicas().stream().filter(SurveyedServer::isWritable).toList()) {
+      String text =
+          "ERROR WRITABLE_REPLICA | the replica is writable, which allows errant"
+              + " transactions; MPP will make it read-only | SET GLOBAL %1$s = 1, and add"
+              + " %1$s=1 to my.cnf; first move any writers to %2$s";
+      changes.report(m, text, m.session.orElseThrow().dialect().readOnlyVariable(), primary.name());
+    }
+  }
+
+  private void reportCycleOrChains() {
+    SurveyedServer primarySource = topology.sources().get(topology.primary());
+    if (primarySource != null) {
+      String text =
+          "OK CIRCULAR | the primary replicates from %s; MPP will stop its I/O thread"
+              + " and set a source when the roles change";
+      changes.report(topology.primary(), text, primarySource.name());
+      return;
+    }
+    for (SurveyedServer m : topology.replicas()) {
+      SurveyedServer source = topology.sources().get(m);
+      if (source != null && !source.equals(topology.primary())) {
+        String text =
+            "OK CHAIN | the server replicates from the replica %s; MPP will repoint it"
+                + " to the primary or to its own site's acting server";
+        changes.report(m, text, source.name());
+      }
+    }
+  }
+
+  /**
+   * Applies the rules of {@code mpp mysql check} to every inspected server.
+   *
+   * @param migrationReported whether GTID migration steps were already reported
+   * @return whether all servers are prepared
+   */
+  private boolean checkEachServer(boolean migrationReported) {
+    Map<SurveyedServer, List<CheckFinding>> findings = new LinkedHashMap<>();
+    Map<ServerAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
+    for (SurveyedServer m :
+        topology.allServers().stream().filter(m -> m.session.isPresent()).toList()) {
+      try {
+        ServerCheck.Report report = ServerCheck.run(m.session.orElseThrow(), requirementsFor(m));
+        findings.put(m, new ArrayList<>(report.findings()));
+        identities.put(m.address(), report.identity());
+        m.optionFileLines =
+            ServerPreparation.readOptionFileLines(m.session.orElseThrow(), requirementsFor(m));
+        m.hasMppAccount = ServerPreparation.hasAccount(m.session.orElseThrow(), "mpp");
+      } catch (IOException e) {
+        String text =
+            "ERROR UNREACHABLE | cannot check the server's settings: %s | run mpp init again";
+        changes.report(m, text, String.valueOf(e.getMessage()));
+      }
+    }
+    List<ServerAddress> externalReplicas =
+        topology.externalReplicas().keySet().stream().map(SurveyedServer::address).toList();
+    boolean prepared = true;
+    for (Map.Entry<SurveyedServer, List<CheckFinding>> entry : findings.entrySet()) {
+      SurveyedServer m = entry.getKey();
+      List<CheckFinding> serverFindings = entry.getValue();
+      serverFindings.addAll(
+          ServerCheck.checkIdentityConflicts(m.address(), identities, externalReplicas));
+      // The primary is not expected to replicate, even if it has a source configured.
+      boolean primary = m.equals(topology.primary()) && m.isWritable();
+      serverFindings.removeIf(
+          f -> f.level() == Level.OK || (primary && f.check().equals("REPLICATION")));
+      prepared &= !serverFindings.removeIf(f -> f.fix() == CheckFinding.Fix.PREPARE);
+      serverFindings.removeIf(f -> migrationReported && isCoveredByGtidMigration(f));
+      serverFindings.forEach(f -> changes.add(List.of(m), f, List.of()));
+    }
+    return prepared;
+  }
+
+  private static boolean isCoveredByGtidMigration(CheckFinding finding) {
+    return GTID_MIGRATION_CHECKS.contains(finding.check())
+        || finding.fix() == CheckFinding.Fix.ENABLE_GTID;
+  }
+
+  /** Returns what {@code mpp mysql check} would require under the generated configuration. */
+  private ServerCheck.Requirements requirementsFor(SurveyedServer m) {
+    var login =
+        topology
+            .replicationUser()
+            .map(a -> new ReplicationLogin(new Credentials(a, () -> ""), List.of("%")));
+    Set<ServerAddress> servers =
+        topology.members().stream().map(SurveyedServer::address).collect(Collectors.toSet());
+    ServerUsage inPool =
+        topology.readOnly().contains(m) ? ServerUsage.READ_ONLY : ServerUsage.CANDIDATE;
+    ServerUsage use =
+        topology.externalReplicas().containsKey(m) ? ServerUsage.EXTERNAL_REPLICA : inPool;
+    boolean rpoZero = topology.supportsRpoZero(sites);
+    return new ServerCheck.Requirements(
+        "mpp",
+        rpoZero || topology.usesSemiSync(),
+        rpoZero,
+        false,
+        login,
+        false,
+        servers,
+        use,
+        allowedUntestedSeries);
+  }
+}

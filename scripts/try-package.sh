@@ -1,0 +1,242 @@
+#!/usr/bin/env bash
+# Tests the Debian package on a minimal Debian system without Java. Two sites and a witness run from the shipped systemd
+# unit, with TLS, while a client writes. The test stops at the first failed check, with exit status 1.
+set -euo pipefail
+umask 022
+
+scripts=$(dirname "$(readlink -f "$0")")
+# shellcheck source=scripts/prerequisites.sh
+source "$scripts/prerequisites.sh"
+# shellcheck source=scripts/package-test/system.sh
+source "$scripts/package-test/system.sh"
+
+admin=(--admin root --admin-password-file /root/.mysql-root)
+usage='Usage: scripts/try-package.sh SUITE PACKAGE.deb [NEWER.deb]
+SUITE is bookworm (Debian 12) or trixie (Debian 13). The test installs PACKAGE.deb and upgrades to NEWER.deb, which
+by default is the same package rebuilt with a higher version. Requires root.
+The Debian test system is cached in ~/.cache/mpp.'
+
+# check DESCRIPTION COMMAND...: runs a command, and ends the test with the command's output if it fails.
+check() {
+  if "${@:2}" >"$work/output" 2>&1; then
+    printf 'ok %4d s  %s\n' "$SECONDS" "$1"
+  else
+    echo "FAILED     $1"
+    cat "$work/output"
+    exit 1
+  fi
+}
+
+clean_up() {
+  local status=$?
+  ((status == 0)) || [[ -z $init ]] || inside journalctl -u 'mpp*' -u 'db[12]*' --no-pager -n 60 || true
+  stop_system
+  rm -rf --one-file-system "$work"
+}
+
+# exits_with PATTERN COMMAND...: succeeds if the command's exit status matches the regular expression.
+exits_with() {
+  local status=0
+  "${@:2}" || status=$?
+  [[ $status =~ ^($1)$ ]]
+}
+
+# prints TEXT COMMAND...: succeeds if the command's output contains the text, whatever its exit status.
+prints() {
+  local output
+  output=$("${@:2}" 2>&1) || true
+  echo "$output"
+  [[ $output == *"$1"* ]]
+}
+
+prints_nothing() { ! grep . < <("$@" 2>&1); }
+as_user() { inside runuser -u "$1" -- "${@:2}"; }
+query() { inside mariadb --skip-ssl -S "/srv/db$1/sock" -BN -e "$2"; }
+has_unit_property() { [[ $(inside systemctl show -P "$1" mpp) == "$2" ]]; }
+node_pid() { inside systemctl show -P MainPID mpp; }
+has_replaced_process() { has_unit_property SubState running && ! has_unit_property MainPID "$1"; }
+await_status_ok() { until_true 120 inside mpp status; }
+count_writes() { wc -l <"$root/root/$1"; }
+has_acknowledged() { (($(count_writes acknowledged) >= $1)); }
+await_more_writes() { until_true 60 has_acknowledged $(($(count_writes acknowledged) + 20)); }
+
+# rebuild_with_higher_version PACKAGE OUTPUT: as in a real upgrade, MPP's jars get new names and report a new version.
+rebuild_with_higher_version() (
+  dpkg-deb --raw-extract "$1" "$work/rebuilt"
+  cd "$work"
+  sed -i '/^Version:/s/$/.1/' rebuilt/DEBIAN/control
+  rm rebuilt/DEBIAN/md5sums
+  for jar in rebuilt/usr/lib/mpp/lib/mpp-*.jar; do
+    unzip -qo "$jar" META-INF/MANIFEST.MF
+    sed -i '/^Implementation-Version:/s/\r$/.1\r/' META-INF/MANIFEST.MF
+    zip -q "$jar" META-INF/MANIFEST.MF
+    mv "$jar" "${jar%.jar}.1.jar"
+  done
+  dpkg-deb -Znone --build rebuilt "$2" >/dev/null
+)
+
+# Succeeds if the process uses files of the package, and none of these files has been deleted or replaced.
+has_intact_files() {
+  inside sh -c "cat /proc/$1/maps; ls -l /proc/$1/fd" | grep /usr/lib/mpp >"$work/open-files" &&
+    ! grep -F '(deleted)' "$work/open-files"
+}
+
+check_writes_were_not_interrupted() {
+  check "the status is OK" await_status_ok
+  check "site1 is ACTIVE" test "$(query 1 'SELECT @@read_only')" = 0
+  check "the client writes" await_more_writes
+  check "no write has failed ($(count_writes acknowledged) acknowledged)" prints_nothing cat "$root/root/failed"
+}
+
+test_installation() {
+  check "the system has no Java" prints_nothing find "$root/usr" "$root/opt" -name libjvm.so
+  check "the package installs" inside dpkg -i /root/first.deb
+  check "the unit is valid" inside systemd-analyze verify --man=no /usr/lib/systemd/system/mpp.service
+  check "the node is enabled" has_unit_property UnitFileState enabled
+  inside systemctl start mpp
+  check "the node does not start without a configuration" has_unit_property ActiveState inactive
+}
+
+# Follows docs/getting-started/install.md. The other sites run on the same system, with copies of the unit.
+test_adoption() {
+  local site unit
+  mkdir "$root/srv/tls"
+  check "the servers have a certificate" openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=database \
+    -addext subjectAltName=IP:127.0.1.1,IP:127.0.2.1 -keyout "$root/srv/tls/db.key" -out "$root/srv/tls/db.crt"
+  check "a primary and a replica start" inside /root/start-servers.sh
+  check "mpp init writes the bundles" exits_with '0|1' inside mpp init --from 127.0.1.1:3306 \
+    --site site1=127.0.1.1 --site site2=127.0.2.1 --witness 127.0.3.1 --service db.example.com --no-checkpoints \
+    --server-ca /srv/tls/db.crt --replication-password-file /root/.mysql-repl --out /root/bundles "${admin[@]}"
+  for site in site1 site2 witness; do
+    unit=mpp
+    if [[ $site != site1 ]]; then
+      unit=mpp-$site
+      mkdir "$root/etc/$unit"
+      ln -s /var/lib/mpp "$root/etc/$unit/data"
+      sed "s|/etc/mpp/|/etc/$unit/|; s|/run/mpp.once|/run/$unit.once|" "$root/usr/lib/systemd/system/mpp.service" \
+        >"$root/etc/systemd/system/$unit.service"
+    fi
+    inside sh -ec "cd /root/bundles/hosts/$site; chown -R mpp .; cp -a * /etc/$unit"
+    inside sh -c "echo MPP_ONCE=--bootstrap >/run/$unit.once"
+  done
+  check "the nodes use TLS" grep '^tls:' "$root/etc/mpp/mpp.yml"
+  check "the servers are prepared" inside mpp mysql prepare --all "${admin[@]}"
+  inside systemctl daemon-reload
+  check "the nodes start" inside systemctl start mpp mpp-site2 mpp-witness
+  check "--bootstrap applies to only one start" inside test ! -e /run/mpp.once
+  check "the node runs as mpp" prints mpp inside stat -c %U "/proc/$(node_pid)"
+  check "observe mode ends" until_true 60 inside mpp observe end --reason adopted
+  check "site2 becomes ready" until_true 120 prints "site2 ready to take over" inside mpp status
+
+  # With only loopback addresses configured, getaddrinfo sends no address queries (AI_ADDRCONFIG).
+  inside ip address add 198.51.100.7/32 dev lo
+  inside sh -c 'rm -f /etc/resolv.conf; printf "nameserver 127.0.%s.1\n" 1 2 >/etc/resolv.conf'
+  check "the service name resolves" until_true 30 inside getent ahostsv4 db.example.com
+  touch "$root"/root/{acknowledged,failed}
+  inside systemd-run --quiet --unit=writer /root/writer.sh
+  check_writes_were_not_interrupted
+}
+
+test_local_access() {
+  local file
+  inside useradd --groups mpp ann
+  inside useradd bob
+  check "a member of the group mpp runs mpp status without options" as_user ann mpp status
+  for file in /etc/mpp/secrets/mpp "$(inside find /etc/mpp/tls -name '*.key')"; do
+    check "that member cannot read $file" prints "Permission denied" as_user ann wc -c "$file"
+  done
+  check "another user is refused and told the remedy" prints "member of the group mpp" as_user bob mpp status
+  check "that user cannot reach the operator socket" prints "Permission denied" \
+    as_user bob stat "$(inside find /var/lib/mpp/site1 -type s)"
+}
+
+# Follows docs/how-to/upgrade.md, except that the ACTIVE site is upgraded first.
+test_upgrade() {
+  local old_pid version
+  old_pid=$(node_pid)
+  version=$(dpkg-deb --field "$root/root/newer.deb" Version)
+  check "$version is a higher version" \
+    dpkg --compare-versions "$version" gt "$(dpkg-deb --field "$root/root/first.deb" Version)"
+  inside dpkg-deb --extract /root/newer.deb /root/newer
+  check "the new version updates the schema" inside /root/newer/usr/bin/mpp mysql prepare --all "${admin[@]}"
+  check "the new version is unpacked" inside dpkg --unpack /root/newer.deb
+  check "the old process keeps its runtime and jars" has_intact_files "$old_pid"
+  check "the new version is configured" inside dpkg --configure mpp
+  check "the upgrade restarts the ACTIVE site's node" has_replaced_process "$old_pid"
+  check "the node runs the new version" prints "MPP ${version//\~/-} at site1" inside mpp status --all
+  check "the node uses the AOT cache" inside grep '\.aot$' "/proc/$(node_pid)/maps"
+  check_writes_were_not_interrupted
+  check "the standby site restarts with the new version" inside systemctl restart mpp-site2
+  check_writes_were_not_interrupted
+}
+
+test_failover() {
+  inside systemctl kill --signal=KILL db1
+  check "the client writes after the ACTIVE server is killed" await_more_writes
+  check "site2 is ACTIVE" until_true 30 prints "writable at site2" inside mpp status --json
+  touch "$root/root/stop-writer"
+  check "the client stops" until_true 30 exits_with '3|4' inside systemctl is-active writer
+  query 2 'SELECT id FROM shop.orders' | sort >"$work/rows"
+  sort "$root/root/acknowledged" >"$work/acknowledged"
+  check "all $(count_writes acknowledged) acknowledged rows exist" \
+    prints_nothing comm -23 "$work/acknowledged" "$work/rows"
+  check "the client recorded the crash ($(count_writes failed) failed writes)" test -s "$root/root/failed"
+}
+
+test_package_lifecycle() {
+  local old_pid
+  old_pid=$(node_pid)
+  inside sh -c "kill -9 $old_pid"
+  check "systemd restarts a killed node" until_true 60 has_replaced_process "$old_pid"
+
+  echo MPP_CACHE= >>"$root/etc/default/mpp" # Saves the time for creating AOT caches.
+  old_pid=$(node_pid)
+  sed -i 's/^deployment:/misspelled:/' "$root/etc/mpp/mpp.yml"
+  check "the package installs despite an invalid configuration" inside dpkg -i /root/newer.deb
+  check "the old process keeps running" has_unit_property MainPID "$old_pid"
+  check "the witness keeps the files of the first version" \
+    has_intact_files "$(inside systemctl show -P MainPID mpp-witness)"
+  sed -i 's/^misspelled:/deployment:/' "$root/etc/mpp/mpp.yml"
+
+  inside systemctl stop mpp mpp-site2 mpp-witness
+  rm -r "$root"/etc/mpp-* "$root"/etc/systemd/system/mpp-*.service
+  check "the node exits cleanly" has_unit_property Result success
+  check "the node distinguishes a stop from a restart" prints "systemd is stopping the unit" inside journalctl -u mpp
+  check "the package installs over a stopped node" inside dpkg -i /root/newer.deb
+  check "the node stays stopped" has_unit_property ActiveState inactive
+  check "unused snapshots are deleted" test "$(find "$root"/usr/lib/mpp/snapshots/* -prune | wc -l)" = 2
+  check "the package is removed" inside dpkg --remove mpp
+  check "the package is installed again" inside dpkg -i /root/newer.deb
+  check "the node runs again" has_unit_property ActiveState active
+  check "the package is purged" inside dpkg --purge mpp
+  check "nothing is left" prints_nothing inside find /etc /usr /var/lib -name 'mpp*' -not -path '/var/lib/systemd/*'
+}
+
+[[ $# == [23] && -f $2 && -f ${3:-$2} && $EUID == 0 ]] || fail "$usage"
+for program in debootstrap openssl zip unzip; do
+  require_program "$program" "$program" "$program"
+done
+require_program pgrep procps procps-ng
+[[ -e /usr/share/keyrings/debian-archive-keyring.gpg ]] || add_package debian-archive-keyring debian-keyring
+install_missing
+
+mkdir -p "$tool_cache/package-test"
+work=$(mktemp -d "$tool_cache/package-test/run-XXXXXX")
+root=$work/root
+trap clean_up EXIT
+start_system "$1" "$tool_cache/package-test"
+cp "$scripts"/package-test/{writer,start-servers}.sh "$root/root"
+cp "$2" "$root/root/first.deb"
+if (($# == 3)); then
+  cp "$3" "$root/root/newer.deb"
+else
+  rebuild_with_higher_version "$2" "$root/root/newer.deb"
+fi
+
+test_installation
+test_adoption
+test_local_access
+test_upgrade
+test_failover
+test_package_lifecycle
+echo "All checks passed."

@@ -12,6 +12,7 @@ import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.LabTopology;
 import dev.mpp.chaos.lab.LinkImpairment;
 import dev.mpp.chaos.lab.ListedCase;
+import dev.mpp.chaos.lab.OverlappingFaultsTrial;
 import dev.mpp.chaos.lab.ResolverObserver;
 import dev.mpp.chaos.lab.SoakObserver;
 import dev.mpp.chaos.onboarding.OnboardingCommand;
@@ -19,8 +20,10 @@ import dev.mpp.chaos.operations.OperationsCommand;
 import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.LabNode;
 import dev.mpp.chaos.process.LabNode.Program;
+import dev.mpp.chaos.process.SystemCommands;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,6 +62,8 @@ public final class LabMain implements Callable<Integer> {
           new ChaosCase(
                   "soak", "a different fault every three minutes, without restarting MPP nodes")
               .noteExpectation("the heap and the lease store stop growing after 30 minutes"),
+          new ChaosCase("soak --overlap", "two or three overlapping random faults in each round")
+              .noteExpectation("no acknowledged commit is lost, and the status returns to OK"),
           new ChaosCase(
                   "idle-connections",
                   "thousands of idle and slow connections at each port of a node")
@@ -145,6 +150,19 @@ public final class LabMain implements Callable<Integer> {
               + " instead of with mpp init and mpp mysql prepare.")
   private boolean colocated;
 
+  @Option(
+      names = "--overlap",
+      description =
+          "With soak, overlap two or three random faults in each round, and start the next"
+              + " round as soon as the service is OK. Requires nft.")
+  private boolean overlap;
+
+  @Option(names = "--strict", description = "With soak, enable semi-sync-strict.")
+  private boolean strict;
+
+  @Option(names = "--auto-rejoin", description = "With soak, enable automatic rejoin.")
+  private boolean autoRejoin;
+
   @Mixin private LabOptions options = new LabOptions();
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -162,6 +180,12 @@ public final class LabMain implements Callable<Integer> {
           "a CASE is required, --sites must be 2 to 7, and --writers must be at least 1",
           "list the cases: ./mpp chaos list");
     }
+    boolean soak = names.equals(List.of("soak"));
+    if (!soak && (overlap || strict || autoRejoin)) {
+      throw new LabException(
+          "--overlap, --strict and --auto-rejoin apply only to the soak test",
+          "omit them, or run ./mpp chaos soak");
+    }
     LabTopology topology = LabTopology.ofSites(sites);
     if (noIndependentPaths) {
       topology = topology.withoutIndependentPaths();
@@ -175,13 +199,8 @@ public final class LabMain implements Callable<Integer> {
       return options.runOnFreshDeployments(
           ChaosCases.MANUAL_ACTIONS, () -> options.startLab(shortHoldDown, node));
     }
-    if (names.equals(List.of("soak"))) {
-      try (Lab lab =
-          options.startLab(
-              topology.withServers(2).withLayout(layout()),
-              Program.installed(LabNode.SMALL_JVM_OPTIONS))) {
-        return options.runScripts(lab, List.of(SoakObserver.script(writers)));
-      }
+    if (soak) {
+      return runSoak(topology);
     }
     List<ChaosCase> chosen = ChaosCases.named(names);
     if (dataSites != 2
@@ -222,6 +241,33 @@ public final class LabMain implements Callable<Integer> {
       return options.runScripts(
           lab, chosen.stream().map(c -> c.toCampaignScript(writers, resolvers)).toList());
     }
+  }
+
+  private int runSoak(LabTopology base) {
+    if (dataSites != 2 || servers > 9 || servers < (overlap ? 1 : 2)) {
+      throw new LabException(
+          "the soak test needs two data sites with 2 to 9 servers each, or 1 to 9 with --overlap",
+          "omit --data-sites and --servers");
+    }
+    LabTopology topology =
+        (strict ? base.withStrictMode() : base)
+            .withServers(servers)
+            .withRejoinAccount(autoRejoin)
+            .withLayout(layout());
+    Program node = Program.installed(LabNode.SMALL_JVM_OPTIONS);
+    if (!overlap) {
+      try (Lab lab = options.startLab(topology, node)) {
+        return options.runScripts(lab, List.of(SoakObserver.script(writers)));
+      }
+    }
+    if (colocated || sites < 3) {
+      throw new LabException(
+          "--overlap needs a witness and a separate host for each server",
+          "omit --colocated and --sites");
+    }
+    SystemCommands.require("nft", Optional.empty(), "install nftables");
+    return options.runOnFreshDeployments(
+        OverlappingFaultsTrial.script(writers), () -> options.startLab(topology, node));
   }
 
   private boolean requestsSeveralServers() {

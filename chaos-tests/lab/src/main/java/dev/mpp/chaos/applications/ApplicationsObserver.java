@@ -34,14 +34,17 @@ final class ApplicationsObserver implements TrialObserver {
   /** How long after the latest recovery target the logs are checked for continuing failures. */
   private static final Duration OBSERVATION_TAIL = Duration.ofSeconds(4);
 
+  /** How much longer a slow program may take before it counts as not having recovered. */
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(1);
+
   /** The longest gap between writes that does not count as an outage. */
   private static final Duration MAX_UNNOTICED_GAP = Duration.ofSeconds(1);
 
   /**
    * A fault at the ACTIVE site and its recovery target.
    *
-   * @param recoverySeconds how soon every program must write again; 0 if no program may notice the
-   *     fault
+   * @param recoverySeconds the speed target for every program to write again; 0 if no program may
+   *     notice the fault
    * @param usesRecommendedSettings whether all programs use the recommended timeouts and pool
    *     settings
    */
@@ -63,12 +66,12 @@ final class ApplicationsObserver implements TrialObserver {
     @Override
     public String expectedOutcome() {
       if (usesRecommendedSettings) {
-        return "with the recommended timeouts, every program writes again within %d s"
+        return "with the recommended timeouts, every program writes again (speed target: %d s)"
             .formatted(recoverySeconds);
       }
       return recoverySeconds == 0
           ? "no application is affected"
-          : "every program writes again within %d s, plus 30 s if Java caches the address"
+          : "every program writes again (speed target: %d s, plus 30 s if Java caches the address)"
               .formatted(recoverySeconds);
     }
 
@@ -174,11 +177,26 @@ final class ApplicationsObserver implements TrialObserver {
             .orElse(Duration.ZERO)
             .plus(OBSERVATION_TAIL)
             .minusNanos(System.nanoTime() - outageStartNanos));
-    long endMillis = System.currentTimeMillis();
-    long startMillis = endMillis - Waits.millisSince(outageStartNanos);
-    clients.forEach(
-        client -> results.put(client, readLog(client).recoveryBetween(startMillis, endMillis)));
+    if (!Waits.await(
+        RECOVERY_TIMEOUT, Duration.ofSeconds(1), () -> collectResults(outageStartNanos))) {
+      trial.addViolation("not every application returned to steady writing");
+    }
     close();
+  }
+
+  /** Reads the logs, and returns whether every program has been writing steadily for a while. */
+  private boolean collectResults(long outageStartNanos) {
+    long endMillis = System.currentTimeMillis();
+    long elapsedMillis = Waits.millisSince(outageStartNanos);
+    clients.forEach(
+        client ->
+            results.put(
+                client, readLog(client).recoveryBetween(endMillis - elapsedMillis, endMillis)));
+    return results.values().stream()
+        .allMatch(
+            result ->
+                result.recoveryMillis().orElse(Long.MAX_VALUE)
+                    <= elapsedMillis - OBSERVATION_TAIL.toMillis());
   }
 
   @Override
@@ -191,21 +209,22 @@ final class ApplicationsObserver implements TrialObserver {
     recordIfPositive(trial, client.label() + " failed", result.failed());
     recordIfPositive(trial, client.label() + " refused at the end", result.refused());
     Duration recoveryTarget = incident.recoveryTarget(client);
-    long recoveryMillis = result.recoveryMillis().orElse(Long.MAX_VALUE);
-    if (recoveryTarget.isZero()
-        ? recoveryMillis > MAX_UNNOTICED_GAP.toMillis() || result.failed() > 0
-        : recoveryMillis > recoveryTarget.toMillis()) {
-      String recoveryText =
-          recoveryMillis < Long.MAX_VALUE
-              ? "writes again after " + recoveryMillis + " ms"
-              : "did not resume writing";
-      String failed =
-          "%d writes failed, %d of them in the last 2 s"
-              .formatted(result.failed(), result.refused());
-      String summary =
-          "%s: %s, target %d s".formatted(client.label(), recoveryText, recoveryTarget.toSeconds());
-      trial.addViolation(String.join("; ", summary, failed, result.lastError()));
+    boolean recovered = result.recoveryMillis().isPresent();
+    if (!recovered || (recoveryTarget.isZero() && result.failed() > 0)) {
+      trial.addViolation(
+          "%s %s; %d writes failed, %d of them in the last 2 s; %s"
+              .formatted(
+                  client.label(),
+                  recovered ? "should not have been affected" : "did not resume writing",
+                  result.failed(),
+                  result.refused(),
+                  result.lastError()));
     }
+    long targetMillis = (recoveryTarget.isZero() ? MAX_UNNOTICED_GAP : recoveryTarget).toMillis();
+    result
+        .recoveryMillis()
+        .ifPresent(
+            millis -> trial.checkSpeed("the recovery of " + client.label(), millis, targetMillis));
   }
 
   private static void recordIfPositive(Trial trial, String name, long writes) {

@@ -1,6 +1,5 @@
 package dev.mpp.chaos.check;
 
-import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -8,7 +7,6 @@ import java.util.OptionalInt;
  * The pass criteria of a run. Empty values are not checked.
  *
  * @param requiresFailover whether the other server must become ACTIVE; otherwise any server may
- * @param newActiveWithin the maximum time from the fault to the first accepted write
  * @param fencedFromNanos the time from which the old ACTIVE server must refuse writes
  * @param activeMustStayWritable whether the ACTIVE server must never become read-only after the
  *     fault
@@ -18,7 +16,6 @@ import java.util.OptionalInt;
  */
 public record Expectation(
     boolean requiresFailover,
-    Optional<Duration> newActiveWithin,
     Optional<Long> fencedFromNanos,
     OptionalInt maxRoleChanges,
     boolean activeMustStayWritable,
@@ -28,10 +25,8 @@ public record Expectation(
    * Checks the read-only flags, but neither role changes nor whether the ACTIVE server stays
    * writable.
    */
-  public Expectation(
-      boolean requiresFailover,
-      Optional<Duration> newActiveWithin,
-      Optional<Long> fencedFromNanos) {
-    this(requiresFailover, newActiveWithin, fencedFromNanos, OptionalInt.empty(), false, true);
+  public Expectation(boolean requiresFailover, Optional<Long> fencedFromNanos) {
+
+    this(requiresFailover, fencedFromNanos, OptionalInt.empty(), false, true);
   }
 }

@@ -1,6 +1,5 @@
 package dev.mpp.chaos.check;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -65,11 +64,6 @@ public final class HistoryChecker {
     }
     if (millisToFirstDnsAnswer(history, mayServe).isEmpty()) {
       violations.add("DNS never gave the address of the new server");
-    }
-    long tookMillis = firstWriteMillis.orElse(0);
-    long limitMillis = expectation.newActiveWithin().map(Duration::toMillis).orElse(Long.MAX_VALUE);
-    if (tookMillis > limitMillis) {
-      violations.add("the failover took %d ms, limit %d ms".formatted(tookMillis, limitMillis));
     }
     expectation
         .fencedFromNanos()

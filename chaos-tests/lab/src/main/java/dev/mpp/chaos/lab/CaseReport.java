@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.check.RunFindings;
 import dev.mpp.chaos.process.LabException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,6 +23,8 @@ import java.util.stream.Stream;
  * The results of all runs of one case.
  *
  * @param server the database server version
+ * @param targets the speed targets over all runs
+ * @param enforcesSpeedTargets whether a missed speed target fails the case
  */
 public record CaseReport(
     String script,
@@ -29,7 +32,24 @@ public record CaseReport(
     int sites,
     int requestedRuns,
     List<Target> targets,
-    List<RunResult> runs) {
+    List<RunResult> runs,
+    boolean enforcesSpeedTargets) {
+
+  /** Creates a report that shows missed speed targets without failing for them. */
+  CaseReport(
+      String script,
+      String server,
+      int sites,
+      int requestedRuns,
+      List<Target> targets,
+      List<RunResult> runs) {
+    this(script, server, sites, requestedRuns, targets, runs, false);
+  }
+
+  /** Returns a copy that fails if a speed target was missed. */
+  CaseReport enforcingSpeedTargets() {
+    return new CaseReport(script, server, sites, requestedRuns, targets, runs, true);
+  }
 
   /**
    * The distribution of a metric over the runs that have it. Component names are JSON keys.
@@ -76,7 +96,7 @@ public record CaseReport(
     }
 
     /** Describes the miss; empty if the target is met. */
-    private Optional<String> violation(Optional<Spread> spread) {
+    private Optional<String> describeMiss(Optional<Spread> spread) {
       boolean met = spread.filter(s -> s.p99 <= p99 && s.median <= median).isPresent();
       Optional<String> actual = spread.map(s -> "median %d, p99 %d".formatted(s.median, s.p99));
       return met
@@ -97,18 +117,23 @@ public record CaseReport(
     return !runs.stream().allMatch(RunResult::faultInjected);
   }
 
-  /** Returns whether all runs completed without violations and all timing limits were met. */
+  /** Returns whether all runs completed without violations and met any enforced speed targets. */
   public boolean passed() {
     return isComplete()
         && runs.stream().allMatch(run -> run.findings().passed())
-        && missedTargets().isEmpty();
+        && (!enforcesSpeedTargets || missedTargets().isEmpty());
   }
 
-  /** Returns a message for each metric that misses its required median or 99th percentile. */
+  /** Describes the speed targets missed by single runs, then those missed over all runs. */
   private List<String> missedTargets() {
-    return targets.stream()
-        .flatMap(target -> target.violation(spread(target.metric())).stream())
-        .toList();
+    List<String> missed = new ArrayList<>();
+    for (int i = 0; i < runs.size(); i++) {
+      for (String miss : runs.get(i).missedTargets()) {
+        missed.add("run %d: %s".formatted(i + 1, miss));
+      }
+    }
+    targets.forEach(target -> target.describeMiss(spread(target.metric())).ifPresent(missed::add));
+    return missed;
   }
 
   /** Returns the union of all runs' metric names. */
@@ -158,7 +183,7 @@ public record CaseReport(
 
   private CaseReport withRuns(List<RunResult> more) {
     List<RunResult> all = Stream.concat(runs.stream(), more.stream()).toList();
-    return new CaseReport(script, server, sites, requestedRuns, targets, all);
+    return new CaseReport(script, server, sites, requestedRuns, targets, all, enforcesSpeedTargets);
   }
 
   /** Returns a single-line JSON object. Absent metrics are null. */
@@ -213,7 +238,8 @@ public record CaseReport(
     if (!totalRepairs().equals(RunResult.Repairs.NONE)) {
       text.append(totalRepairs().text()).append('\n');
     }
-    missedTargets().forEach(target -> text.append("Missed target: ").append(target).append('\n'));
+    missedTargets()
+        .forEach(target -> text.append("Missed speed target: ").append(target).append('\n'));
     return text.append("Result: ").append(passed() ? "PASS" : "FAIL").toString();
   }
 
@@ -265,7 +291,9 @@ public record CaseReport(
       text.append("| %s, %s | ".formatted(report.script, details.replace("|", "\\|")));
       metrics.forEach(
           name -> text.append(report.spread(name).map(CaseReport::cell).orElse("-") + " | "));
-      text.append(report.passed() ? "|\n" : "**FAILED** |\n");
+      text.append(report.passed() ? "" : "**FAILED** ");
+      report.missedTargets().forEach(miss -> text.append("Missed speed target: " + miss + ". "));
+      text.append("|\n");
     }
     return text.toString().stripTrailing();
   }

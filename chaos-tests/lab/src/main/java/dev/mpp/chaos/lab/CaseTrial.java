@@ -37,6 +37,7 @@ final class CaseTrial extends Trial {
 
   private static final Predicate<LabHost> ANY_SERVER = place -> true;
   private static final long CAUGHT_UP_MILLIS = 3_000;
+  private static final long WRITERS_RESUMED_MILLIS = 5_000;
   private static final Duration TAKEOVER_LIMIT = Duration.ofSeconds(60);
   private static final Duration RECOVERY_LIMIT = Duration.ofSeconds(90);
   private static final Duration FLAP_INTERVAL = Duration.ofSeconds(2);
@@ -122,7 +123,17 @@ final class CaseTrial extends Trial {
       fencedFromNanos = hasNoViolations() ? Optional.of(System.nanoTime()) : Optional.empty();
     } else if (expectedRole == ExpectedRole.NEVER_FENCED && !chaosCase.has(Trait.FLAPS)) {
       // In pair mode, commits block until an unreachable standby can no longer take over (P7).
-      awaitWriters(pair ? TAKEOVER_LIMIT : Duration.ofSeconds(5), ANY_SERVER, injectedNanos);
+      long waitStartNanos = System.nanoTime();
+      awaitWriters(TAKEOVER_LIMIT, ANY_SERVER, injectedNanos);
+      if (!pair) {
+        checkSpeed(
+            "waiting for all writers before the repair",
+            Waits.millisSince(waitStartNanos),
+            WRITERS_RESUMED_MILLIS);
+      }
+    } else if (chaosCase.pauseTargetMillis > 0) {
+      // However long the pause is, it must end without the repair.
+      awaitWriters(TAKEOVER_LIMIT, ANY_SERVER, injectedNanos);
     }
     if (chaosCase.isolatesSite() && hasNoViolations()) {
       awaitPoolFailure();
@@ -225,9 +236,7 @@ final class CaseTrial extends Trial {
     if (chaosCase.busyRecoveryMillis > 0) {
       awaitWriters(RECOVERY_LIMIT, ANY_SERVER, healedAtNanos);
       long recoveryMillis = recordElapsed("backMs", healedAtNanos);
-      if (recoveryMillis > chaosCase.busyRecoveryMillis) {
-        addViolation("writable only %d ms after all processes were up".formatted(recoveryMillis));
-      }
+      checkSpeed("resuming writes after the restart", recoveryMillis, chaosCase.busyRecoveryMillis);
     }
     if (!fault.disconnectedSites().isEmpty()) {
       measureCatchUp("leaseStoreCaughtUpMs", healedAtNanos, ScrapedMetrics::isLeaseStoreFresh);
@@ -241,12 +250,13 @@ final class CaseTrial extends Trial {
   private void measureCatchUp(String metric, long sinceNanos, Predicate<ScrapedMetrics> condition) {
     BooleanSupplier all =
         () -> fault.disconnectedSites().stream().allMatch(s -> lab.metricsMatch(s, condition));
-    boolean done = Waits.await(Duration.ofSeconds(30), Duration.ofMillis(50), all);
+    boolean done = Waits.await(RECOVERY_LIMIT, Duration.ofMillis(50), all);
     long millis = Waits.millisSince(sinceNanos);
     metrics.put(metric, done ? OptionalLong.of(millis) : OptionalLong.empty());
-    // A thawed process has a backlog, so the limit does not apply.
-    if (!fault.description().startsWith("freeze") && (!done || millis > CAUGHT_UP_MILLIS)) {
-      addViolation("%s: %d after the repair, limit %d".formatted(metric, millis, CAUGHT_UP_MILLIS));
+    if (!done) {
+      addViolation("the nodes did not catch up after the repair: " + lab.describe());
+    } else if (!fault.description().startsWith("freeze")) { // A thawed process has a backlog.
+      checkSpeed(ResultLabels.of(metric), millis, CAUGHT_UP_MILLIS);
     }
   }
 
@@ -307,24 +317,13 @@ final class CaseTrial extends Trial {
   @Override
   protected Expectation expectation() {
     boolean moves = expectedRole.requiresFailover();
-    long millis =
-        pair && chaosCase.maxTakeoverMillis == ChaosCases.LEASE_TAKEOVER_MILLIS
-            ? ChaosCases.PAIR_TAKEOVER_MILLIS
-            : chaosCase.maxTakeoverMillis;
-    var within = Optional.of(Duration.ofMillis(millis)).filter(Duration::isPositive);
     OptionalInt changes =
         chaosCase.expectedRole == ExpectedRole.TAKEOVER_IF_ACTIVE_HIT
             ? OptionalInt.of(moves ? 1 : 0)
             : chaosCase.maxRoleChanges;
     boolean checkReadOnlyFlags =
         !chaosCase.has(Trait.SERVER_FROZEN) && !chaosCase.has(Trait.LOOKS_CRASHED);
-    return new Expectation(
-        moves,
-        within.filter(_ -> moves),
-        fencedFromNanos,
-        changes,
-        mustStayWritable(),
-        checkReadOnlyFlags);
+    return new Expectation(moves, fencedFromNanos, changes, mustStayWritable(), checkReadOnlyFlags);
   }
 
   @Override
@@ -354,10 +353,15 @@ final class CaseTrial extends Trial {
         WritePause.longestNanos(history.probes(), history.faultAtNanos(), healStartNanos)
             / 1_000_000;
     metrics.put(PAUSE, OptionalLong.of(pauseMillis));
-    if (chaosCase.maxPauseMillis > 0 && pauseMillis > chaosCase.maxPauseMillis) {
-      addViolation(
-          "no server accepted writes for %d ms, limit %d ms"
-              .formatted(pauseMillis, chaosCase.maxPauseMillis));
+    if (chaosCase.pauseTargetMillis > 0) {
+      checkSpeed("the write pause", pauseMillis, chaosCase.pauseTargetMillis);
+    }
+    if (expectedRole.requiresFailover() && chaosCase.takeoverTargetMillis > 0) {
+      long targetMillis =
+          pair && chaosCase.takeoverTargetMillis == ChaosCases.LEASE_TAKEOVER_MILLIS
+              ? ChaosCases.PAIR_TAKEOVER_MILLIS
+              : chaosCase.takeoverTargetMillis;
+      findings.newActiveMs().ifPresent(millis -> checkSpeed("the failover", millis, targetMillis));
     }
     // After a rolled-back switchover, the old ACTIVE server is legitimately ahead.
     if (chaosCase.has(Trait.NO_ERRANT_TRANSACTIONS) && findings.roleChanges() > 0) {

@@ -103,8 +103,8 @@ public final class ChaosCase implements ListedCase {
   ExpectedRole expectedRole = ExpectedRole.ANY;
   LabTopology.Disks disks = LabTopology.Disks.SHARED;
   Duration duration = Duration.ZERO;
-  long maxTakeoverMillis;
-  long maxPauseMillis;
+  long takeoverTargetMillis;
+  long pauseTargetMillis;
   long busyRecoveryMillis;
   OptionalInt maxRoleChanges = OptionalInt.empty();
   Optional<Pattern> expectedAlert = Optional.empty();
@@ -128,10 +128,10 @@ public final class ChaosCase implements ListedCase {
   /**
    * Expects the other site to become ACTIVE.
    *
-   * @param millis the time allowed until it accepts writes; 0 for no limit
+   * @param millis the speed target for its first accepted write; 0 for none
    */
   ChaosCase expectTakeover(long millis) {
-    maxTakeoverMillis = millis;
+    takeoverTargetMillis = millis;
     return expectRole(ExpectedRole.TAKEOVER);
   }
 
@@ -143,10 +143,10 @@ public final class ChaosCase implements ListedCase {
   /** Sets the expected outcome, allowing one role change for a failover and none otherwise. */
   ChaosCase expectRole(ExpectedRole role) {
     expectedRole = role;
-    maxTakeoverMillis =
+    takeoverTargetMillis =
         role == ExpectedRole.TAKEOVER_IF_ACTIVE_HIT
             ? ChaosCases.LEASE_TAKEOVER_MILLIS
-            : maxTakeoverMillis;
+            : takeoverTargetMillis;
     return maxRoleChanges(role.requiresFailover() ? 1 : 0);
   }
 
@@ -187,19 +187,21 @@ public final class ChaosCase implements ListedCase {
     return this;
   }
 
-  /** Limits the time during which no server accepts writes. */
+  /** Expects writes to resume while the fault lasts, with a speed target for the pause. */
   ChaosCase expectPauseAtMost(long millis) {
-    maxPauseMillis = millis;
-    return noteExpectation("writes pause for " + millis + " ms at most");
+    pauseTargetMillis = millis;
+    return noteExpectation("speed target: writes pause for " + millis + " ms at most");
   }
 
-  /** Heals the fault under heavy CPU load and expects writes to resume within the given time. */
+  /** Heals the fault under heavy CPU load and sets a speed target for resuming writes. */
   ChaosCase recoverOnBusyMachine(long millis) {
     busyRecoveryMillis = millis;
-    return this;
+    return noteExpectation("speed target: writes resume within " + millis + " ms");
   }
 
-  /** Limits the median and 99th percentile of a metric over all runs of a campaign. */
+  /**
+   * Sets a speed target for the median and 99th percentile of a metric over all runs of a campaign.
+   */
   ChaosCase withTarget(String metric, long median, long p99) {
     return withTarget(metric, median, p99, 0);
   }
@@ -207,7 +209,7 @@ public final class ChaosCase implements ListedCase {
   /** Sets a target that grows with the latency of the given number of cross-site round trips. */
   ChaosCase withTarget(String metric, long median, long p99, int roundTrips) {
     targets.add(new Target(metric, median, p99, roundTrips));
-    return noteExpectation(targets.getLast().text());
+    return noteExpectation("speed target: " + targets.getLast().text());
   }
 
   /** Adds text to the case listing. It does not add a check. */
@@ -238,7 +240,9 @@ public final class ChaosCase implements ListedCase {
   @Override
   public String expectedOutcome() {
     String within =
-        maxTakeoverMillis > 0 ? " within %.1f s".formatted(maxTakeoverMillis / 1e3) : "";
+        takeoverTargetMillis > 0
+            ? " (speed target: %.1f s)".formatted(takeoverTargetMillis / 1e3)
+            : "";
     return expectedRole.text
         + within
         + expectationNotes.stream().map("; "::concat).collect(Collectors.joining());
@@ -246,13 +250,13 @@ public final class ChaosCase implements ListedCase {
 
   /** Returns whether the fault keeps the ACTIVE site from both renewing and releasing its lease. */
   public boolean causesLeaseExpiry() {
-    return maxTakeoverMillis == ChaosCases.LEASE_TAKEOVER_MILLIS
+    return takeoverTargetMillis == ChaosCases.LEASE_TAKEOVER_MILLIS
         && targets.isEmpty()
         && expectedRole == ExpectedRole.TAKEOVER;
   }
 
   /**
-   * Returns a script for network namespaces that enforces the statistical targets.
+   * Returns a script for network namespaces that also reports the statistical speed targets.
    *
    * @param writers the number of clients that follow DNS
    * @param resolvers whether to run and check real caching resolvers
@@ -283,7 +287,7 @@ public final class ChaosCase implements ListedCase {
   /**
    * Builds a script that runs this case under the given client load.
    *
-   * @param metricTargets the limits that the measured times must meet
+   * @param metricTargets the speed targets over all runs
    */
   private ChaosScript script(
       Workload.Clients clients,

@@ -40,10 +40,10 @@ public final class ChaosCases {
   private static final int LOCAL_FAILOVER_ROUND_TRIPS = 4;
   private static final int SWITCHOVER_ROUND_TRIPS = 20;
 
-  /** The time allowed for a takeover that must wait for lease expiry: the lease plus 1.5 s. */
+  /** The speed target for a takeover that must wait for lease expiry: the lease plus 1.5 s. */
   static final long LEASE_TAKEOVER_MILLIS = 1_000L * LabTopology.LEASE_SECONDS + 1_500;
 
-  /** The time allowed in pair mode, where the peer must first be unreachable for a while. */
+  /** The speed target in pair mode, where the peer must first be unreachable for a while. */
   static final long PAIR_TAKEOVER_MILLIS = 40_000;
 
   /**
@@ -55,7 +55,7 @@ public final class ChaosCases {
   /** From the last refresh of the dead-man's lock: time-out 2 s, period 1 s, kill budget 1 s. */
   static final long DEAD_MAN_MILLIS = 4_000;
 
-  /** The time allowed from the loss of an uplink until another site accepts writes. */
+  /** The speed target from the loss of an uplink until another site accepts writes. */
   private static final long ISOLATION_MILLIS = 60_000;
 
   /** Longer than a clean shutdown of a server that still has clients. */
@@ -530,7 +530,7 @@ public final class ChaosCases {
   /**
    * Defines a case that injects a fault for 10 seconds during a switchover.
    *
-   * @param pauseMillis the longest acceptable write outage
+   * @param pauseMillis the speed target for the write outage
    */
   private static ChaosCase duringSwitchover(
       String label,

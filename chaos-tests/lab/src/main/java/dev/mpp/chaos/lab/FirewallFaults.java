@@ -4,6 +4,7 @@ import dev.mpp.chaos.lab.ChaosCase.Trait;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.LabHost;
+import dev.mpp.chaos.process.NetworkContext;
 import dev.mpp.chaos.process.SystemCommands;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,7 +22,7 @@ final class FirewallFaults {
    */
   static final long READ_ONLY_MILLIS = ChaosCases.DEAD_MAN_MILLIS + 250;
 
-  private static final String RESET = "reject with tcp reset";
+  static final String RESET = "reject with tcp reset";
 
   static final List<ChaosCase> CASES =
       List.of(
@@ -65,20 +66,33 @@ final class FirewallFaults {
             .filter(server -> server.address().equals(address))
             .findFirst()
             .orElseThrow();
-    String rules =
-        """
-        add table ip fault
-        add chain ip fault input { type filter hook input priority 0; }
-        add rule ip fault input ip saddr { %s } tcp dport %d %s
-        """
-            .formatted(
-                sources.filter(source -> !source.equals(address)).collect(Collectors.joining(", ")),
-                run.localLab().topology().ports().mysql(),
-                verdict);
-    List<String> nft = host.network().wrapCommand(List.of("nft", "-f", "-"));
-    return new InjectedFault(
+    String rule =
+        databasePortRule(
+            run.localLab(), sources.filter(source -> !source.equals(address)), verdict);
+    return filter(
         "firewall at " + host.label() + ": " + verdict,
-        () -> SystemCommands.run(nft, rules),
-        () -> SystemCommands.run(nft, "delete table ip fault\n"));
+        host.network(),
+        "fault",
+        "input",
+        List.of(rule));
+  }
+
+  static String databasePortRule(Lab lab, Stream<String> sources, String verdict) {
+    return "ip saddr { %s } tcp dport %d %s"
+        .formatted(
+            sources.collect(Collectors.joining(", ")), lab.topology().ports().mysql(), verdict);
+  }
+
+  /** Returns a fault that adds an nftables table, whose name no concurrent fault may use. */
+  static InjectedFault filter(
+      String description, NetworkContext network, String table, String hook, List<String> rules) {
+    String definition =
+        "table ip %s {\nchain faults {\ntype filter hook %s priority 0;\n%s\n}\n}\n"
+            .formatted(table, hook, String.join("\n", rules));
+    List<String> nft = network.wrapCommand(List.of("nft", "-f", "-"));
+    return new InjectedFault(
+        description,
+        () -> SystemCommands.run(nft, definition),
+        () -> SystemCommands.run(nft, "delete table ip " + table + "\n"));
   }
 }

@@ -240,7 +240,7 @@ public final class Lab implements Deployment {
       disks.put(site, closeWithLab(FaultyDisk.loopbackWithData(server(site).dataDirectory())));
     }
     start(ProcessKind.MYSQL, site);
-    if (hasMoreThanTwoServers()) {
+    if (hasMoreThanTwoServers() || topology.hasRejoinAccount()) {
       String account =
           "CREATE USER IF NOT EXISTS %s IDENTIFIED BY '%s';\nGRANT ALL ON *.* TO %1$s;"
               .formatted(RejoinOperator.ADMIN, folder.secret("root"));
@@ -416,7 +416,8 @@ public final class Lab implements Deployment {
     hostAddresses(from).forEach(a -> hostAddresses(to).forEach(b -> links().cutOneWay(a, b)));
   }
 
-  private List<String> hostAddresses(LabSite site) {
+  /** Returns the addresses of the site's node and servers. */
+  List<String> hostAddresses(LabSite site) {
     return Stream.concat(Stream.of(site.address()), topology.serverAddresses(site).stream())
         .distinct()
         .toList();

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The command-line options and report output shared by all lab commands. */
@@ -51,6 +52,8 @@ public final class LabOptions {
 
   @Option(names = "--markdown", description = "Print only a Markdown table on stdout.")
   private boolean markdown;
+
+  @Mixin private SpeedTargetOption speedTargets = new SpeedTargetOption();
 
   /**
    * Configures logging and runs a picocli command.
@@ -136,7 +139,8 @@ public final class LabOptions {
       throw new LabException(
           "--runs %d --first %d: both must be at least 1".formatted(runs, firstRun));
     }
-    return runner.run(firstRun - 1 + completedRuns, runs - completedRuns);
+    CaseReport report = runner.run(firstRun - 1 + completedRuns, runs - completedRuns);
+    return speedTargets.isEnforced() ? report.enforcingSpeedTargets() : report;
   }
 
   /**

@@ -38,6 +38,9 @@ public record LabTopology(
 
   private static final String NO_INDEPENDENT_PATHS = "no-independent-paths";
 
+  private static final String REJOIN = "rejoin";
+  private static final String AUTOMATIC = "automatic";
+
   private static final String FLEET = "fleet";
   private static final int FIRST_FLEET_PORT = 20_000;
 
@@ -117,7 +120,35 @@ public record LabTopology(
    * top-level keys.
    */
   public LabTopology withExtraConfig(String yaml) {
-    return withSetting("extra", "\n" + yaml);
+    return withSetting("extra", settings.getOrDefault("extra", "") + "\n" + yaml);
+  }
+
+  /** Returns a copy whose service never falls back to asynchronous replication. */
+  public LabTopology withStrictMode() {
+    return withExtraConfig("    semi-sync-strict: true");
+  }
+
+  /**
+   * Returns a copy whose servers have an administrative account for rejoining.
+   *
+   * @param automatic whether the nodes use that account for automatic rejoin
+   */
+  public LabTopology withRejoinAccount(boolean automatic) {
+    String yaml = "    readiness: {admin-accounts: ['%s@%%']}".formatted(RejoinOperator.ADMIN);
+    if (automatic) {
+      yaml +=
+          "\n    auto-rejoin: {user: %s, password-file: ../secrets/root}"
+              .formatted(RejoinOperator.ADMIN);
+    }
+    return withExtraConfig(yaml).withSetting(REJOIN, automatic ? AUTOMATIC : "manual");
+  }
+
+  boolean hasRejoinAccount() {
+    return settings.containsKey(REJOIN);
+  }
+
+  boolean hasAutomaticRejoin() {
+    return AUTOMATIC.equals(settings.get(REJOIN));
   }
 
   /** Returns a copy with one template value overridden. */

@@ -27,7 +27,7 @@ final class RejoinOperator {
 
   private static final Pattern NEEDS_REJOIN =
       Pattern.compile(
-          "errant transactions|relay log has unapplied transactions|data has"
+          "(?<!no )errant transactions|relay log has unapplied transactions|data has"
               + " diverged|must be reseeded|reseed the server");
 
   /** The time until the status reflects the last command. */
@@ -36,7 +36,11 @@ final class RejoinOperator {
   /** After this many attempts, the server is reseeded by copying files. */
   private static final int MAX_REJOIN_ATTEMPTS = 3;
 
+  /** How long the operator leaves a server to automatic rejoin, if that is enabled. */
+  private static final long AUTOMATIC_REJOIN_MILLIS = 20_000;
+
   private final Lab lab;
+  private final Map<String, Long> firstReportedNanos = new TreeMap<>();
   private final List<String> attempts = new ArrayList<>();
   private final Set<String> reverted = new HashSet<>();
   private final Set<String> reseeded = new HashSet<>();
@@ -77,7 +81,16 @@ final class RejoinOperator {
     }
   }
 
-  private void rejoinReportedServers() {
+  /** Counts the servers for which the operator had to act. */
+  int countHandledServers() {
+    return Set.copyOf(attempts).size();
+  }
+
+  /** Rejoins each server whose status asks for it. */
+  void rejoinReportedServers() {
+    if (lab.activeSite().isEmpty()) {
+      return; // A rejoin needs an ACTIVE server to compare with.
+    }
     boolean mayRetry = System.nanoTime() - lastCommandNanos > STATUS_DELAY_NANOS;
     for (LabSite site : lab.dataSites()) {
       List<JsonNode> serverStatuses = lab.status(site).path("local").findParents("host");
@@ -101,6 +114,11 @@ final class RejoinOperator {
    */
   private void rejoin(LabSite site, DatabaseServer server, String message) {
     String address = server.address();
+    long reportedNanos = firstReportedNanos.computeIfAbsent(address, _ -> System.nanoTime());
+    if (lab.topology().hasAutomaticRejoin()
+        && Waits.millisSince(reportedNanos) < AUTOMATIC_REJOIN_MILLIS) {
+      return;
+    }
     lab.console().log(address + ": " + message);
     attempts.add(address);
     boolean reseed =

@@ -28,6 +28,9 @@ final class ResultLabels {
       case "leaseStoreCaughtUpMs" -> "Repair to lease store caught up (ms)";
       case "peersConnectedMs" -> "Repair to all nodes connected (ms)";
       case "outageMs" -> "Write outage seen by clients (ms)";
+      case "clientPauseMs" -> "Longest pause of one DNS client (ms)";
+      case "clientFailedWrites" -> "Failed writes of one DNS client";
+      case "manualRejoins" -> "Servers that an operator had to rejoin";
       case "pooledMs" -> "Write outage on pooled connections (ms)";
       case "pauseMs" -> "Longest time without a writable server (ms)";
       case "takeoverMs" -> "Failover time (ms)";

@@ -9,8 +9,9 @@ import java.util.OptionalLong;
  * The result of one run.
  *
  * @param details descriptions of the fault and its outcome, by key and in report order
- * @param metrics values in milliseconds, by name and in report order; empty if the event never
- *     occurred
+ * @param metrics times in milliseconds and counts, by name and in report order; empty if the event
+ *     never occurred
+ * @param missedTargets one description for each speed target that the run missed
  * @param faultInjected false if the run failed before its fault
  */
 public record RunResult(
@@ -19,6 +20,7 @@ public record RunResult(
     Map<String, OptionalLong> metrics,
     RunFindings findings,
     Repairs repairs,
+    List<String> missedTargets,
     boolean faultInjected) {
   /** The longest wait of a client that keeps its connection, as connection pools do. */
   static final String POOLED_PAUSE_METRIC = "pooledMs";
@@ -51,17 +53,19 @@ public record RunResult(
 
   /** Returns the result of a run that failed before its fault. */
   public static RunResult notRun(long seed, String reason) {
-    return new RunResult(seed, Map.of(), Map.of(), RunFindings.notRun(reason), Repairs.NONE, false);
+    return new RunResult(
+        seed, Map.of(), Map.of(), RunFindings.notRun(reason), Repairs.NONE, List.of(), false);
   }
 
   RunResult withRepairs(Repairs more) {
-    return new RunResult(seed, details, metrics, findings, repairs.plus(more), faultInjected);
+    return new RunResult(
+        seed, details, metrics, findings, repairs.plus(more), missedTargets, faultInjected);
   }
 
   /** Returns a copy with the given violations appended. */
   RunResult withViolations(List<String> violations) {
     RunFindings all = findings.withViolations(violations.toArray(String[]::new));
-    return new RunResult(seed, details, metrics, all, repairs, faultInjected);
+    return new RunResult(seed, details, metrics, all, repairs, missedTargets, faultInjected);
   }
 
   /** Returns the named descriptive result, or an empty string if it was not recorded. */

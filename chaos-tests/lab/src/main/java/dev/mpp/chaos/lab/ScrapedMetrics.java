@@ -117,6 +117,11 @@ public record ScrapedMetrics(Map<String, Double> samples) {
     return sum("mpp_service_holding") == 0 && sum("mpp_pool_eligible") == 1 && !isPoolFailed();
   }
 
+  /** Returns whether every service's status is OK; empty if the node reports no status yet. */
+  Optional<Boolean> statusIsOk() {
+    return valuesOf("mpp_service_status").mapToObj(level -> level == 0).reduce(Boolean::logicalAnd);
+  }
+
   /** Whether the site's pool is FAIL. */
   public boolean isPoolFailed() {
     return valuesOf("mpp_pool_ok").anyMatch(ok -> ok == 0);

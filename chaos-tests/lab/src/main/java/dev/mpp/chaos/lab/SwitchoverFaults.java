@@ -80,8 +80,7 @@ final class SwitchoverFaults {
    * Requests a switchover at a witness and returns when the phase begins, leaving the command
    * running.
    */
-  private static void startAndAwaitPhase(
-      RunContext scene, Phase phase, List<ChildProcess> commands) {
+  static void startAndAwaitPhase(RunContext scene, Phase phase, List<ChildProcess> commands) {
     Lab lab = scene.localLab();
     LabNode witness = lab.node(scene.witness(0));
     Path log = LabDirectory.write(witness.log().resolveSibling("switchover.log"), "");

@@ -67,6 +67,7 @@ public abstract class Trial implements AutoCloseable {
 
   private final String label;
   private final List<String> violations = new ArrayList<>();
+  private final List<String> missedTargets = new ArrayList<>();
   private final List<Event> timeline = new ArrayList<>();
 
   private record Event(long atNanos, String description) {}
@@ -99,7 +100,7 @@ public abstract class Trial implements AutoCloseable {
 
   /** Returns the pass criteria; called after the fault. By default any server may end up ACTIVE. */
   protected Expectation expectation() {
-    return new Expectation(false, Optional.empty(), Optional.empty());
+    return new Expectation(false, Optional.empty());
   }
 
   /**
@@ -127,11 +128,13 @@ public abstract class Trial implements AutoCloseable {
   final RunResult run() {
     Random random = new Random(scene.seed());
     Waits.pause(Duration.ofMillis(random.nextLong(maxStartDelay().toMillis() + 1)));
+    load.firstDnsWriter().ifPresent(client -> observers.add(new AvailabilityObserver(lab, client)));
     boolean completed = tryStep(this::injectAndHeal);
     // Also heal whatever an aborted script left broken.
     boolean healed = tryStep(lab::heal);
     lab.unexpectedExit().ifPresent(this::addViolation);
     Expectation expected = expectation();
+    observers.forEach(TrialObserver::beforeWritersStop);
     load.stopWriters();
     Set<RowKey> present = finalRows(expected.requiresFailover() ? failoverTarget : oldActive);
     if (completed && healed) {
@@ -146,7 +149,8 @@ public abstract class Trial implements AutoCloseable {
     load.pooledClientPauseMillis(faultAtNanos)
         .ifPresent(ms -> metrics.put(RunResult.POOLED_PAUSE_METRIC, OptionalLong.of(ms)));
     RunResult run =
-        new RunResult(scene.seed(), details, metrics, findings, repairs, true)
+        new RunResult(
+                scene.seed(), details, metrics, findings, repairs, List.copyOf(missedTargets), true)
             .withViolations(violations);
     lab.console().print(formatTimeline());
     if (!run.findings().passed()) {
@@ -169,6 +173,18 @@ public abstract class Trial implements AutoCloseable {
   /** Records a problem that fails the run. */
   public final void addViolation(String description) {
     violations.add(description);
+  }
+
+  /**
+   * Records a missed speed target, which fails the case only on request. Use {@link #addViolation}
+   * for a deadline on which safety depends.
+   *
+   * @param subject what was timed, such as "the failover"
+   */
+  public final void checkSpeed(String subject, long millis, long targetMillis) {
+    if (millis > targetMillis) {
+      missedTargets.add("%s took %d ms, target %d ms".formatted(subject, millis, targetMillis));
+    }
   }
 
   protected final boolean hasNoViolations() {

@@ -12,6 +12,9 @@ public interface TrialObserver extends AutoCloseable {
    */
   default void onFaultInjected(Trial trial, long injectedNanos) {}
 
+  /** Called after the fault was healed, while the writers are still running. */
+  default void beforeWritersStop() {}
+
   /** Adds details, metrics and violations to the trial. */
   void evaluate(Trial trial, ClientHistory history);
 

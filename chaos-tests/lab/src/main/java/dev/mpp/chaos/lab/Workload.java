@@ -130,6 +130,11 @@ public final class Workload implements AutoCloseable {
     }
   }
 
+  /** Returns the first writer that resolves the service name and reconnects after any error. */
+  Optional<RowWriter> firstDnsWriter() {
+    return writers.stream().findFirst();
+  }
+
   private Stream<RowWriter> allWriters() {
     return Stream.concat(writers.stream(), localWriters.stream());
   }

@@ -82,9 +82,11 @@ record InstallGuideRunner(OnboardingFixture fixture) {
     if (isSwitchoverSection(block.heading())) {
       // Wait, so that failures of clients with the old address count toward this section.
       long switchedNanos = System.nanoTime();
-      boolean recovered =
-          Waits.await(Duration.ofSeconds(10), () -> fixture.load.allAckedSince(switchedNanos));
-      fixture.check("every client writes again", recovered ? "yes" : "not within 10 s", recovered);
+      fixture.expectEventually(
+          "every client writes again",
+          Duration.ofSeconds(10),
+          () -> fixture.load.allAckedSince(switchedNanos),
+          Host.SITE1);
     } else if (text.contains("--bootstrap")) {
       // Like the reader, wait until the nodes have found each other and polled the servers.
       Waits.await(

@@ -7,6 +7,7 @@ import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.ListedCase;
 import dev.mpp.chaos.lab.ResultTable;
+import dev.mpp.chaos.lab.SpeedTargetOption;
 import dev.mpp.chaos.onboarding.OnboardingFixture.CheckResult;
 import dev.mpp.chaos.process.HostRequirements;
 import dev.mpp.chaos.process.LabConsole;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -68,6 +70,8 @@ public final class OnboardingCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "Print only one line of JSON per case on stdout.")
   private boolean json;
+
+  @Mixin private SpeedTargetOption speedTargets = new SpeedTargetOption();
 
   private final LabConsole console = new LabConsole();
 
@@ -125,7 +129,9 @@ public final class OnboardingCommand implements Callable<Integer> {
               .filter(v -> !v.isEmpty())
               .orElse(server.version());
     }
-    boolean passed = fixture.results.stream().allMatch(CheckResult::right);
+    boolean passed =
+        fixture.results.stream().allMatch(CheckResult::right)
+            && (!speedTargets.isEnforced() || fixture.missedTargets.isEmpty());
     if (passed) {
       LabDirectory.deleteRecursively(fixture.folder.root());
     } else {
@@ -135,11 +141,13 @@ public final class OnboardingCommand implements Callable<Integer> {
     if (json) {
       ObjectNode line = ResultTable.row("name", scenario.label()).put("server", version);
       line.put("verdict", passed ? "pass" : "fail").put("seconds", seconds);
+      line.putPOJO("missedTargets", fixture.missedTargets);
       STDOUT.println(line.putPOJO("figures", fixture.results));
     } else {
       String verdict = passed ? "PASS" : "FAIL";
       STDOUT.printf("%s  %s, %s, %d s%n", verdict, scenario.label(), version, seconds);
       fixture.results.forEach(result -> STDOUT.println("      " + result));
+      fixture.missedTargets.forEach(miss -> STDOUT.println("      Missed speed target: " + miss));
     }
     STDOUT.flush();
     return passed;

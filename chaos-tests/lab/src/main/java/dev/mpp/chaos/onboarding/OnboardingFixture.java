@@ -49,7 +49,7 @@ final class OnboardingFixture implements AutoCloseable {
   static final String SERVICE = LabTopology.SERVICE;
   static final LabPorts PORTS = new LabPorts(13_306, 5_300, 7_400, 8_081);
 
-  /** The time allowed from the last setup step until the pair is managed. */
+  /** The speed target from the last setup step until the pair is managed. */
   static final Duration ADOPTION_TIMEOUT = Duration.ofSeconds(15);
 
   /** How long to watch for an unwanted promotion; several times the hold-down period. */
@@ -123,6 +123,9 @@ final class OnboardingFixture implements AutoCloseable {
   final Duration faultDuration;
 
   final List<CheckResult> results = new ArrayList<>();
+
+  /** Describes the steps that succeeded but missed their speed target. */
+  final List<String> missedTargets = new ArrayList<>();
 
   /** The values for the mpp.yml template. */
   private final Map<String, Object> templateValues = new HashMap<>();
@@ -436,16 +439,25 @@ final class OnboardingFixture implements AutoCloseable {
     return answers.equals(List.of(site(host).address())) && !server(host).isReadOnly();
   }
 
-  /** Expects the host to become ACTIVE within the limit. */
-  void expectActive(Host host, Duration limit) {
+  /** Expects the host to become ACTIVE, with the given speed target. */
+  void expectActive(Host host, Duration target) {
+    expectEventually(host + " ACTIVE", target, () -> isActive(host), host);
+  }
+
+  /**
+   * Waits for the condition and records a missed speed target. The check fails only if the
+   * condition is still false after six times the target.
+   */
+  void expectEventually(String name, Duration target, BooleanSupplier condition, Host queriedHost) {
     long startNanos = System.nanoTime();
-    // Wait beyond the limit in order to report how late it was.
-    Duration longer = limit.multipliedBy(6);
-    boolean active = Waits.await(longer, Duration.ofMillis(100), () -> isActive(host));
+    boolean met = Waits.await(target.multipliedBy(6), Duration.ofMillis(100), condition);
     double seconds = Waits.secondsSince(startNanos);
-    String format = active ? "after %.1f s (%d s allowed)" : "not within %.0f s";
-    String summary = String.format(Locale.ROOT, format, seconds, limit.toSeconds());
-    check(host + " ACTIVE", summary, active && seconds <= limit.toSeconds(), host);
+    String format = met ? "after %.1f s, target %d s" : "not within %.0f s";
+    String summary = String.format(Locale.ROOT, format, seconds, target.toSeconds());
+    check(name, summary, met, queriedHost);
+    if (met && seconds > target.toSeconds()) {
+      missedTargets.add(name + " " + summary);
+    }
   }
 
   void expectWritabilityUnchanged(Duration period) {

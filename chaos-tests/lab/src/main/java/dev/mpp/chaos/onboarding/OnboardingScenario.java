@@ -169,7 +169,7 @@ record OnboardingScenario(
           new OnboardingScenario(
               "power-loss",
               "every process is killed at once and started again on a busy machine",
-              "writable within 15 s after the nodes are up",
+              "writable again (speed target: 15 s after the nodes are up)",
               fixture -> {
                 fixture.startUnmanagedPair();
                 fixture.setConfigValue("more", "");

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.chaos.check.WriteAttempt.Outcome;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,8 +21,7 @@ import org.junit.jupiter.api.Test;
 class HistoryCheckerTest {
   private static final String SERVER_A = "127.0.1.1";
   private static final String SERVER_B = "127.0.2.1";
-  private static final Expectation TAKEOVER =
-      new Expectation(true, Optional.empty(), Optional.empty());
+  private static final Expectation TAKEOVER = new Expectation(true, Optional.empty());
 
   private final List<WriteAttempt> attemptsA = new ArrayList<>();
   private final List<WriteAttempt> attemptsB = new ArrayList<>();
@@ -62,7 +60,7 @@ class HistoryCheckerTest {
 
   @Test
   void reportsOptionalFailoverOnlyWhenActiveServerChanges() {
-    Expectation failoverOptional = new Expectation(false, Optional.empty(), Optional.empty());
+    Expectation failoverOptional = new Expectation(false, Optional.empty());
     recordProbes(attemptsA, SERVER_A, 0, 1100, Outcome.ACCEPTED);
     recordWrites(SERVER_A, 0, 1100);
     dnsObservations.add(new DnsObservation(SERVER_B, SERVER_A, ms(1002)));
@@ -162,18 +160,11 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void aLateTakeoverIsAViolation() {
-    recordCleanFailover();
-    Optional<Duration> limit = Optional.of(Duration.ofMillis(400));
-    assertFalse(check(new Expectation(true, limit, Optional.empty())).passed());
-  }
-
-  @Test
   void anOldActiveThatDoesNotStayFencedIsAViolation() {
     recordCleanFailover();
     attemptsB.removeIf(probe -> probe.sentNanos() >= ms(2000));
     attemptsA.add(attempt(SERVER_A, 4000, 4001, Outcome.ACCEPTED));
-    RunFindings findings = check(new Expectation(true, Optional.empty(), Optional.of(ms(3500))));
+    RunFindings findings = check(new Expectation(true, Optional.of(ms(3500))));
     assertEquals(1, findings.violations().size(), findings.violations()::toString);
   }
 
@@ -199,8 +190,7 @@ class HistoryCheckerTest {
     ClientHistory history = history(List.of(), oldServerFlags, newServerFlags);
     assertFalse(HistoryChecker.check(history, TAKEOVER).passed());
     Expectation stopped =
-        new Expectation(
-            true, Optional.empty(), Optional.empty(), OptionalInt.empty(), false, false);
+        new Expectation(true, Optional.empty(), OptionalInt.empty(), false, false);
     RunFindings findings = HistoryChecker.check(history, stopped);
     assertEquals(List.of(), findings.violations());
     assertEquals(0, findings.dualWritableMs(), "only what is acknowledged counts");

@@ -128,7 +128,7 @@ class ManualFailoverCheckerIT extends LoopbackDeploymentTestBase {
             servers,
             dnsRecorder.observations(),
             rows),
-        new Expectation(true, Optional.empty(), Optional.empty()));
+        new Expectation(true, Optional.empty()));
   }
 
   private static void awaitAcknowledgedWrites(List<RowWriter> writers, int minPerWriter) {

@@ -106,6 +106,7 @@ class CaseReportTest {
         Map.of(),
         NO_VIOLATIONS,
         RunResult.Repairs.NONE,
+        List.of(),
         true);
   }
 
@@ -138,6 +139,7 @@ class CaseReportTest {
         Map.of("newActiveMs", NEVER),
         findings,
         RunResult.Repairs.NONE,
+        List.of(),
         true);
   }
 
@@ -154,14 +156,31 @@ class CaseReportTest {
   }
 
   @Test
-  void aCampaignThatMissesItsTargetFails() {
-    assertTrue(reportWithFailoverTime(600).passed());
+  void slowRunIsPrintedInEveryFormatAndFailsOnlyOnRequest() {
+    String miss = "failover took 8000 ms, target 7500 ms";
+    CaseReport slow =
+        report(
+            1,
+            new RunResult(
+                1, Map.of(), Map.of(), NO_VIOLATIONS, RunResult.Repairs.NONE, List.of(miss), true));
+    assertTrue(slow.passed());
+    for (String output :
+        List.of(slow.toText(), slow.toJson(), CaseReport.markdown(List.of(slow)))) {
+      assertTrue(output.contains("run 1: " + miss), output);
+    }
+    assertTrue(slow.enforcingSpeedTargets().toText().endsWith("Result: FAIL"));
+  }
+
+  @Test
+  void missedMedianFailsOnlyOnRequest() {
+    assertTrue(reportWithFailoverTime(600).enforcingSpeedTargets().passed());
     CaseReport slow = reportWithFailoverTime(800);
-    assertFalse(slow.passed());
+    assertTrue(slow.passed());
+    assertFalse(slow.enforcingSpeedTargets().passed());
     assertTrue(
         slow.toText()
             .contains(
-                "Missed target: Fault to new ACTIVE server writable (ms): median at most 700 ms"));
+                "Missed speed target: Fault to new ACTIVE server writable (ms): median at most 700 ms"));
     assertTrue(slow.toJson().contains("\"missedTargets\":[\"Fault to new ACTIVE"), slow.toJson());
   }
 
@@ -174,6 +193,7 @@ class CaseReportTest {
             Map.of("newActiveMs", failoverTime),
             NO_VIOLATIONS,
             RunResult.Repairs.NONE,
+            List.of(),
             true);
     List<CaseReport.Target> targets =
         ChaosCases.named(ChaosCases.SITE_FAULTS, "kill-active-mysql").targets;
@@ -184,7 +204,13 @@ class CaseReportTest {
   void aTableHasARowForEachCase() {
     RunResult diagnosedRun =
         new RunResult(
-            1, Map.of("told", "a | b"), Map.of(), NO_VIOLATIONS, RunResult.Repairs.NONE, true);
+            1,
+            Map.of("told", "a | b"),
+            Map.of(),
+            NO_VIOLATIONS,
+            RunResult.Repairs.NONE,
+            List.of(),
+            true);
     CaseReport passing =
         new CaseReport("stalled", "8.0.33", 3, 1, List.of(), List.of(diagnosedRun));
     CaseReport failing = report(1, run(2, NO_VIOLATIONS.withViolations("a row lost")));

@@ -202,6 +202,7 @@ class ArchitectureTest {
         "dev.mpp.access..",
         "dev.mpp.tls..",
         "dev.mpp.certs..",
+        "dev.mpp.core.check..",
         "dev.mpp.core.text..",
         "dev.mpp.json..",
         "java..",

@@ -1,5 +1,6 @@
 package dev.mpp.core.readiness;
 
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -28,7 +29,7 @@ import java.util.stream.Stream;
  */
 public record Readiness(
     Optional<StandbyReadiness.ActiveServer> active,
-    List<ReadinessFinding> activeFindings,
+    List<Finding> activeFindings,
     List<StandbyReadiness> standbys) {
   /** No server was inspected. */
   public static final Readiness UNKNOWN = new Readiness(Optional.empty(), List.of(), List.of());
@@ -38,10 +39,8 @@ public record Readiness(
     standbys = List.copyOf(standbys);
   }
 
-  /**
-   * A {@linkplain ReadinessFinding#isBlocking blocking} finding, and the server that it concerns.
-   */
-  public record Blocker(ServerAddress server, ReadinessFinding finding) {
+  /** A finding of severity ERROR, and the server that it concerns. */
+  public record Blocker(ServerAddress server, Finding finding) {
     /** The server and the problem, without the remedy. */
     public String problem() {
       return server + ": " + finding.description();
@@ -94,7 +93,7 @@ public record Readiness(
             server.isSeeding()
                 ? Optional.empty()
                 : profiles.findProfile(view.site(), service, server.address());
-        List<ReadinessFinding> findings = new ArrayList<>(findingsOf(profile));
+        List<Finding> findings = new ArrayList<>(findingsOf(profile));
         boolean compared =
             reference.isPresent()
                 && profile.isPresent()
@@ -111,17 +110,15 @@ public record Readiness(
         active, filterAndSort(findingsOf(activeProfile), service, profiles), standbys);
   }
 
-  private static List<ReadinessFinding> findingsOf(Optional<ServerProfile> profile) {
+  private static List<Finding> findingsOf(Optional<ServerProfile> profile) {
     return profile.map(ServerProfile::findings).orElse(List.of());
   }
 
-  private static List<ReadinessFinding> filterAndSort(
-      List<ReadinessFinding> findings,
-      ServiceName service,
-      StandbyReadiness.ProfileSource profiles) {
+  private static List<Finding> filterAndSort(
+      List<Finding> findings, ServiceName service, StandbyReadiness.ProfileSource profiles) {
     return findings.stream()
-        .filter(finding -> !profiles.isIgnored(service, finding.name()))
-        .sorted(Comparator.comparing(ReadinessFinding::severity))
+        .filter(finding -> !profiles.isIgnored(service, finding.check()))
+        .sorted(Comparator.comparing(Finding::severity))
         .toList();
   }
 
@@ -143,10 +140,8 @@ public record Readiness(
     return Stream.concat(onActive, onTargets).toList();
   }
 
-  private static Stream<Blocker> blockersOn(ServerAddress server, List<ReadinessFinding> findings) {
-    return findings.stream()
-        .filter(ReadinessFinding::isBlocking)
-        .map(finding -> new Blocker(server, finding));
+  private static Stream<Blocker> blockersOn(ServerAddress server, List<Finding> findings) {
+    return findings.stream().filter(Finding::isError).map(finding -> new Blocker(server, finding));
   }
 
   /** The sites to which a planned switchover is blocked, each with the reason. */
@@ -184,12 +179,15 @@ public record Readiness(
    * Returns the findings with generic descriptions and remedies, keeping only their severity and
    * name.
    */
-  private static List<ReadinessFinding> redact(List<ReadinessFinding> findings) {
+  private static List<Finding> redact(List<Finding> findings) {
     return findings.stream()
         .map(
             f ->
-                new ReadinessFinding(
-                    f.severity(), f.name(), "readiness check " + f.name() + " failed", "mpp ready"))
+                new Finding(
+                    f.severity(),
+                    f.check(),
+                    "readiness check " + f.check() + (f.hasFailed() ? " failed" : " could not run"),
+                    "mpp ready"))
         .toList();
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.core.readiness;
 
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
@@ -25,7 +26,7 @@ public record ServerProfile(
     ServerAddress address,
     String version,
     Map<Kind, Map<String, String>> sections,
-    List<ReadinessFinding> findings) {
+    List<Finding> findings) {
 
   /** The sections of a profile. */
   public enum Kind {
@@ -55,7 +56,7 @@ public record ServerProfile(
     /** Measurements such as {@link #LAG} and {@link #DISK}. */
     MEASURE("MEASURE"),
     /** Checks that could not run, each with its remedy. */
-    UNSEEN("UNSEEN");
+    NOT_COMPARED("NOT_COMPARED");
 
     private final String externalName;
 
@@ -63,7 +64,7 @@ public record ServerProfile(
       this.externalName = externalName;
     }
 
-    /** Returns the stable name used in peer messages, SQL queries and finding names. */
+    /** Returns the stable name used in peer messages and SQL queries. */
     public String externalName() {
       return externalName;
     }
@@ -97,12 +98,6 @@ public record ServerProfile(
   /** Upper bound of the seconds between inspections; only for a server that is slow to inspect. */
   public static final String INSPECTION_INTERVAL = "inspection-interval";
 
-  /**
-   * The state of an event that is disabled on a standby and is enabled on promotion if the ACTIVE
-   * server had it enabled.
-   */
-  public static final String EVENT_STATE_BY_ROLE = "enabled on promotion";
-
   /** The free space for the server's data, in bytes. */
   public static final String DISK = "disk";
 
@@ -110,7 +105,7 @@ public record ServerProfile(
     Map<Kind, Map<String, String>> copy = new EnumMap<>(Kind.class);
     sections.forEach((kind, values) -> copy.put(kind, Map.copyOf(values)));
     sections = Collections.unmodifiableMap(copy);
-    findings = List.copyOf(findings);
+    findings = findings.stream().map(Finding::truncated).toList();
   }
 
   /** Creates a profile without findings. */
@@ -136,7 +131,7 @@ public record ServerProfile(
   }
 
   /** Returns a copy with its findings replaced. */
-  public ServerProfile withFindings(List<ReadinessFinding> replacement) {
+  public ServerProfile withFindings(List<Finding> replacement) {
     return new ServerProfile(service, address, version, sections, replacement);
   }
 
@@ -152,7 +147,7 @@ public record ServerProfile(
 
   /** Returns a copy that records a check which could not run. */
   public ServerProfile withSkippedCheck(String check, String remedy) {
-    return withValue(Kind.UNSEEN, check, remedy);
+    return withValue(Kind.NOT_COMPARED, check, remedy);
   }
 
   private ServerProfile withValue(Kind kind, String name, String value) {

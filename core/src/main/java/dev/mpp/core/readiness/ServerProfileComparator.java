@@ -1,17 +1,19 @@
 package dev.mpp.core.readiness;
 
-import dev.mpp.core.readiness.ReadinessFinding.Severity;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,6 +22,17 @@ import java.util.stream.Stream;
  * identity, location, and the settings that MPP changes with the role.
  */
 public final class ServerProfileComparator {
+  private static final CheckId ACCOUNT = new CheckId("ACCOUNT");
+  private static final CheckId CHANNEL = new CheckId("CHANNEL");
+  private static final CheckId COMPARISON = new CheckId("COMPARISON");
+  private static final CheckId DISK = new CheckId("DISK");
+  private static final CheckId ENGINE = new CheckId("ENGINE");
+  private static final CheckId EVENT = new CheckId("EVENT");
+  private static final CheckId GRANT = new CheckId("GRANT");
+  private static final CheckId PASSWORD = new CheckId("PASSWORD");
+  private static final CheckId PLUGIN = new CheckId("PLUGIN");
+  private static final CheckId ROW = new CheckId("ROW");
+
   /** More findings of one kind are summarized with a count and the first few names. */
   private static final int MAX_LISTED = 25;
 
@@ -35,7 +48,7 @@ public final class ServerProfileComparator {
   private static final List<String> UNITS = List.of("", " KiB", " MiB", " GiB", " TiB");
   private final ServerProfile active;
   private final ServerProfile standby;
-  private final List<ReadinessFinding> findings = new ArrayList<>();
+  private final List<Finding> findings = new ArrayList<>();
 
   private ServerProfileComparator(ServerProfile active, ServerProfile standby) {
     this.active = active;
@@ -43,7 +56,7 @@ public final class ServerProfileComparator {
   }
 
   /** Returns the standby's differences from the ACTIVE server, most severe first. */
-  public static List<ReadinessFinding> compare(ServerProfile active, ServerProfile standby) {
+  public static List<Finding> compare(ServerProfile active, ServerProfile standby) {
     ServerProfileComparator comparator = new ServerProfileComparator(active, standby);
     comparator.compareVersions();
     comparator.checkDistinctIdentity();
@@ -58,12 +71,12 @@ public final class ServerProfileComparator {
     comparator.compareSettings();
     comparator.checkLagAndDisk();
     comparator.reportSkippedChecks();
-    comparator.findings.sort(Comparator.comparing(ReadinessFinding::severity));
+    comparator.findings.sort(Comparator.comparing(Finding::severity));
     return List.copyOf(comparator.findings);
   }
 
-  private void add(Severity severity, String name, String description, String remedy) {
-    findings.add(new ReadinessFinding(severity, name, description, remedy));
+  private void add(Severity severity, CheckId check, String description, String remedy) {
+    findings.add(new Finding(severity, check, description, remedy).truncated());
   }
 
   // Server version and settings
@@ -74,8 +87,8 @@ public final class ServerProfileComparator {
     }
     add(
         // A switchover to a newer series is a step of the documented upgrade.
-        isSameSeries() || isUpgrade() ? Severity.DIFFERS : Severity.BREAKS,
-        "VERSION",
+        isSameSeries() || isUpgrade() ? Severity.NOTICE : Severity.ERROR,
+        CheckId.VERSION,
         "it runs " + standby.version() + ", but the ACTIVE server runs " + active.version(),
         isSameSeries()
             ? "upgrade the older server; use mpp switchover to move the service first"
@@ -94,8 +107,8 @@ public final class ServerProfileComparator {
           && value.equals(settingValue(active, name))
           && !active.address().equals(standby.address())) {
         add(
-            Severity.BREAKS,
-            name.toUpperCase(Locale.ROOT),
+            Severity.ERROR,
+            new CheckId(name),
             ("it has the same %s as the ACTIVE server (%s), which could not replicate"
                     + " from it after a failover")
                 .formatted(name, value),
@@ -114,14 +127,14 @@ public final class ServerProfileComparator {
     ChannelOptions demoted = ChannelOptions.of(active).orElse(null);
     if (demoted == null) {
       add(
-          Severity.BREAKS,
-          ReadinessFinding.REPLICATION,
+          Severity.ERROR,
+          CheckId.REPLICATION,
           "the ACTIVE server has no replication channel, so it could not replicate after a demotion",
           "add a replication-account to mpp.yml, or configure the channel without starting it");
     } else if (demoted.verification() != standbyOptions.verification()) {
       add(
-          Severity.BREAKS,
-          ReadinessFinding.REPLICATION_TLS,
+          Severity.ERROR,
+          CheckId.REPLICATION_TLS,
           "certificate verification for replication is %s, but would be %s on the ACTIVE server after a demotion"
               .formatted(standbyOptions.verification(), demoted.verification()),
           "set replication-account.tls-ca in mpp.yml, or give both channels the same TLS options");
@@ -148,8 +161,8 @@ public final class ServerProfileComparator {
     }
     if (unclassified.size() > MAX_LISTED) {
       add(
-          Severity.DIFFERS,
-          "SETTINGS",
+          Severity.NOTICE,
+          CheckId.SETTINGS,
           unclassified.size() + " further settings differ: " + formatFirstFew(unclassified),
           "SHOW GLOBAL VARIABLES on both");
     } else {
@@ -183,7 +196,7 @@ public final class ServerProfileComparator {
     String value = settingValue(standby, setting);
     return switch (setting) {
       case "log_slave_updates", "log_replica_updates", "gtid_strict_mode" -> value.equals("ON");
-      case "binlog_format" -> value.equals("ROW");
+      case "binlog_format" -> value.equals(ROW);
       case "sync_binlog" -> value.equals("1");
       case "innodb_flush_log_at_trx_commit" -> value.equals("1") || value.equals("3");
       case "skip_name_resolve" ->
@@ -197,8 +210,8 @@ public final class ServerProfileComparator {
 
   private void addSettingFinding(SettingRule rule, String name) {
     add(
-        isImprovement(name) ? Severity.DIFFERS : rule.severity(),
-        name.toUpperCase(Locale.ROOT),
+        isImprovement(name) ? Severity.NOTICE : rule.severity(),
+        new CheckId(name),
         describeValues(name, settingValue(active, name), settingValue(standby, name))
             + (rule.consequence().isEmpty() ? "" : ": " + rule.consequence()),
         "set the same value on both servers, in my.cnf and, if the variable is"
@@ -264,10 +277,11 @@ public final class ServerProfileComparator {
   private void comparePlugins() {
     if (isSameSeries()) {
       comparePresence(
+          PLUGIN,
           Kind.PLUGIN,
-          "plugin %s is active only on the ACTIVE server",
+          item -> "plugin " + item + " is active only on the ACTIVE server",
           "load the plugin in the standby's my.cnf",
-          "plugin %s is active only on the standby",
+          item -> "plugin " + item + " is active only on the standby",
           "load the plugin on both servers or on neither");
     } else if (standby.sections().containsKey(Kind.PLUGIN)) {
       // Each release series has its own plugins, so report only those that an account uses to log
@@ -276,13 +290,14 @@ public final class ServerProfileComparator {
       missingPlugins.removeAll(standby.section(Kind.PLUGIN).keySet());
       for (String plugin : missingPlugins) {
         addEachOrSummary(
-            Severity.BREAKS,
-            "ACCOUNT",
+            Severity.ERROR,
+            ACCOUNT,
             active.section(Kind.ACCOUNT).keySet().stream()
                 .filter(name -> plugin.equals(parseFields(active, Kind.ACCOUNT, name).get("login")))
                 .sorted()
                 .toList(),
-            "%s cannot log in to the standby, because " + plugin + " is not active there",
+            item ->
+                item + " cannot log in to the standby, because " + plugin + " is not active there",
             "load the plugin on the standby, or run ALTER USER on the ACTIVE server to switch"
                 + " to a plugin that both have");
       }
@@ -291,13 +306,18 @@ public final class ServerProfileComparator {
 
   private void compareAccounts() {
     comparePresence(
+        ACCOUNT,
         Kind.ACCOUNT,
-        "%s is missing on the standby: its logins would fail after a failover, and"
-            + " the next GRANT to it stops replication",
+        item ->
+            item
+                + " is missing on the standby: its logins would fail after a failover, and"
+                + " the next GRANT to it stops replication",
         "save the output of SHOW CREATE USER and SHOW GRANTS. On the ACTIVE server,"
             + " in one session: SET sql_log_bin = 0; DROP USER …; SET sql_log_bin = 1;"
             + " then run the saved statements, which replicate to the standbys",
-        "%s exists only on the standby: the next CREATE USER with that name stops replication",
+        item ->
+            item
+                + " exists only on the standby: the next CREATE USER with that name stops replication",
         "on the ACTIVE server, in one session: SET sql_log_bin = 0; CREATE USER …;"
             + " SET sql_log_bin = 1; DROP USER … (the DROP replicates to the standbys)");
     List<String> salted = new ArrayList<>();
@@ -307,8 +327,8 @@ public final class ServerProfileComparator {
         continue;
       }
       add(
-          isLocalAccount(change.name()) ? Severity.DIFFERS : Severity.BREAKS,
-          "ACCOUNT",
+          isLocalAccount(change.name()) ? Severity.NOTICE : Severity.ERROR,
+          ACCOUNT,
           change.name()
               + " has a different "
               + String.join(", ", change.differingFields())
@@ -317,8 +337,8 @@ public final class ServerProfileComparator {
     }
     if (!salted.isEmpty()) {
       add(
-          Severity.UNSEEN,
-          "PASSWORD",
+          Severity.NOT_CHECKED,
+          PASSWORD,
           "these accounts' passwords cannot be compared, because they were set"
               + " separately on each server: "
               + String.join(", ", salted),
@@ -331,19 +351,20 @@ public final class ServerProfileComparator {
         "compare SHOW GRANTS on both servers, then run GRANT on the ACTIVE server"
             + " with binary logging enabled";
     comparePresence(
+        GRANT,
         Kind.GRANT,
-        "%s: privileges are missing on the standby",
+        item -> item + ": privileges are missing on the standby",
         remedy,
-        "%s: privileges exist only on the standby",
+        item -> item + ": privileges exist only on the standby",
         remedy);
-    addBreakingUnlessLocal(
-        Kind.GRANT,
+    addErrorUnlessLocal(
+        GRANT,
         findChangedItems(Kind.GRANT).stream()
             .map(ChangedItem::name)
             // Global privileges differ between release series.
             .filter(grant -> isSameSeries() || !grant.endsWith(" on *.*"))
             .toList(),
-        "%s: privileges differ from the ACTIVE server",
+        item -> item + ": privileges differ from the ACTIVE server",
         remedy);
   }
 
@@ -353,28 +374,34 @@ public final class ServerProfileComparator {
    */
   private void compareEvents() {
     comparePresence(
+        EVENT,
         Kind.EVENT,
-        "event %s is missing on the standby",
+        item -> "event " + item + " is missing on the standby",
         "re-create the event on the ACTIVE server with binary logging enabled",
-        "event %s exists only on the standby",
+        item -> "event " + item + " exists only on the standby",
         "on the ACTIVE server, create the event with sql_log_bin = 0, then drop it"
             + " with sql_log_bin = 1");
     for (ChangedItem change : findChangedItems(Kind.EVENT)) {
-      String standbyState = change.standbyFields().getOrDefault("state", "");
-      String activeState = change.activeFields().getOrDefault("state", "");
-      if (standbyState.equals(ServerProfile.EVENT_STATE_BY_ROLE)
+      EventState standbyState = EventState.parse(change.standbyFields().getOrDefault("state", ""));
+      EventState activeState = EventState.parse(change.activeFields().getOrDefault("state", ""));
+      if (standbyState == EventState.ENABLED_ON_PROMOTION
           && change.differingFields().equals(List.of("state"))) {
         continue;
       }
       String stateText =
-          standbyState.equals(activeState)
+          standbyState == activeState
               ? "defined differently on the standby"
-              : standbyState + " on the standby, but " + activeState + " on the ACTIVE server";
+              : standbyState.description()
+                  + " on the standby, but "
+                  + activeState.description()
+                  + " on the ACTIVE server";
       String consequence =
-          activeState.equals("enabled") ? ": it would not run the same way after a failover" : "";
+          activeState == EventState.ENABLED
+              ? ": it would not run the same way after a failover"
+              : "";
       add(
-          Severity.BREAKS,
-          "EVENT",
+          Severity.ERROR,
+          EVENT,
           "the event " + change.name() + " is " + stateText + consequence,
           "after a failover, run ALTER EVENT … ENABLE on the new ACTIVE server and"
               + " DISABLE on the old one");
@@ -396,7 +423,7 @@ public final class ServerProfileComparator {
         .section(Kind.CHANNEL)
         .forEach(
             (name, source) ->
-                add(Severity.BREAKS, "CHANNEL", description.formatted(source, name), remedy));
+                add(Severity.ERROR, CHANNEL, description.formatted(source, name), remedy));
   }
 
   private void compareSchemas() {
@@ -405,10 +432,11 @@ public final class ServerProfileComparator {
             + " servers; missing objects were created without binary logging or were"
             + " filtered out. To copy all data, run mpp rejoin --reseed";
     comparePresence(
+        CheckId.SCHEMA,
         Kind.SCHEMA,
-        "schema %s is missing on the standby",
+        item -> "schema " + item + " is missing on the standby",
         remedy,
-        "schema %s exists only on the standby",
+        item -> "schema " + item + " exists only on the standby",
         remedy);
     for (ChangedItem change : findChangedItems(Kind.SCHEMA)) {
       StringJoiner counts = new StringJoiner("; ");
@@ -423,7 +451,7 @@ public final class ServerProfileComparator {
       String description =
           "schema %s has different %s on the standby: %s"
               .formatted(change.name(), String.join(", ", change.differingFields()), counts);
-      add(Severity.BREAKS, "SCHEMA", description, remedy);
+      add(Severity.ERROR, CheckId.SCHEMA, description, remedy);
     }
   }
 
@@ -444,14 +472,17 @@ public final class ServerProfileComparator {
         (engine, tables) -> {
           boolean losesRows = engine.matches("(?i)MEMORY|FEDERATED");
           addEachOrSummary(
-              losesRows ? Severity.BREAKS : Severity.DIFFERS,
-              "ENGINE",
+              losesRows ? Severity.ERROR : Severity.NOTICE,
+              ENGINE,
               tables,
-              "table %s uses "
-                  + engine
-                  + (losesRows
-                      ? ": its rows may be missing after a failover"
-                      : ": a crash or fence during a statement leaves the servers with different rows"),
+              item ->
+                  "table "
+                      + item
+                      + " uses "
+                      + engine
+                      + (losesRows
+                          ? ": its rows may be missing after a failover"
+                          : ": a crash or fence during a statement leaves the servers with different rows"),
               "ALTER TABLE … ENGINE=InnoDB");
         });
   }
@@ -462,8 +493,8 @@ public final class ServerProfileComparator {
     long lagSeconds = standby.measurement(ServerProfile.LAG);
     if (lagSeconds >= MIN_REPORTED_LAG_SECONDS) {
       add(
-          Severity.SLOWS,
-          "LAG",
+          Severity.WARNING,
+          CheckId.LAG,
           "replication lag reached "
               + lagSeconds
               + " s in the last day; such lag delays a failover",
@@ -478,8 +509,8 @@ public final class ServerProfileComparator {
                 && standbyFreeBytes < activeFreeBytes / 2
                 && standbyFreeBytes < 100 * GIB))) {
       add(
-          Severity.SLOWS,
-          "DISK",
+          Severity.WARNING,
+          DISK,
           "%.1f GiB of disk space is free for data%s"
               .formatted(
                   standbyFreeBytes / (double) GIB,
@@ -495,41 +526,42 @@ public final class ServerProfileComparator {
     for (ServerProfile profile : List.of(active, standby)) {
       String prefix = profile.address() + ": ";
       profile
-          .section(Kind.UNSEEN)
+          .section(Kind.NOT_COMPARED)
           .forEach(
               (description, remedy) ->
-                  add(Severity.UNSEEN, "UNSEEN", prefix + description + " not compared", remedy));
+                  add(
+                      Severity.NOT_CHECKED,
+                      COMPARISON,
+                      prefix + description + " not compared",
+                      remedy));
     }
   }
 
   /** Adds a finding for each item that only one of the servers has. */
   private void comparePresence(
+      CheckId check,
       Kind kind,
-      String missingFormat,
+      UnaryOperator<String> describeMissing,
       String missingRemedy,
-      String extraFormat,
+      UnaryOperator<String> describeExtra,
       String extraRemedy) {
-    addBreakingUnlessLocal(kind, namesOnlyIn(kind, active, standby), missingFormat, missingRemedy);
+    addErrorUnlessLocal(check, namesOnlyIn(kind, active, standby), describeMissing, missingRemedy);
     addEachOrSummary(
-        Severity.DIFFERS,
-        kind.externalName(),
-        namesOnlyIn(kind, standby, active),
-        extraFormat,
-        extraRemedy);
+        Severity.NOTICE, check, namesOnlyIn(kind, standby, active), describeExtra, extraRemedy);
   }
 
   /** Applications that follow a failover do not use accounts that are limited to the local host. */
-  private void addBreakingUnlessLocal(
-      Kind kind, List<String> names, String description, String remedy) {
+  private void addErrorUnlessLocal(
+      CheckId check, List<String> names, UnaryOperator<String> description, String remedy) {
     addEachOrSummary(
-        Severity.BREAKS,
-        kind.externalName(),
+        Severity.ERROR,
+        check,
         names.stream().filter(name -> !isLocalAccount(name)).toList(),
         description,
         remedy);
     addEachOrSummary(
-        Severity.DIFFERS,
-        kind.externalName(),
+        Severity.NOTICE,
+        check,
         names.stream().filter(ServerProfileComparator::isLocalAccount).toList(),
         description,
         remedy);
@@ -569,15 +601,19 @@ public final class ServerProfileComparator {
 
   /** Adds one finding per item, or a single summary if there are more than {@link #MAX_LISTED}. */
   private void addEachOrSummary(
-      Severity severity, String name, List<String> items, String description, String remedy) {
+      Severity severity,
+      CheckId check,
+      List<String> items,
+      UnaryOperator<String> description,
+      String remedy) {
     if (items.size() > MAX_LISTED) {
       add(
           severity,
-          name,
-          items.size() + " occurrences: " + description.formatted(formatFirstFew(items)),
+          check,
+          items.size() + " occurrences: " + description.apply(formatFirstFew(items)),
           remedy);
     } else {
-      items.forEach(item -> add(severity, name, description.replace("%s", item), remedy));
+      items.forEach(item -> add(severity, check, description.apply(item), remedy));
     }
   }
 

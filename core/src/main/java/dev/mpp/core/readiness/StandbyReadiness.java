@@ -1,5 +1,7 @@
 package dev.mpp.core.readiness;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -19,7 +21,7 @@ import java.util.Set;
  * @param findings most severe first
  */
 public record StandbyReadiness(
-    SiteId site, ServerView server, boolean compared, List<ReadinessFinding> findings) {
+    SiteId site, ServerView server, boolean compared, List<Finding> findings) {
   public StandbyReadiness {
     findings = List.copyOf(findings);
   }
@@ -29,12 +31,12 @@ public record StandbyReadiness(
     Optional<ServerProfile> findProfile(SiteId site, ServiceName service, ServerAddress server);
 
     /** Compares two servers. An implementation may cache, and omit changes still replicating. */
-    default List<ReadinessFinding> compare(ServerProfile active, ServerProfile standby) {
+    default List<Finding> compare(ServerProfile active, ServerProfile standby) {
       return ServerProfileComparator.compare(active, standby);
     }
 
-    /** Whether the operator has accepted findings of this name ({@code readiness.ignore}). */
-    default boolean isIgnored(ServiceName service, String findingName) {
+    /** Whether the operator has accepted findings of this check ({@code readiness.ignore}). */
+    default boolean isIgnored(ServiceName service, CheckId check) {
       return false;
     }
 
@@ -75,13 +77,12 @@ public record StandbyReadiness(
   /** Whether MPP's own schema is damaged, so that a promotion of this server may fail. */
   public boolean hasDamagedSchema() {
     return findings.stream()
-        .anyMatch(
-            finding -> finding.isBlocking() && finding.name().equals(ReadinessFinding.MPP_SCHEMA));
+        .anyMatch(finding -> finding.isError() && finding.check().equals(CheckId.MPP_SCHEMA));
   }
 
   /** Returns the number of findings, excluding checks that could not run. */
   public long findingCount() {
-    return findings.stream().filter(finding -> finding.severity().isActualFinding()).count();
+    return findings.stream().filter(Finding::hasFailed).count();
   }
 
   /**
@@ -102,15 +103,15 @@ public record StandbyReadiness(
             .orElseThrow();
     long count = withFindings.stream().mapToLong(StandbyReadiness::findingCount).sum();
     String description = worst.findings().getFirst().description();
-    String name = worst.findings().getFirst().name();
+    CheckId check = worst.findings().getFirst().check();
     boolean isComparison =
         !Set.of(
-                ReadinessFinding.MPP_SCHEMA,
-                ReadinessFinding.MPP_LOGIN,
-                ReadinessFinding.READ_ONLY_BYPASS,
-                ReadinessFinding.REPLICATION)
-            .contains(name);
-    if (!isComparison || (count == 1 && name.equals("LAG"))) {
+                CheckId.MPP_SCHEMA,
+                CheckId.MPP_LOGIN,
+                CheckId.READ_ONLY_BYPASS,
+                CheckId.REPLICATION)
+            .contains(check);
+    if (!isComparison || (count == 1 && check.equals(CheckId.LAG))) {
       return worst.server().address() + ": " + description;
     }
     return withFindings.size() == 1

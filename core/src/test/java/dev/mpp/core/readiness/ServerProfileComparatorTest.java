@@ -3,9 +3,10 @@ package dev.mpp.core.readiness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.readiness.ReadinessFinding.Severity;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import java.util.HashMap;
 import java.util.List;
@@ -25,14 +26,14 @@ final class ServerProfileComparatorTest {
         sections);
   }
 
-  private static List<ReadinessFinding> compareSettings(
+  private static List<Finding> compareSettings(
       String version, Map<String, String> active, Map<String, String> other) {
     return ServerProfileComparator.compare(
         server(1, "11.4.5-MariaDB-log", Map.of(Kind.SETTING, active)),
         server(2, version, Map.of(Kind.SETTING, other)));
   }
 
-  private static List<ReadinessFinding> compare(
+  private static List<Finding> compare(
       Kind kind, Map<String, String> active, Map<String, String> other) {
     return ServerProfileComparator.compare(
         server(1, "8.0.33", sectionsWith(kind, active)),
@@ -47,9 +48,9 @@ final class ServerProfileComparatorTest {
     return sections;
   }
 
-  private static List<String> describe(List<ReadinessFinding> findings) {
+  private static List<String> describe(List<Finding> findings) {
     return findings.stream()
-        .map(d -> d.severity() + " " + d.name() + " " + d.description())
+        .map(d -> d.severity() + " " + d.check() + " " + d.description())
         .toList();
   }
 
@@ -57,15 +58,15 @@ final class ServerProfileComparatorTest {
   void reportsAuthenticationPluginMissingInOtherVersion() {
     var accounts = Map.of("'a'@'%'", "login=native;TLS=", "'b'@'%'", "login=sha2;TLS=");
     var before = Map.of("native", "authentication", "sha2", "authentication", "other", "audit");
-    List<ReadinessFinding> findings =
+    List<Finding> findings =
         ServerProfileComparator.compare(
             server(1, "8.0.33", Map.of(Kind.ACCOUNT, accounts, Kind.PLUGIN, before)),
             server(2, "8.4.2", Map.of(Kind.ACCOUNT, accounts, Kind.PLUGIN, Map.of("sha2", ""))));
     assertEquals(
         List.of(
-            "BREAKS ACCOUNT 'a'@'%' cannot log in to the standby, because native is not"
+            "ERROR ACCOUNT 'a'@'%' cannot log in to the standby, because native is not"
                 + " active there",
-            "DIFFERS VERSION it runs 8.4.2, but the ACTIVE server runs 8.0.33"),
+            "NOTICE VERSION it runs 8.4.2, but the ACTIVE server runs 8.0.33"),
         describe(findings));
   }
 
@@ -115,12 +116,12 @@ final class ServerProfileComparatorTest {
     assertTrue(
         lines
             .getFirst()
-            .startsWith("BREAKS SERVER_ID it has the same server_id as the ACTIVE server (7)"));
+            .startsWith("ERROR SERVER_ID it has the same server_id as the ACTIVE server (7)"));
   }
 
   @Test
   void sortsBySeverityAndFormatsSizes() {
-    List<ReadinessFinding> findings =
+    List<Finding> findings =
         compareSettings(
             "11.4.5-MariaDB-log",
             Map.of(
@@ -134,63 +135,60 @@ final class ServerProfileComparatorTest {
                 "innodb_buffer_pool_size", "134217728", "sql_mode", "B,C", "long_query_time", "2"));
     assertEquals(
         List.of(
-            "BREAKS SQL_MODE sql_mode lacks A, and has C in addition: statements may"
+            "ERROR SQL_MODE sql_mode lacks A, and has C in addition: statements may"
                 + " fail or store different values after a failover",
-            "SLOWS INNODB_BUFFER_POOL_SIZE innodb_buffer_pool_size is 128 MiB, but 64"
+            "WARNING INNODB_BUFFER_POOL_SIZE innodb_buffer_pool_size is 128 MiB, but 64"
                 + " GiB on the ACTIVE server: the standby may need more disk reads",
-            "DIFFERS LONG_QUERY_TIME long_query_time is 2, but 1 on the ACTIVE server"),
+            "NOTICE LONG_QUERY_TIME long_query_time is 2, but 1 on the ACTIVE server"),
         describe(findings));
   }
 
   @Test
   void comparesOnlyImportantSettingsAcrossVersions() {
-    List<ReadinessFinding> findings =
+    List<Finding> findings =
         compareSettings(
             "10.11.6-MariaDB",
             Map.of("max_connections", "500", "eq_range_index_dive_limit", "200"),
             Map.of("max_connections", "100", "eq_range_index_dive_limit", "0"));
     assertEquals(
         List.of("VERSION", "MAX_CONNECTIONS"),
-        findings.stream().map(ReadinessFinding::name).toList());
-    assertEquals(Severity.BREAKS, findings.getFirst().severity());
+        findings.stream().map(finding -> finding.check().name()).toList());
+    assertEquals(Severity.ERROR, findings.getFirst().severity());
   }
 
   @Test
   void treatsSaltedPasswordsAsIncomparable() {
-    List<ReadinessFinding> findings =
+    List<Finding> findings =
         compare(
             Kind.ACCOUNT,
             Map.of("'a'@'%'", "login=caching_sha2_password;salted=123", "'b'@'%'", "password=1"),
             Map.of("'a'@'%'", "login=caching_sha2_password;salted=456", "'b'@'%'", "password=2"));
     assertEquals(
-        List.of("ACCOUNT", "PASSWORD"), findings.stream().map(ReadinessFinding::name).toList());
+        List.of("ACCOUNT", "PASSWORD"),
+        findings.stream().map(finding -> finding.check().name()).toList());
     assertEquals(
         "'b'@'%' has a different password on the standby", findings.getFirst().description());
-    assertEquals(Severity.UNSEEN, findings.getLast().severity());
+    assertEquals(Severity.NOT_CHECKED, findings.getLast().severity());
   }
 
   @Test
   void ignoresEventThatIsEnabledOnPromotion() {
-    Map<String, String> on = Map.of("app.e", "state=enabled;text=1");
+    Map<String, String> on = Map.of("app.e", "state=ENABLED;text=1");
     assertEquals(
         List.of(),
-        describe(
-            compare(
-                Kind.EVENT,
-                on,
-                Map.of("app.e", "state=" + ServerProfile.EVENT_STATE_BY_ROLE + ";text=1"))));
+        describe(compare(Kind.EVENT, on, Map.of("app.e", "state=ENABLED_ON_PROMOTION;text=1"))));
     assertEquals(
         List.of(
-            "BREAKS EVENT the event app.e is replica-side disabled on the standby,"
+            "ERROR EVENT the event app.e is replica-side disabled on the standby,"
                 + " but enabled on the ACTIVE server: it would not run the same way after a failover"),
-        describe(compare(Kind.EVENT, on, Map.of("app.e", "state=replica-side disabled;text=1"))));
+        describe(compare(Kind.EVENT, on, Map.of("app.e", "state=REPLICA_SIDE_DISABLED;text=1"))));
   }
 
   @Test
   void reportsChannelThatOnlyActiveServerHas() {
     assertEquals(
         List.of(
-            "BREAKS CHANNEL the ACTIVE server also replicates from old:3306 (connection"
+            "ERROR CHANNEL the ACTIVE server also replicates from old:3306 (connection"
                 + " 'shop'), which would stop after a failover"),
         describe(compare(Kind.CHANNEL, Map.of("shop", "old:3306"), Map.of())));
     assertEquals(List.of(), compare(Kind.CHANNEL, Map.of(), Map.of("shop", "old:3306")));
@@ -200,9 +198,9 @@ final class ServerProfileComparatorTest {
   void groupsManyFindingsOfOneKind() {
     Map<String, String> events = new HashMap<>();
     for (int i = 0; i < 100; i++) {
-      events.put("app.e" + i, "state=enabled;text=x");
+      events.put("app.e" + i, "state=ENABLED;text=x");
     }
-    List<ReadinessFinding> findings = compare(Kind.EVENT, events, Map.of());
+    List<Finding> findings = compare(Kind.EVENT, events, Map.of());
     assertEquals(1, findings.size());
     assertTrue(
         findings.getFirst().description().startsWith("100 occurrences: event app.e0, "),
@@ -212,7 +210,7 @@ final class ServerProfileComparatorTest {
   @Test
   void omitsGrantsOfMissingAccount() {
     assertEquals(
-        List.of("BREAKS GRANT 'a'@'%' on app.*: privileges are missing on the standby"),
+        List.of("ERROR GRANT 'a'@'%' on app.*: privileges are missing on the standby"),
         describe(
             compare(
                 Kind.GRANT,
@@ -226,7 +224,7 @@ final class ServerProfileComparatorTest {
     ServerProfile standby =
         server(2, "8.0.33", Map.of()).withSkippedCheck("accounts", "mpp mysql prepare");
     assertEquals(
-        List.of("UNSEEN UNSEEN 10.0.0.2:3306: accounts not compared"),
+        List.of("NOT_CHECKED COMPARISON 10.0.0.2:3306: accounts not compared"),
         describe(ServerProfileComparator.compare(active, standby)));
   }
 
@@ -241,7 +239,7 @@ final class ServerProfileComparatorTest {
     assertEquals(
         List.of("LAG", "DISK"),
         ServerProfileComparator.compare(active, standby).stream()
-            .map(ReadinessFinding::name)
+            .map(finding -> finding.check().name())
             .toList());
     assertEquals(
         List.of(),
@@ -256,19 +254,16 @@ final class ServerProfileComparatorTest {
     assertEquals(List.of(), compare(Kind.CHANNEL_OPTIONS, verifying, verifying));
     assertEquals(
         List.of(
-            "BREAKS REPLICATION_TLS certificate verification for replication is VERIFY_IDENTITY, but would be NONE on the ACTIVE server after a demotion"),
+            "ERROR REPLICATION_TLS certificate verification for replication is VERIFY_IDENTITY, but would be NONE on the ACTIVE server after a demotion"),
         describe(compare(Kind.CHANNEL_OPTIONS, trusting, verifying)));
-    assertTrue(compare(Kind.CHANNEL_OPTIONS, Map.of(), trusting).getFirst().isBlocking());
+    assertTrue(compare(Kind.CHANNEL_OPTIONS, Map.of(), trusting).getFirst().isError());
   }
 
   @Test
   void doesNotBlockSwitchoverToStandbyWithSaferSettings() {
     var unsafe = Map.of("log_slave_updates", "OFF", "sync_binlog", "0");
     var safe = Map.of("log_slave_updates", "ON", "sync_binlog", "1");
-    assertTrue(
-        compare(Kind.SETTING, unsafe, safe).stream().noneMatch(ReadinessFinding::isBlocking));
-    assertEquals(
-        2,
-        compare(Kind.SETTING, safe, unsafe).stream().filter(ReadinessFinding::isBlocking).count());
+    assertTrue(compare(Kind.SETTING, unsafe, safe).stream().noneMatch(Finding::isError));
+    assertEquals(2, compare(Kind.SETTING, safe, unsafe).stream().filter(Finding::isError).count());
   }
 }

@@ -48,7 +48,8 @@ final class CertsCommandsTest {
         .assertOutContains(
             "ca.crt: CA, valid until",
             "operator ann of shop, valid until",
-            "WARNING: 19 days left");
+            "WARNING      CERTIFICATE",
+            "19 days left");
   }
 
   @Test

@@ -149,7 +149,7 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
         .assertExit(1)
         .assertOutContains("copying the data");
     cliAt("b").run("status").assertOutContains("SEEDING");
-    cliAt("b").run("ready").assertOutContains("SEEDING").assertOutOmits("BREAKS", "DROP USER");
+    cliAt("b").run("ready").assertOutContains("SEEDING").assertOutOmits("ERROR", "DROP USER");
     added.restart();
     try (ServerSession abandonedCopy =
         ServerSession.openProtected(added.address(), ServerProcess.MANAGER, TIMEOUT)) {

@@ -125,7 +125,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
   private void awaitOk() {
     eventually(
         () -> {
-          mpp("ready").assertOutOmits("BREAKS", "not compared with");
+          mpp("ready").assertOutOmits("ERROR", "not compared with");
           mpp("status --short").assertOutContains("OK db.example.com");
         });
   }
@@ -141,7 +141,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     eventually(
         () -> {
           mpp("status --short").assertOutContains("DEGRADED", text);
-          mpp("ready").assertOutContains("BREAKS " + name, text);
+          mpp("ready").assertOutContains("ERROR " + name, text);
           assertContains(http("/health"), "readiness check " + name + " failed");
           assertNotContains(http("/health"), text);
           assertContains(http("/metrics"), "mpp_service_status{service=\"db.example.com\"} 1");
@@ -196,7 +196,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
       assertReportedEverywhere("READ_ONLY_BYPASS", "REVOKE READ_ONLY ADMIN ON *.* FROM 'app'@'%'");
     }
     standby.execute("SET GLOBAL time_zone = '+05:00'");
-    eventually(() -> mpp("ready").assertOutContains("BREAKS TIME_ZONE"));
+    eventually(() -> mpp("ready").assertOutContains("ERROR TIME_ZONE"));
     active.kill();
     eventually(() -> assertFalse(standby.isReadOnly()));
   }

@@ -144,7 +144,7 @@ public enum OperatorCommand {
       """,
       Argument.SITE,
       Argument.flag(
-          "force", "--force", "Proceed even if mpp ready reports a finding of severity BREAKS.")),
+          "force", "--force", "Proceed even if mpp ready reports a finding of severity ERROR.")),
   MAINTENANCE(
       "site maintenance",
       AccessRole.OPERATOR,

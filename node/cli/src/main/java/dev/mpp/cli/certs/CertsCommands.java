@@ -4,7 +4,9 @@ import dev.mpp.certs.CertificateAuthority;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
-import dev.mpp.cli.terminal.CliText;
+import dev.mpp.cli.terminal.FindingText;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.KeyMaterial;
 import dev.mpp.tls.Pem;
@@ -28,6 +30,8 @@ import picocli.CommandLine.Parameters;
 
 /** Implements {@code mpp certs init}, {@code issue} and {@code check}. */
 public abstract class CertsCommands extends Subcommand {
+  private static final CheckId CERTIFICATE = new CheckId("CERTIFICATE");
+  private static final CheckId KEY_PERMISSIONS = new CheckId("KEY_PERMISSIONS");
 
   final Instant now = InstantSource.system().instant();
 
@@ -189,16 +193,17 @@ public abstract class CertsCommands extends Subcommand {
 
     @Override
     boolean run() throws IOException {
-      boolean allValid = true;
+      List<Finding> findings = new ArrayList<>();
       for (Path file : listCertificateFiles()) {
         try {
-          printLine("%s: %s", file, validateAndDescribe(file));
+          checkCertificate(file, findings);
         } catch (TlsConfigException e) {
-          allValid = false;
-          printLine("%s: ERROR: %s", file, CliText.sanitize(String.valueOf(e.getMessage())));
+          findings.add(Finding.error(CERTIFICATE, file + ": " + e.getMessage(), ""));
         }
       }
-      return allValid;
+      findings.forEach(
+          finding -> FindingText.toLines(finding).forEach(line -> printLine("%s", line)));
+      return findings.stream().noneMatch(Finding::isError);
     }
 
     private List<Path> listCertificateFiles() throws IOException {
@@ -220,10 +225,11 @@ public abstract class CertsCommands extends Subcommand {
     }
 
     /**
-     * Validates a certificate and the key file beside it, and returns a description of its identity
-     * and expiry.
+     * Validates a certificate and the key file beside it, and adds a finding with its identity and
+     * expiry.
      */
-    private String validateAndDescribe(Path file) throws TlsConfigException, IOException {
+    private void checkCertificate(Path file, List<Finding> findings)
+        throws TlsConfigException, IOException {
       if (!Files.isReadable(file)) {
         throw new TlsConfigException("file is missing or unreadable");
       }
@@ -234,36 +240,43 @@ public abstract class CertsCommands extends Subcommand {
           Pem.parseCertificates(file, Files.readAllBytes(file)).getFirst();
       if (certificate.getBasicConstraints() >= 0) {
         if (Files.exists(siblingFiles.key())) {
-          requireOwnerOnlyAccess(siblingFiles.key());
+          requireOwnerOnlyAccess(siblingFiles.key(), findings);
         }
-        return "CA, " + describeExpiry(certificate.getNotAfter().toInstant());
+        findings.add(checkExpiry(file + ": CA", certificate.getNotAfter().toInstant()));
+        return;
       }
       Path signer = authority.orElse(siblingFiles.ca());
       KeyMaterial material = KeyMaterial.load(new TlsFiles(file, siblingFiles.key(), signer), now);
-      requireOwnerOnlyAccess(siblingFiles.key());
-      return material.identity() + ", " + describeExpiry(material.expiresAt());
+      requireOwnerOnlyAccess(siblingFiles.key(), findings);
+      findings.add(checkExpiry(file + ": " + material.identity(), material.expiresAt()));
     }
 
     /** Describes the expiry date, with a warning if it is near. Throws if it has passed. */
-    private String describeExpiry(Instant expiresAt) throws TlsConfigException {
+    private Finding checkExpiry(String subject, Instant expiresAt) throws TlsConfigException {
       Duration remaining = Duration.between(now, expiresAt);
       if (remaining.isNegative()) {
         throw new TlsConfigException("the certificate expired on " + expiresAt);
       }
       boolean expiresSoon = remaining.compareTo(EXPIRY_WARNING_PERIOD) < 0;
-      return "valid until "
-          + expiresAt
-          + (expiresSoon ? ", WARNING: " + remaining.toDays() + " days left" : "");
+      String description = subject + ", valid until " + expiresAt;
+      return expiresSoon
+          ? Finding.warning(CERTIFICATE, description + ", " + remaining.toDays() + " days left", "")
+          : Finding.passed(CERTIFICATE, description);
     }
 
-    private static void requireOwnerOnlyAccess(Path key) throws TlsConfigException, IOException {
+    private static void requireOwnerOnlyAccess(Path key, List<Finding> findings)
+        throws TlsConfigException, IOException {
       try {
         String permissions = PosixFilePermissions.toString(Files.getPosixFilePermissions(key));
         if (!permissions.matches("...--.--.")) {
           throw new TlsConfigException(key + " can be read or written by others: chmod 0600 it");
         }
       } catch (UnsupportedOperationException e) {
-        // The file system has no POSIX permissions to check.
+        findings.add(
+            Finding.notChecked(
+                KEY_PERMISSIONS,
+                key + ": the file system has no POSIX permissions",
+                "make sure that only the owner can read the key"));
       }
     }
   }

@@ -1,7 +1,8 @@
 package dev.mpp.cli.dns;
 
 import dev.mpp.checkpoints.dns.DnsClient;
-import dev.mpp.cli.dns.DnsCheck.CheckResult;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.DNSKEYRecord;
 import org.xbill.DNS.DNSSEC;
@@ -46,18 +46,25 @@ import org.xbill.DNS.Type;
  * configuration. An instance collects the results of one run on one thread.
  */
 final class DnsCheck {
+  private static final CheckId ANSWERS = new CheckId("ANSWERS");
+  private static final CheckId DELEGATION = new CheckId("DELEGATION");
+  private static final CheckId DNSSEC_KEYS = new CheckId("DNSSEC_KEYS");
+  private static final CheckId DNSSEC_SIGNATURES = new CheckId("DNSSEC_SIGNATURES");
+  private static final CheckId GLUE = new CheckId("GLUE");
+  private static final CheckId NAME_SERVER = new CheckId("NAME_SERVER");
+  private static final CheckId NS_RECORDS = new CheckId("NS_RECORDS");
+  private static final CheckId PARENT_DS = new CheckId("PARENT_DS");
+  private static final CheckId SECONDARY = new CheckId("SECONDARY");
+
   static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_PARENT_SERVERS = 4;
   private static final Duration MIN_SIGNATURE_LIFETIME = Duration.ofHours(12);
   private static final Set<Integer> SUPPORTED_DIGESTS =
       Set.of(DNSSEC.Digest.SHA1, DNSSEC.Digest.SHA256, DNSSEC.Digest.SHA384);
 
-  /** A passed check, or a problem with its remedy. */
-  record CheckResult(boolean ok, String text) {}
-
   private final Name zone;
   private final List<DnsConfig.NameServer> configured;
-  private final List<CheckResult> results = new ArrayList<>();
+  private final List<Finding> results = new ArrayList<>();
 
   DnsCheck(Name zone, List<DnsConfig.NameServer> configured) {
     this.zone = zone;
@@ -71,7 +78,7 @@ final class DnsCheck {
    * @param now the wall-clock time for validating signatures
    * @throws IllegalArgumentException if the configuration has no {@code dns:} section
    */
-  static List<CheckResult> run(
+  static List<Finding> run(
       MppConfig config, List<Server> servers, Optional<InetSocketAddress> resolver, Instant now) {
     if (config.dns().isEmpty()) {
       throw new IllegalArgumentException("the configuration has no dns: section");
@@ -97,21 +104,16 @@ final class DnsCheck {
     client.ifPresentOrElse(
         check::checkDelegation,
         () ->
-            check.reportOk(
-                "delegation not checked; the parent zone needs%s", check.delegationRecords()));
+            check.results.add(
+                Finding.notChecked(
+                    DELEGATION,
+                    "delegation not checked",
+                    "the parent zone needs" + check.delegationRecords())));
     return check.results;
   }
 
-  List<CheckResult> results() {
+  List<Finding> results() {
     return results;
-  }
-
-  private void reportOk(String format, @Nullable Object... arguments) {
-    results.add(new CheckResult(true, format.formatted(arguments)));
-  }
-
-  private void reportProblem(String format, @Nullable Object... arguments) {
-    results.add(new CheckResult(false, format.formatted(arguments)));
   }
 
   static Name parseName(String text) {
@@ -136,26 +138,34 @@ final class DnsCheck {
         Message response =
             (transport.equals("TCP") ? client.queryTcp(query) : client.queryUdp(query)).message();
         if (response.getRcode() != Rcode.NOERROR || !response.getHeader().getFlag(Flags.AA)) {
-          reportProblem(
-              "%s: %s for %s SOA, not an authoritative answer; check that MPP runs there"
-                  + " with this dns section",
-              endpoint, Rcode.string(response.getRcode()), zone);
+          results.add(
+              Finding.error(
+                  NAME_SERVER,
+                  "%s: %s for %s SOA, not an authoritative answer"
+                      .formatted(endpoint, Rcode.string(response.getRcode()), zone),
+                  "check that MPP runs there with this dns section"));
 
         } else if (response.getOPT() == null) {
-          reportProblem(
-              "%s: answers without EDNS; a device on the network path is rewriting DNS messages",
-              endpoint);
+          results.add(
+              Finding.error(
+                  NAME_SERVER,
+                  endpoint + ": answers without EDNS",
+                  "a device on the network path is rewriting DNS messages"));
 
         } else {
-          reportOk("%s: authoritative for %s", endpoint, zone);
+          results.add(
+              Finding.passed(NAME_SERVER, "%s: authoritative for %s".formatted(endpoint, zone)));
         }
       } catch (IOException e) {
-        reportProblem(
-            "%s: %s; check that MPP is running and that firewalls allow port %d %s",
-            endpoint, e.getMessage(), server.address().getPort(), transport);
+        results.add(
+            Finding.error(
+                NAME_SERVER,
+                "%s: %s".formatted(endpoint, e.getMessage()),
+                "check that MPP is running and that firewalls allow port %d %s"
+                    .formatted(server.address().getPort(), transport)));
       }
     }
-    boolean ok = results.stream().skip(before).allMatch(CheckResult::ok);
+    boolean ok = results.stream().skip(before).allMatch(Finding::hasPassed);
     if (ok) {
       checkNsRecords(server, client);
     }
@@ -166,13 +176,16 @@ final class DnsCheck {
     try {
       Set<String> answers = extractRdata(query(client, zone, Type.NS, false), zone, Type.NS);
       if (!answers.equals(configuredNsNames())) {
-        reportProblem(
-            "%s: returns NS %s, but the configuration has %s; use the same"
-                + " dns.name-servers at every site",
-            server.displayName(), answers, configuredNsNames());
+        results.add(
+            Finding.error(
+                NS_RECORDS,
+                "%s: returns NS %s, but the configuration has %s"
+                    .formatted(server.displayName(), answers, configuredNsNames()),
+                "use the same dns.name-servers at every site"));
       }
     } catch (IOException e) {
-      reportProblem("%s: %s", server.displayName(), e.getMessage());
+      results.add(
+          Finding.error(NS_RECORDS, "%s: %s".formatted(server.displayName(), e.getMessage()), ""));
     }
   }
 
@@ -213,24 +226,30 @@ final class DnsCheck {
     Collection<Set<String>> distinctAnswers = Set.copyOf(answers.values());
     String subject = service.toString(true) + " " + Type.string(type);
     if (distinctAnswers.size() > 1) {
-      reportProblem(
-          "%s: the name servers disagree: %s; a site is isolated or runs a different"
-              + " configuration (mpp list site)",
-          subject, answers);
+      results.add(
+          Finding.error(
+              ANSWERS,
+              "%s: the name servers disagree: %s".formatted(subject, answers),
+              "a site is isolated or runs a different configuration (mpp list site)"));
     } else if (distinctAnswers.contains(Set.of("SERVFAIL"))) {
-      reportProblem(
-          "%s: SERVFAIL from all name servers; no site serves this name, or all lease"
-              + " store copies are stale (mpp status)",
-          subject);
+      results.add(
+          Finding.error(
+              ANSWERS,
+              subject + ": SERVFAIL from all name servers",
+              "no site serves this name, or all lease store copies are stale (mpp status)"));
     } else if (!answers.isEmpty() && !distinctAnswers.contains(Set.<String>of())) {
-      reportOk("%s: all name servers return %s", subject, distinctAnswers.iterator().next());
+      results.add(
+          Finding.passed(
+              ANSWERS,
+              "%s: all name servers return %s"
+                  .formatted(subject, distinctAnswers.iterator().next())));
       return distinctAnswers.stream().findFirst();
     }
     return Optional.empty();
   }
 
   /**
-   * Checks the service's addresses at secondaries and push targets. REFUSED is accepted because
+   * Checks the service's addresses at secondaries and push targets. REFUSED is no error because
    * hidden servers refuse queries.
    */
   private void checkSecondariesAndPushTargets(
@@ -254,13 +273,18 @@ final class DnsCheck {
       String subject =
           "%s %s: %s returns %s"
               .formatted(copy.getValue(), Type.string(type), target.hostAndPort(), answers);
-      if (answers.equals(expectedAddresses) || answers.contains("REFUSED")) {
-        reportOk("%s", subject);
+      if (answers.equals(expectedAddresses)) {
+        results.add(Finding.passed(SECONDARY, subject));
+      } else if (answers.contains("REFUSED")) {
+        results.add(
+            Finding.notChecked(
+                SECONDARY, subject, "query that name server from a host that it answers"));
       } else {
-        reportProblem(
-            "%s, expected %s; check mpp status and that name server's log, or force a"
-                + " zone transfer",
-            subject, expectedAddresses);
+        results.add(
+            Finding.error(
+                SECONDARY,
+                "%s, expected %s".formatted(subject, expectedAddresses),
+                "check mpp status and that name server's log, or force a zone transfer"));
       }
     }
   }
@@ -293,35 +317,46 @@ final class DnsCheck {
       Message response = query(resolver, zone, Type.NS, true);
       Set<String> answers = extractRdata(response, zone, Type.NS);
       if (answers.isEmpty()) {
-        reportProblem(
-            "%s is not delegated: the resolver returns %s; add these records to the parent zone%s",
-            zone, Rcode.string(response.getRcode()), delegationRecords());
+        results.add(
+            Finding.error(
+                DELEGATION,
+                "%s is not delegated: the resolver returns %s"
+                    .formatted(zone, Rcode.string(response.getRcode())),
+                "add these records to the parent zone" + delegationRecords()));
         return;
       }
       if (answers.equals(configuredNsNames())) {
-        reportOk("%s: the resolver finds the name servers %s", zone, answers);
+        results.add(
+            Finding.passed(
+                DELEGATION, "%s: the resolver finds the name servers %s".formatted(zone, answers)));
       } else {
-        reportProblem(
-            "%s is delegated to %s, not to %s; correct the parent zone, or give MPP a"
-                + " dedicated zone (dns.zone) if this zone contains other names",
-            zone, answers, configuredNsNames());
+        results.add(
+            Finding.error(
+                DELEGATION,
+                "%s is delegated to %s, not to %s".formatted(zone, answers, configuredNsNames()),
+                "correct the parent zone, or give MPP a dedicated zone (dns.zone) if this"
+                    + " zone contains other names"));
       }
       for (DnsConfig.NameServer n : configured) {
         Name name = parseName(n.name());
         int type = n.address().contains(":") ? Type.AAAA : Type.A;
         Set<String> addresses = extractRdata(query(resolver, name, type, true), name, type);
         if (!containsAddress(addresses, n.address())) {
-          reportProblem(
-              "name server %s has the addresses %s, not %s; correct its records, or dns.name-servers",
-              n.name(), addresses, n.address());
+          results.add(
+              Finding.error(
+                  DELEGATION,
+                  "name server %s has the addresses %s, not %s"
+                      .formatted(n.name(), addresses, n.address()),
+                  "correct its records, or dns.name-servers"));
         }
       }
       checkParentServers(resolver, 53);
     } catch (IOException e) {
-      reportProblem(
-          "delegation: resolver query failed: %s; try another --resolver. The parent"
-              + " zone needs%s",
-          e.getMessage(), delegationRecords());
+      results.add(
+          Finding.error(
+              DELEGATION,
+              "delegation: resolver query failed: " + e.getMessage(),
+              "try another --resolver. The parent zone needs" + delegationRecords()));
     }
   }
 
@@ -333,8 +368,8 @@ final class DnsCheck {
 
   /** Returns the required NS and glue records in zone file syntax. */
   private String delegationRecords() {
-    return ":\n         "
-        + String.join("\n         ", DnsConfig.delegationRecords(zone.toString(true), configured));
+    return ":\n   "
+        + String.join("\n   ", DnsConfig.delegationRecords(zone.toString(true), configured));
   }
 
   /**
@@ -363,7 +398,11 @@ final class DnsCheck {
       }
     }
     if (!answered) {
-      reportOk("glue not checked: no name server of %s is reachable from this host", parent);
+      results.add(
+          Finding.notChecked(
+              GLUE,
+              "glue not checked: no name server of " + parent + " is reachable from this host",
+              ""));
     }
   }
 
@@ -393,11 +432,15 @@ final class DnsCheck {
       }
     }
     if (problems.isEmpty()) {
-      reportOk("parent name server %s has the correct delegation and glue", server);
+      results.add(
+          Finding.passed(
+              GLUE, "parent name server " + server + " has the correct delegation and glue"));
     } else {
-      reportProblem(
-          "parent name server %s %s; correct the records there",
-          server, String.join("; ", problems));
+      results.add(
+          Finding.error(
+              GLUE,
+              "parent name server %s %s".formatted(server, String.join("; ", problems)),
+              "correct the records there"));
     }
     return true;
   }
@@ -427,9 +470,11 @@ final class DnsCheck {
           server.name(), new TreeSet<>(keys.stream().map(DNSKEYRecord::getFootprint).toList()));
     }
     if (Set.copyOf(tags.values()).size() > 1) {
-      reportProblem(
-          "the servers publish different keys: %s; copy the key directory to every site, and compare their clocks",
-          tags);
+      results.add(
+          Finding.error(
+              DNSSEC_KEYS,
+              "the servers publish different keys: " + tags,
+              "copy the key directory to every site, and compare their clocks"));
     }
     return all;
   }
@@ -455,10 +500,12 @@ final class DnsCheck {
       List<DNSKEYRecord> keys = answerRecords(message, DNSKEYRecord.class);
       if (keys.isEmpty()) {
         if (signed) {
-          reportProblem(
-              "%s: returns %s without a DNSKEY; check the node's clock and that it was"
-                  + " restarted with dns.dnssec",
-              server.displayName(), Rcode.string(message.getRcode()));
+          results.add(
+              Finding.error(
+                  DNSSEC_SIGNATURES,
+                  "%s: returns %s without a DNSKEY"
+                      .formatted(server.displayName(), Rcode.string(message.getRcode())),
+                  "check the node's clock and that it was restarted with dns.dnssec"));
         }
         return keys;
       }
@@ -485,21 +532,26 @@ final class DnsCheck {
       }
       Duration remaining = Duration.between(now, Collections.min(expirations));
       if (remaining.compareTo(MIN_SIGNATURE_LIFETIME) < 0) {
-        reportProblem(
-            "%s: a signature expires in %d h and should have been renewed; check the"
-                + " node's clock and whether the process is stuck",
-            server.displayName(), remaining.toHours());
+        results.add(
+            Finding.error(
+                DNSSEC_SIGNATURES,
+                "%s: a signature expires in %d h and should have been renewed"
+                    .formatted(server.displayName(), remaining.toHours()),
+                "check the node's clock and whether the process is stuck"));
       } else {
-        reportOk(
-            "%s: signatures are valid; the first expires in %d h",
-            server.displayName(), remaining.toHours());
+        results.add(
+            Finding.passed(
+                DNSSEC_SIGNATURES,
+                "%s: signatures are valid; the first expires in %d h"
+                    .formatted(server.displayName(), remaining.toHours())));
       }
       return keys;
     } catch (IOException | DNSSEC.DNSSECException e) {
-      reportProblem(
-          "%s: %s; compare this node's clock and key directory with the other sites"
-              + " (mpp dns keys)",
-          server.displayName(), e.getMessage());
+      results.add(
+          Finding.error(
+              DNSSEC_SIGNATURES,
+              "%s: %s".formatted(server.displayName(), e.getMessage()),
+              "compare this node's clock and key directory with the other sites (mpp dns keys)"));
       return List.of();
     }
   }
@@ -554,7 +606,9 @@ final class DnsCheck {
       }
       parentDsRecords = answerRecords(answer, DSRecord.class);
     } catch (IOException e) {
-      reportProblem("DS at the parent: %s; try another --resolver", e.getMessage());
+      results.add(
+          Finding.error(
+              PARENT_DS, "DS at the parent: " + e.getMessage(), "try another --resolver"));
       return;
     }
     long matching =
@@ -562,17 +616,25 @@ final class DnsCheck {
             .filter(ds -> keys.stream().anyMatch(k -> matchesKey(ds, k)))
             .count();
     if (!parentDsRecords.isEmpty() && matching == 0) {
-      reportProblem(
-          "the parent's DS records point to %s, and no such key is published: validating resolvers fail for the whole zone; correct them at the parent now (mpp dns ds ZONE --dir DIR), or take them out",
-          parentDsRecords.stream().map(DSRecord::getFootprint).distinct().toList());
+      results.add(
+          Finding.error(
+              PARENT_DS,
+              "the parent's DS records point to "
+                  + parentDsRecords.stream().map(DSRecord::getFootprint).distinct().toList()
+                  + ", and no such key is published: validating resolvers fail for the whole zone",
+              "correct them at the parent now (mpp dns ds ZONE --dir DIR), or take them out"));
     } else if (!parentDsRecords.isEmpty()) {
-      reportOk(
-          "DS at the parent: %d of %d point to a key that is published",
-          matching, parentDsRecords.size());
+      results.add(
+          Finding.passed(
+              PARENT_DS,
+              "DS at the parent: %d of %d point to a key that is published"
+                  .formatted(matching, parentDsRecords.size())));
     } else if (signed) {
-      reportOk(
-          "no DS at the parent yet, so resolvers treat the zone as unsigned; publish"
-              + " the output of: mpp dns ds ZONE --dir DIR");
+      results.add(
+          Finding.passed(
+              PARENT_DS,
+              "no DS at the parent yet, so resolvers treat the zone as unsigned; publish"
+                  + " the output of: mpp dns ds ZONE --dir DIR"));
     }
   }
 

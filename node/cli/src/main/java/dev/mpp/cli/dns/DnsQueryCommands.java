@@ -3,6 +3,8 @@ package dev.mpp.cli.dns;
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.terminal.FindingText;
+import dev.mpp.core.check.Finding;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigReport;
 import dev.mpp.node.config.yaml.ConfigException;
@@ -67,7 +69,7 @@ public abstract class DnsQueryCommands extends Subcommand {
             mpp dns check --config /etc/mpp/mpp.yml
             mpp dns check --config /etc/mpp/mpp.yml --resolver 9.9.9.9
 
-          Exit status: 0 all checks passed, 1 a check failed, 2 usage error.""")
+          Exit status: 0 no check failed, 1 a check failed, 2 usage error.""")
   public static final class Check extends DnsQueryCommands {
     @Option(
         names = "--resolver",
@@ -86,12 +88,10 @@ public abstract class DnsQueryCommands extends Subcommand {
               : Optional.of(HostPort.parseLiteral(resolverAddress, 53));
       MppConfig file =
           config.orElseThrow(() -> new IllegalArgumentException("--config FILE is missing"));
-      List<DnsCheck.CheckResult> lines =
+      List<Finding> findings =
           DnsCheck.run(file, targets, address, InstantSource.system().instant());
-      for (DnsCheck.CheckResult l : lines) {
-        ((l.ok() ? "ok     " : "ERROR  ") + l.text()).lines().forEach(out()::println);
-      }
-      return lines.stream().allMatch(DnsCheck.CheckResult::ok);
+      findings.forEach(finding -> FindingText.toLines(finding).forEach(out()::println));
+      return findings.stream().noneMatch(Finding::isError);
     }
 
     /** Returns the first name server in {@code /etc/resolv.conf}, or {@code "none"}. */

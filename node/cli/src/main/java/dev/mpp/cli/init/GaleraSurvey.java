@@ -1,12 +1,13 @@
 package dev.mpp.cli.init;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.CheckFinding;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,8 +52,10 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
       if (server.details.isEmpty()) {
         findings.report(
             server,
-            "ERROR UNREACHABLE | cannot inspect the server: %s | fix the problem, then run mpp init again with --force",
-            server.problem);
+            Finding.error(
+                CheckId.UNREACHABLE,
+                "cannot inspect the server: " + server.problem,
+                "fix the problem, then run mpp init again with --force"));
         if (members.size() < members.getFirst().galera().clusterSize()
             && !Collections.disjoint(announced, server.addresses)) {
           members.add(server);
@@ -60,7 +63,11 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
       } else if (!server.galera().isEnabled()) {
         findings.report(
             server,
-            "WARNING GALERA | the server was omitted because it is not a cluster member; MPP will not change its replication source");
+            Finding.warning(
+                CheckId.GALERA,
+                "the server was omitted because it is not a cluster member; MPP will not"
+                    + " change its replication source",
+                ""));
       }
     }
     List<SurveyedTopology> topologies =
@@ -102,10 +109,7 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
             ServerCheck.ServerUsage.CANDIDATE,
             List.of());
     ServerCheck.run(session, requirements).findings().stream()
-        .filter(
-            finding ->
-                finding.level() != CheckFinding.Level.OK
-                    && finding.fix() != CheckFinding.Fix.PREPARE)
+        .filter(finding -> !finding.hasPassed() && finding.fix() != Finding.Fix.PREPARE)
         .forEach(finding -> findings.add(List.of(member), finding, List.of()));
     member.hasMppAccount = ServerPreparation.hasAccount(session, "mpp");
     return member.hasMppAccount;
@@ -116,9 +120,11 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
     if (cluster.clusterSize() > members.size()) {
       findings.report(
           List.of(),
-          "WARNING GALERA | found %s of the cluster's %s members | unless the others are garbd arbitrators, add each with --from HOST:PORT",
-          members.size(),
-          cluster.clusterSize());
+          Finding.warning(
+              CheckId.GALERA,
+              "found %s of the cluster's %s members"
+                  .formatted(members.size(), cluster.clusterSize()),
+              "unless the others are garbd arbitrators, add each with --from HOST:PORT"));
     }
     sites
         .servers()
@@ -128,9 +134,10 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
               if (sites.names().size() > 1 && 2 * weight >= cluster.clusterWeight()) {
                 findings.report(
                     List.of(),
-                    "WARNING GALERA_QUORUM | the cluster loses quorum if %s fails | %s",
-                    site,
-                    GaleraQuorum.REMEDY);
+                    Finding.warning(
+                        CheckId.GALERA_QUORUM,
+                        "the cluster loses quorum if " + site + " fails",
+                        GaleraQuorum.REMEDY));
               }
             });
   }

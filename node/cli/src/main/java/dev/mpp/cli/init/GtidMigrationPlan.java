@@ -1,7 +1,8 @@
 package dev.mpp.cli.init;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.node.mysql.check.DiscoveredServer;
-import dev.mpp.node.mysql.sql.CheckFinding;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -47,10 +48,10 @@ final class GtidMigrationPlan {
             ? "GTIDs are disabled; MPP needs them to compare the servers' transactions"
             : "the server replicates by file and position; MPP needs GTIDs to repoint"
                 + " replicas after a failover";
-    String text = "ERROR GTID | %s | run the following steps in order; no downtime is needed";
     findings.add(
         positional.isEmpty() ? plan.inspected : positional,
-        CheckFinding.of(text, problem),
+        Finding.error(
+            CheckId.GTID, problem, "run the following steps in order; no downtime is needed"),
         plan.steps);
     return true;
   }

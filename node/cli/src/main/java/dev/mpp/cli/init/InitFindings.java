@@ -3,8 +3,9 @@ package dev.mpp.cli.init;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.terminal.CliText;
-import dev.mpp.node.mysql.sql.CheckFinding;
-import dev.mpp.node.mysql.sql.CheckFinding.Level;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -19,23 +20,33 @@ import java.util.Set;
  */
 final class InitFindings {
   /** Most important first. Unlisted checks follow in discovery order. */
-  private static final List<String> CHECKS_BY_PRIORITY =
+  private static final List<CheckId> CHECKS_BY_PRIORITY =
       List.of(
-          """
-          UNREACHABLE FAMILY TWO_WRITERS SERVER_ID SERVER_UUID NAME GTID SOURCE WRITABLE_REPLICA
-          LOG_BIN LOG_SLAVE_UPDATES LOG_REPLICA_UPDATES BINLOG_FILTER REPLICATION_FILTER DELAY\
-          """
-              .split("\\s", -1));
+          CheckId.UNREACHABLE,
+          CheckId.FAMILY,
+          CheckId.TWO_WRITERS,
+          CheckId.SERVER_ID,
+          CheckId.SERVER_UUID,
+          CheckId.NAME,
+          CheckId.GTID,
+          CheckId.SOURCE,
+          CheckId.WRITABLE_REPLICA,
+          CheckId.LOG_BIN,
+          CheckId.LOG_SLAVE_UPDATES,
+          CheckId.LOG_REPLICA_UPDATES,
+          CheckId.BINLOG_FILTER,
+          CheckId.REPLICATION_FILTER,
+          CheckId.DELAY);
 
   private static final Comparator<Change> ORDER =
-      Comparator.comparing((Change c) -> c.finding().level()).thenComparingInt(Change::priority);
+      Comparator.comparing((Change c) -> c.finding().severity()).thenComparingInt(Change::priority);
 
   /**
-   * One finding. Level OK is informational and needs no change.
+   * One finding. A finding that passed is informational and needs no change.
    *
    * @param steps ordered instructions, if a one-line remedy is not enough
    */
-  record Change(CheckFinding finding, List<String> steps) {
+  record Change(Finding finding, List<String> steps) {
     /**
      * Returns the finding's sort position. Lower is more important, and unlisted checks come last.
      */
@@ -48,41 +59,35 @@ final class InitFindings {
   /** Groups identical findings so that each is reported once for all its servers. */
   private final Map<Change, Set<String>> serversByChange = new LinkedHashMap<>();
 
-  /** Adds a finding for one server, in the template syntax of {@link CheckFinding#of}. */
-  void report(SurveyedServer server, String template, Object... values) {
-    report(List.of(server), template, values);
+  void report(SurveyedServer server, Finding finding) {
+    report(List.of(server), finding);
   }
 
-  /**
-   * Records a finding for the servers.
-   *
-   * @param template a finding in the format of {@code CheckFinding.of}
-   */
-  void report(List<SurveyedServer> affected, String template, Object... values) {
-    add(affected, CheckFinding.of(template, values), List.of());
+  void report(List<SurveyedServer> affected, Finding finding) {
+    add(affected, finding, List.of());
   }
 
   /** Records a finding and its repair steps, grouping servers that have identical ones. */
-  void add(List<SurveyedServer> affected, CheckFinding finding, List<String> steps) {
+  void add(List<SurveyedServer> affected, Finding finding, List<String> steps) {
     Set<String> names =
         serversByChange.computeIfAbsent(new Change(finding, steps), c -> new LinkedHashSet<>());
     affected.forEach(m -> names.add(m.name()));
   }
 
-  boolean hasLevel(Level level) {
-    return serversByChange.keySet().stream().anyMatch(c -> c.finding().level() == level);
+  boolean hasSeverity(Severity severity) {
+    return serversByChange.keySet().stream().anyMatch(c -> c.finding().severity() == severity);
   }
 
   /**
-   * Renders the findings by level and priority. Text from servers is sanitized for the terminal.
+   * Renders the findings by severity and priority. Text from servers is sanitized for the terminal.
    */
   List<String> toLines() {
     List<String> lines = new ArrayList<>();
-    for (Level level : Level.values()) {
-      if (hasLevel(level)) {
-        lines.add(heading(level));
+    for (Severity severity : Severity.values()) {
+      if (hasSeverity(severity)) {
+        lines.add(heading(severity));
         sorted().stream()
-            .filter(c -> c.getKey().finding().level() == level)
+            .filter(c -> c.getKey().finding().severity() == severity)
             .forEach(c -> appendChange(c.getKey(), c.getValue(), lines));
         lines.add("");
       }
@@ -90,17 +95,18 @@ final class InitFindings {
     return lines;
   }
 
-  private static String heading(Level level) {
-    return switch (level) {
+  private static String heading(Severity severity) {
+    return switch (severity) {
       case ERROR -> "Required changes (most important first):";
       case WARNING -> "Recommended changes:";
-      case UNSEEN -> "Check manually:";
-      case OK -> "Notes:";
+      case NOTICE -> "Differences to review:";
+      case NOT_CHECKED -> "Not checked (check manually):";
+      case PASSED -> "Notes:";
     };
   }
 
   private void appendChange(Change c, Set<String> affected, List<String> lines) {
-    CheckFinding f = c.finding();
+    Finding f = c.finding();
     String where = affected.isEmpty() ? "" : String.join(", ", affected) + ": ";
     lines.add(CliText.sanitize("  " + f.check() + "  " + where + f.description()));
     if (!f.remedy().isEmpty()) {
@@ -111,11 +117,10 @@ final class InitFindings {
 
   void writeJson(ArrayNode array) {
     for (Map.Entry<Change, Set<String>> change : sorted()) {
-      CheckFinding f = change.getKey().finding();
-      ObjectNode entry =
-          array.addObject().put("level", f.level().externalName()).put("check", f.check());
+      Finding f = change.getKey().finding();
+      ObjectNode entry = FindingJson.write(f, array.addObject());
       change.getValue().forEach(entry.putArray("servers")::add);
-      entry.put("what", f.description()).put("remedy", f.remedy());
+
       change.getKey().steps().forEach(entry.putArray("steps")::add);
     }
   }

@@ -1,6 +1,8 @@
 package dev.mpp.cli.init;
 
 import dev.mpp.cli.terminal.CliText;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.check.DiscoveredServer;
@@ -13,6 +15,8 @@ import java.util.stream.Stream;
 
 /** Generates the text of an initial {@code mpp.yml}. Not thread-safe. */
 public final class InitialConfigWriter {
+  private static final CheckId CHECKPOINT = new CheckId("CHECKPOINT");
+
   private static final int WIDTH = 100;
 
   private static final String TWO_SITE_CHOICES =
@@ -167,8 +171,10 @@ public final class InitialConfigWriter {
           .findings()
           .report(
               List.of(),
-              "WARNING CHECKPOINT | %s has no edge checkpoint | add --checkpoint %1$s=edge:icmp:ROUTER:default",
-              site);
+              Finding.warning(
+                  CHECKPOINT,
+                  site + " has no edge checkpoint",
+                  "add --checkpoint " + site + "=edge:icmp:ROUTER:default"));
     } else {
       writeProbe("edge:icmp", router);
     }

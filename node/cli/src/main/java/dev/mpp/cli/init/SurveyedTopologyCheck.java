@@ -1,5 +1,7 @@
 package dev.mpp.cli.init;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.config.yaml.AddressSyntax;
 import dev.mpp.node.mysql.account.Credentials;
@@ -8,8 +10,6 @@ import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.check.ServerCheck.ServerUsage;
 import dev.mpp.node.mysql.check.ServerPreparation;
-import dev.mpp.node.mysql.sql.CheckFinding;
-import dev.mpp.node.mysql.sql.CheckFinding.Level;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,9 +29,14 @@ record SurveyedTopologyCheck(
     SiteLayout sites,
     InitFindings changes,
     List<String> allowedUntestedSeries) {
+  private static final CheckId CHAIN = new CheckId("CHAIN");
+  private static final CheckId CIRCULAR = new CheckId("CIRCULAR");
+  private static final CheckId NEVER_ACTIVE = new CheckId("NEVER_ACTIVE");
+  private static final CheckId NO_WRITER = new CheckId("NO_WRITER");
+
   /** Checks that the GTID migration steps fully resolve. */
-  private static final Set<String> GTID_MIGRATION_CHECKS =
-      Set.of("GTID_MODE", "ENFORCE_GTID_CONSISTENCY");
+  private static final Set<CheckId> GTID_MIGRATION_CHECKS =
+      Set.of(CheckId.GTID_MODE, CheckId.ENFORCE_GTID_CONSISTENCY);
 
   /** Records all findings and returns whether {@code mpp mysql prepare} has nothing left to do. */
   boolean run() {
@@ -39,13 +44,15 @@ record SurveyedTopologyCheck(
       if (!m.problem.isEmpty()) {
         changes.report(
             m,
-            "ERROR UNREACHABLE | cannot inspect the server: %s; its entry in the file is"
-                + " based on what other servers report | %s",
-            m.problem,
-            m.unsupported
-                ? "upgrade or omit this unsupported server"
-                : "allow this account to connect with the privileges listed in mpp init"
-                    + " --help, then run mpp init again with --force");
+            Finding.error(
+                CheckId.UNREACHABLE,
+                "cannot inspect the server: "
+                    + m.problem
+                    + "; its entry in the file is based on what other servers report",
+                m.unsupported
+                    ? "upgrade or omit this unsupported server"
+                    : "allow this account to connect with the privileges listed in mpp init"
+                        + " --help, then run mpp init again with --force"));
       }
       m.sources().forEach(source -> checkSourceName(m, source));
     }
@@ -66,11 +73,14 @@ record SurveyedTopologyCheck(
    * @param key the mpp.yml key under which it is listed
    */
   private void reportNeverActive(SurveyedServer m, String key) {
-    String text =
-        "OK NEVER_ACTIVE | %s, so it is listed under %s: it replicates from the"
-            + " ACTIVE server and is never promoted. To make it promotable, change that"
-            + " setting and run mpp init again";
-    changes.report(m, text, m.notPromotableReason(), key);
+    changes.report(
+        m,
+        Finding.passed(
+            NEVER_ACTIVE,
+            ("%s, so it is listed under %s: it replicates from the ACTIVE server and is"
+                    + " never promoted. To make it promotable, change that setting and run mpp init"
+                    + " again")
+                .formatted(m.notPromotableReason(), key)));
   }
 
   /**
@@ -80,15 +90,18 @@ record SurveyedTopologyCheck(
     Optional<SurveyedServer> byAddress = discovery.findByAddress(source.address());
     Optional<SurveyedServer> actualSource = discovery.sourceOf(m, source);
     if (byAddress.isPresent() && !actualSource.equals(byAddress)) {
-      String text =
-          "ERROR NAME | the replication source %s resolves to server_id %s on the"
-              + " replica, but to a different server, %s, on this host, so MPP would confuse"
-              + " the two | %s";
       String remedy =
           actualSource.isPresent()
               ? "change the replication source to " + actualSource.get().name()
               : "add the actual source: --from HOST:PORT";
-      changes.report(m, text, source.address(), source.serverId(), byAddress.get().name(), remedy);
+      changes.report(
+          m,
+          Finding.error(
+              CheckId.NAME,
+              ("the replication source %s resolves to server_id %s on the replica, but to a"
+                      + " different server, %s, on this host, so MPP would confuse the two")
+                  .formatted(source.address(), source.serverId(), byAddress.get().name()),
+              remedy));
     }
   }
 
@@ -99,8 +112,10 @@ record SurveyedTopologyCheck(
     if (!loopbackServers.isEmpty() && loopbackServers.size() < topology.members().size()) {
       changes.report(
           loopbackServers,
-          "ERROR NAME | servers on other hosts cannot reach this loopback address |"
-              + " use a routable address in the file or in --from");
+          Finding.error(
+              CheckId.NAME,
+              "servers on other hosts cannot reach this loopback address",
+              "use a routable address in the file or in --from"));
     }
   }
 
@@ -110,8 +125,10 @@ record SurveyedTopologyCheck(
     if (flavors.distinct().count() > 1) {
       changes.report(
           topology.members(),
-          "ERROR FAMILY | the topology mixes MariaDB and MySQL, whose GTIDs are"
-              + " incompatible | keep only one flavor in the file");
+          Finding.error(
+              CheckId.FAMILY,
+              "the topology mixes MariaDB and MySQL, whose GTIDs are incompatible",
+              "keep only one flavor in the file"));
     }
   }
 
@@ -120,44 +137,60 @@ record SurveyedTopologyCheck(
     List<SurveyedServer> writers =
         topology.members().stream().filter(m -> m.committedWrites).toList();
     if (writers.size() > 1) {
-      String text =
-          "ERROR TWO_WRITERS | these servers are all receiving writes; MPP keeps only"
-              + " one writable, so writes to the others will fail | send all writes to %s,"
-              + " or choose another primary in the file";
-      changes.report(writers, text, primary.name());
+      changes.report(
+          writers,
+          Finding.error(
+              CheckId.TWO_WRITERS,
+              "these servers are all receiving writes; MPP keeps only one writable, so"
+                  + " writes to the others will fail",
+              "send all writes to " + primary.name() + ", or choose another primary in the file"));
     } else if (topology.members().stream().noneMatch(SurveyedServer::isWritable)
         && primary.problem.isEmpty()) {
-      String text =
-          "WARNING NO_WRITER | no server is writable; %s is assumed to be the primary"
-              + " because the others replicate from it | verify that this is the primary";
-      changes.report(primary, text, primary.name());
+      changes.report(
+          primary,
+          Finding.warning(
+              NO_WRITER,
+              "no server is writable; "
+                  + primary.name()
+                  + " is assumed to be the primary because the others replicate from it",
+              "verify that this is the primary"));
     }
     for (SurveyedServer m :
         topology.replicas().stream().filter(SurveyedServer::isWritable).toList()) {
-      String text =
-          "ERROR WRITABLE_REPLICA | the replica is writable, which allows errant"
-              + " transactions; MPP will make it read-only | SET GLOBAL %1$s = 1, and add"
-              + " %1$s=1 to my.cnf; first move any writers to %2$s";
-      changes.report(m, text, m.session.orElseThrow().dialect().readOnlyVariable(), primary.name());
+      changes.report(
+          m,
+          Finding.error(
+              CheckId.WRITABLE_REPLICA,
+              "the replica is writable, which allows errant transactions; MPP will make it"
+                  + " read-only",
+              "SET GLOBAL %1$s = 1, and add %1$s=1 to my.cnf; first move any writers to %2$s"
+                  .formatted(
+                      m.session.orElseThrow().dialect().readOnlyVariable(), primary.name())));
     }
   }
 
   private void reportCycleOrChains() {
     SurveyedServer primarySource = topology.sources().get(topology.primary());
     if (primarySource != null) {
-      String text =
-          "OK CIRCULAR | the primary replicates from %s; MPP will stop its I/O thread"
-              + " and set a source when the roles change";
-      changes.report(topology.primary(), text, primarySource.name());
+      changes.report(
+          topology.primary(),
+          Finding.passed(
+              CIRCULAR,
+              "the primary replicates from "
+                  + primarySource.name()
+                  + "; MPP will stop its I/O thread and set a source when the roles change"));
       return;
     }
     for (SurveyedServer m : topology.replicas()) {
       SurveyedServer source = topology.sources().get(m);
       if (source != null && !source.equals(topology.primary())) {
-        String text =
-            "OK CHAIN | the server replicates from the replica %s; MPP will repoint it"
-                + " to the primary or to its own site's acting server";
-        changes.report(m, text, source.name());
+        changes.report(
+            m,
+            Finding.passed(
+                CHAIN,
+                "the server replicates from the replica "
+                    + source.name()
+                    + "; MPP will repoint it to the primary or to its own site's acting server"));
       }
     }
   }
@@ -169,7 +202,7 @@ record SurveyedTopologyCheck(
    * @return whether all servers are prepared
    */
   private boolean checkEachServer(boolean migrationReported) {
-    Map<SurveyedServer, List<CheckFinding>> findings = new LinkedHashMap<>();
+    Map<SurveyedServer, List<Finding>> findings = new LinkedHashMap<>();
     Map<ServerAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
     for (SurveyedServer m :
         topology.allServers().stream().filter(m -> m.session.isPresent()).toList()) {
@@ -181,33 +214,36 @@ record SurveyedTopologyCheck(
             ServerPreparation.readOptionFileLines(m.session.orElseThrow(), requirementsFor(m));
         m.hasMppAccount = ServerPreparation.hasAccount(m.session.orElseThrow(), "mpp");
       } catch (IOException e) {
-        String text =
-            "ERROR UNREACHABLE | cannot check the server's settings: %s | run mpp init again";
-        changes.report(m, text, String.valueOf(e.getMessage()));
+        changes.report(
+            m,
+            Finding.error(
+                CheckId.UNREACHABLE,
+                "cannot check the server's settings: " + e.getMessage(),
+                "run mpp init again"));
       }
     }
     List<ServerAddress> externalReplicas =
         topology.externalReplicas().keySet().stream().map(SurveyedServer::address).toList();
     boolean prepared = true;
-    for (Map.Entry<SurveyedServer, List<CheckFinding>> entry : findings.entrySet()) {
+    for (Map.Entry<SurveyedServer, List<Finding>> entry : findings.entrySet()) {
       SurveyedServer m = entry.getKey();
-      List<CheckFinding> serverFindings = entry.getValue();
+      List<Finding> serverFindings = entry.getValue();
       serverFindings.addAll(
           ServerCheck.checkIdentityConflicts(m.address(), identities, externalReplicas));
       // The primary is not expected to replicate, even if it has a source configured.
       boolean primary = m.equals(topology.primary()) && m.isWritable();
       serverFindings.removeIf(
-          f -> f.level() == Level.OK || (primary && f.check().equals("REPLICATION")));
-      prepared &= !serverFindings.removeIf(f -> f.fix() == CheckFinding.Fix.PREPARE);
+          f -> f.hasPassed() || (primary && f.check().equals(CheckId.REPLICATION)));
+      prepared &= !serverFindings.removeIf(f -> f.fix() == Finding.Fix.PREPARE);
       serverFindings.removeIf(f -> migrationReported && isCoveredByGtidMigration(f));
       serverFindings.forEach(f -> changes.add(List.of(m), f, List.of()));
     }
     return prepared;
   }
 
-  private static boolean isCoveredByGtidMigration(CheckFinding finding) {
+  private static boolean isCoveredByGtidMigration(Finding finding) {
     return GTID_MIGRATION_CHECKS.contains(finding.check())
-        || finding.fix() == CheckFinding.Fix.ENABLE_GTID;
+        || finding.fix() == Finding.Fix.ENABLE_GTID;
   }
 
   /** Returns what {@code mpp mysql check} would require under the generated configuration. */

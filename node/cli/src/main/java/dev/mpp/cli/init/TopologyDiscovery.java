@@ -1,5 +1,7 @@
 package dev.mpp.cli.init;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.config.yaml.AddressSyntax;
@@ -20,6 +22,8 @@ import java.util.Set;
  * addresses. A server with several names is recorded once. Not thread-safe.
  */
 final class TopologyDiscovery implements AutoCloseable {
+  private static final CheckId TOO_MANY = new CheckId("TOO_MANY");
+
   /** More servers indicate a wrong replica list or too much for one configuration. */
   private static final int MAX_SERVERS = 60;
 
@@ -62,9 +66,10 @@ final class TopologyDiscovery implements AutoCloseable {
     if (members.size() >= MAX_SERVERS) {
       findings.report(
           List.of(),
-          "ERROR TOO_MANY | discovery stopped at the limit of %s servers | run mpp"
-              + " init for one service at a time, or write the file manually",
-          MAX_SERVERS);
+          Finding.error(
+              TOO_MANY,
+              "discovery stopped at the limit of " + MAX_SERVERS + " servers",
+              "run mpp init for one service at a time, or write the file manually"));
     }
     members.forEach(this::resolveToIpAddress);
     detectWriters();
@@ -85,9 +90,12 @@ final class TopologyDiscovery implements AutoCloseable {
     } else if (addresses.size() > 1) {
       findings.report(
           member,
-          "WARNING NAME | the host name resolves to several addresses (%s), so MPP"
-              + " could connect to the wrong server | use the server's IP address in the file",
-          String.join(", ", addresses));
+          Finding.warning(
+              CheckId.NAME,
+              "the host name resolves to several addresses ("
+                  + String.join(", ", addresses)
+                  + "), so MPP could connect to the wrong server",
+              "use the server's IP address in the file"));
     }
   }
 
@@ -110,11 +118,14 @@ final class TopologyDiscovery implements AutoCloseable {
       if (!usesRemoteLoopback(member, source)) {
         visit(source.address());
       } else if (findByIdentity(source).isEmpty()) {
-        String text =
-            "ERROR NAME | the replication source %s is reachable only from the replica's"
-                + " host and was not inspected | run mpp init again with --force, and add the"
-                + " source's address: --from HOST:PORT";
-        findings.report(member, text, source.address());
+        findings.report(
+            member,
+            Finding.error(
+                CheckId.NAME,
+                "the replication source "
+                    + source.address()
+                    + " is reachable only from the replica's host and was not inspected",
+                "run mpp init again with --force, and add the source's address: --from HOST:PORT"));
       }
     }
     for (DiscoveredServer.Replica replica : details.replicas()) {
@@ -208,11 +219,13 @@ final class TopologyDiscovery implements AutoCloseable {
     }
     findings.report(
         source,
-        "ERROR UNREACHABLE | a connected replica%s could not be located%s and is not"
-            + " in the file | run mpp init again with --force, and add the replica's"
-            + " address: --from HOST:PORT",
-        replica.serverId() == 0 ? "" : " with server_id " + replica.serverId(),
-        failures.isEmpty() ? "" : " (" + String.join("; ", failures) + ")");
+        Finding.error(
+            CheckId.UNREACHABLE,
+            "a connected replica%s could not be located%s and is not in the file"
+                .formatted(
+                    replica.serverId() == 0 ? "" : " with server_id " + replica.serverId(),
+                    failures.isEmpty() ? "" : " (" + String.join("; ", failures) + ")"),
+            "run mpp init again with --force, and add the replica's address: --from HOST:PORT"));
   }
 
   /**
@@ -279,8 +292,12 @@ final class TopologyDiscovery implements AutoCloseable {
       try {
         m.committedWrites = m.details.orElseThrow().hasNewLocalWrites(m.session.orElseThrow());
       } catch (IOException e) {
-        String text = "WARNING UNREACHABLE | the server stopped responding during discovery: %s";
-        findings.report(m, text, String.valueOf(e.getMessage()));
+        findings.report(
+            m,
+            Finding.warning(
+                CheckId.UNREACHABLE,
+                "the server stopped responding during discovery: " + e.getMessage(),
+                ""));
       }
     }
   }

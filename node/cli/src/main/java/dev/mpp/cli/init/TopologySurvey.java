@@ -3,10 +3,12 @@ package dev.mpp.cli.init;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.terminal.CliText;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.DiscoveredServer;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.CheckFinding.Level;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,6 +24,9 @@ import java.util.Optional;
  */
 public record TopologySurvey(
     List<SurveyedTopology> topologies, SiteLayout sites, InitFindings findings, boolean prepared) {
+  private static final CheckId SERVICES = new CheckId("SERVICES");
+  private static final CheckId SITE = new CheckId("SITE");
+  private static final CheckId SITES = new CheckId("SITES");
 
   /** Opens a session with the operator's account. */
   public interface Opener {
@@ -73,18 +78,22 @@ public record TopologySurvey(
                 .run();
       }
       if (topologies.size() > 1) {
-        String text =
-            "OK SERVICES | these servers do not replicate from one another, so the file"
-                + " has %s services; for a single service, set up replication and run mpp init again";
         findings.report(
-            topologies.stream().map(SurveyedTopology::primary).toList(), text, topologies.size());
+            topologies.stream().map(SurveyedTopology::primary).toList(),
+            Finding.passed(
+                SERVICES,
+                "these servers do not replicate from one another, so the file has "
+                    + topologies.size()
+                    + " services; for a single service, set up replication and run mpp init again"));
       }
       if (sites.guessed() && topologies.stream().anyMatch(t -> !t.replicas().isEmpty())) {
         findings.report(
             List.of(),
-            "OK SITES | sites were guessed from network addresses (%s); assign them"
-                + " explicitly with --site NAME=HOST,HOST",
-            String.join(", ", sites.names()));
+            Finding.passed(
+                SITES,
+                "sites were guessed from network addresses ("
+                    + String.join(", ", sites.names())
+                    + "); assign them explicitly with --site NAME=HOST,HOST"));
       }
       return new TopologySurvey(topologies, sites, findings, prepared);
     }
@@ -107,11 +116,13 @@ public record TopologySurvey(
     for (SurveyedServer m : topology.members()) {
       findings.report(
           m,
-          "ERROR UNREACHABLE | the server was omitted because it cannot be inspected"
-              + " and has no replicas: %s | allow this account to connect and run mpp init"
-              + " again with --force; if the server no longer exists, run RESET SLAVE ALL"
-              + " (MySQL: RESET REPLICA ALL) on servers that still have it as their source",
-          m.problem);
+          Finding.error(
+              CheckId.UNREACHABLE,
+              "the server was omitted because it cannot be inspected and has no replicas: "
+                  + m.problem,
+              "allow this account to connect and run mpp init again with --force; if the"
+                  + " server no longer exists, run RESET SLAVE ALL (MySQL: RESET REPLICA ALL) on"
+                  + " servers that still have it as their source"));
     }
     return true;
   }
@@ -124,8 +135,10 @@ public record TopologySurvey(
       if (topologies.stream().flatMap(t -> t.members().stream()).noneMatch(site::contains)) {
         findings.report(
             List.of(),
-            "WARNING SITE | --site %s names none of the servers that were found | write the hosts as they are listed above",
-            site.name());
+            Finding.warning(
+                SITE,
+                "--site " + site.name() + " names none of the servers that were found",
+                "write the hosts as they are listed above"));
       }
     }
   }
@@ -168,7 +181,7 @@ public record TopologySurvey(
 
   /** Returns whether an operator must change something before MPP can manage the servers. */
   public boolean hasBlockers() {
-    return findings.hasLevel(Level.ERROR);
+    return findings.hasSeverity(Severity.ERROR);
   }
 
   /** Returns whether the servers form a Galera cluster. */

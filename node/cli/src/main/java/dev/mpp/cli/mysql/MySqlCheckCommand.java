@@ -5,6 +5,11 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.cli.init.FindingJson;
+import dev.mpp.cli.terminal.FindingText;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.config.ServiceConfig;
@@ -12,8 +17,6 @@ import dev.mpp.node.config.yaml.AddressSyntax;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.Identity;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.CheckFinding;
-import dev.mpp.node.mysql.sql.CheckFinding.Level;
 import dev.mpp.node.mysql.statements.GaleraStatusReader;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
@@ -41,23 +44,25 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "ERROR: MPP's guarantees do not hold. WARNING: may cause problems later."
-          + " UNSEEN: could not be checked; check manually.",
+          + " NOT_CHECKED: could not be checked; check manually.",
       "",
       "Examples:",
       "  mpp mysql check",
       "  mpp mysql check 10.1.0.1:3306 --admin root --admin-password-file /root/.mysql-root",
-      "  mpp mysql check --json | jq '.[].findings[] | select(.level == \"ERROR\")'",
+      "  mpp mysql check --json | jq '.[].findings[] | select(.severity == \"SEVERITY_ERROR\")'",
       "",
       "Exit status: 0 no errors, 1 errors found, 2 usage error, 3 server"
           + " unreachable or login refused.",
     })
 public final class MySqlCheckCommand extends DirectSqlCommand {
-  private static final CheckFinding UNVERIFIED_IDENTITY =
-      CheckFinding.of(
-          "WARNING IDENTITY | the server's identity is not verified, so MPP will"
-              + " refuse to send the password for full authentication, which MySQL requires"
-              + " after every restart | mpp mysql trust --all, or mysql.tls: verify-identity"
-              + " in mpp.yml");
+  private static final CheckId IDENTITY = new CheckId("IDENTITY");
+
+  private static final Finding UNVERIFIED_IDENTITY =
+      Finding.warning(
+          IDENTITY,
+          "the server's identity is not verified, so MPP will refuse to send the"
+              + " password for full authentication, which MySQL requires after every restart",
+          "mpp mysql trust --all, or mysql.tls: verify-identity in mpp.yml");
 
   @Parameters(
       arity = "0..*",
@@ -82,7 +87,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
       String version,
       Identity identity,
       GaleraStatus galera,
-      List<CheckFinding> findings,
+      List<Finding> findings,
       String problem) {}
 
   @Override
@@ -98,7 +103,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
     if (results.stream().anyMatch(result -> !result.problem().isEmpty())) {
       return CliFailure.UNREACHABLE;
     }
-    return results.stream().anyMatch(result -> countFindings(result, Level.ERROR) > 0)
+    return results.stream().anyMatch(result -> countFindings(result, Severity.ERROR) > 0)
         ? CliFailure.REFUSED
         : 0;
   }
@@ -107,7 +112,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
     try (ServerSession session =
         open(server.address(), administrator.credentialsOrMppAccount(server, terminal()))) {
       ServerCheck.Report report = ServerCheck.run(session, server.checkRequirements());
-      List<CheckFinding> findings = new ArrayList<>(report.findings());
+      List<Finding> findings = new ArrayList<>(report.findings());
       if (server.isIdentityUnverified()
           && (!session.isMariaDb() || !AddressSyntax.isLoopback(server.address().host()))) {
         findings.add(UNVERIFIED_IDENTITY);
@@ -140,9 +145,12 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
           result
               .findings()
               .add(
-                  CheckFinding.of(
-                      "ERROR GALERA | this server and %s are in different Galera clusters | list only the members of one cluster in a service",
-                      other.server().address()));
+                  Finding.error(
+                      CheckId.GALERA,
+                      "this server and "
+                          + other.server().address()
+                          + " are in different Galera clusters",
+                      "list only the members of one cluster in a service"));
         }
       }
       return;
@@ -158,8 +166,8 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
                 result.server().address(), identities, service.externalReplicas()));
   }
 
-  private static long countFindings(ServerResult result, Level level) {
-    return result.findings().stream().filter(f -> f.level() == level).count();
+  private static long countFindings(ServerResult result, Severity severity) {
+    return result.findings().stream().filter(f -> f.severity() == severity).count();
   }
 
   private void print(ServerResult result) {
@@ -172,17 +180,16 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
         result.server().address(),
         result.server().service().name(),
         result.version(),
-        pluralize(countFindings(result, Level.ERROR), "error"),
-        pluralize(countFindings(result, Level.WARNING), "warning"),
-        countFindings(result, Level.UNSEEN),
-        countFindings(result, Level.OK));
-    for (CheckFinding f :
-        result.findings().stream().sorted(Comparator.comparing(CheckFinding::level)).toList()) {
-      if (verbose || f.level() != Level.OK) {
-        printLine("  %-7s  %s  %s", f.level(), f.check(), f.description());
-        if (!f.remedy().isEmpty()) {
-          printLine("             -> %s", f.remedy());
-        }
+        pluralize(countFindings(result, Severity.ERROR), "error"),
+        pluralize(
+            countFindings(result, Severity.WARNING) + countFindings(result, Severity.NOTICE),
+            "warning"),
+        countFindings(result, Severity.NOT_CHECKED),
+        countFindings(result, Severity.PASSED));
+    for (Finding f :
+        result.findings().stream().sorted(Comparator.comparing(Finding::severity)).toList()) {
+      if (verbose || !f.hasPassed()) {
+        FindingText.toLines(f).forEach(line -> printLine("  %s", line));
       }
     }
   }
@@ -201,9 +208,8 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
       o.put("version", result.version());
       o.put("problem", result.problem());
       ArrayNode findings = o.putArray("findings");
-      for (CheckFinding f : result.findings()) {
-        ObjectNode findingJson = findings.addObject().put("level", f.level().externalName());
-        findingJson.put("check", f.check()).put("what", f.description()).put("remedy", f.remedy());
+      for (Finding f : result.findings()) {
+        FindingJson.write(f, findings.addObject());
       }
     }
     return array;

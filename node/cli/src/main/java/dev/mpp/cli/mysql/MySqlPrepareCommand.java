@@ -1,6 +1,7 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck;
@@ -9,7 +10,6 @@ import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerPreparation.OptionFileLine;
 import dev.mpp.node.mysql.check.ServerPreparation.Urgency;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
@@ -318,11 +318,8 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     try {
       List<String> names =
           ServerCheck.run(session, server.checkRequirements()).findings().stream()
-              .filter(
-                  f ->
-                      f.level() == CheckFinding.Level.ERROR
-                          || f.level() == CheckFinding.Level.WARNING)
-              .map(CheckFinding::check)
+              .filter(Finding::hasFailed)
+              .map(finding -> finding.check().name())
               .distinct()
               .toList();
       if (!names.isEmpty()) {

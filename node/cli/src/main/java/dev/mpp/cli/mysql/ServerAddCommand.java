@@ -16,6 +16,7 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.ServerReadiness;
+import dev.mpp.proto.v1.Severity;
 import dev.mpp.proto.v1.StatusReply;
 import java.io.IOException;
 import java.time.Duration;
@@ -386,7 +387,7 @@ public final class ServerAddCommand extends ReplicaCommand {
       return Optional.of("it has not been compared with the ACTIVE server yet");
     }
     return readiness.get().getFindingsList().stream()
-        .filter(finding -> view.isPromotable() && finding.getSeverity().equals("BREAKS"))
+        .filter(finding -> view.isPromotable() && finding.getSeverity() == Severity.SEVERITY_ERROR)
         .map(finding -> finding.getDescription() + " (mpp ready)")
         .findFirst();
   }

@@ -104,7 +104,7 @@ public final class CustomOperatorCommands {
 
     @Option(
         names = "--force",
-        description = "Proceed even if mpp ready reports a finding of severity BREAKS.")
+        description = "Proceed even if mpp ready reports a finding of severity ERROR.")
     private boolean force;
 
     @Option(names = "--cancel", description = "Cancel the running switchover.")

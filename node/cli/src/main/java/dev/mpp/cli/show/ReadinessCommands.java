@@ -4,9 +4,12 @@ import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.CliText;
+import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.cli.terminal.TextPage;
 import dev.mpp.core.text.ElapsedTime;
+import dev.mpp.proto.v1.CheckResult;
 import dev.mpp.proto.v1.FailoverRole;
+import dev.mpp.proto.v1.Finding;
 import dev.mpp.proto.v1.PlanFailoverReply;
 import dev.mpp.proto.v1.PlanFailoverRequest;
 import dev.mpp.proto.v1.PlanStep;
@@ -14,12 +17,12 @@ import dev.mpp.proto.v1.PromotionBlocker;
 import dev.mpp.proto.v1.PromotionBlockerKind;
 import dev.mpp.proto.v1.PromotionBlockersReply;
 import dev.mpp.proto.v1.PromotionBlockersRequest;
-import dev.mpp.proto.v1.ReadinessFinding;
 import dev.mpp.proto.v1.ReadinessReply;
 import dev.mpp.proto.v1.ReadinessRequest;
 import dev.mpp.proto.v1.ServerReadiness;
 import dev.mpp.proto.v1.ServerState;
 import dev.mpp.proto.v1.ServiceReadiness;
+import dev.mpp.proto.v1.Severity;
 import dev.mpp.proto.v1.SiteForecast;
 import dev.mpp.proto.v1.SiteReadiness;
 import java.util.ArrayList;
@@ -122,11 +125,11 @@ public final class ReadinessCommands {
           """
 
           Findings, by severity:
-            BREAKS   Promotion, replication, durability or the application would break.
-                     The service is DEGRADED, and a switchover requires --force.
-            SLOWS    The server has less capacity, or failover would take longer.
-            DIFFERS  Review whether the difference matters.
-            UNSEEN   Could not be compared; not counted as a difference.
+            ERROR        Promotion, replication, durability or the application would break.
+                         The service is DEGRADED, and a switchover requires --force.
+            WARNING      The server has less capacity, or failover would take longer.
+            NOTICE       Review whether the difference matters.
+            NOT_CHECKED  Could not be checked; not counted as a difference.
           Differences never block a failover. Blockers are listed under "could not take over".
 
           Exit status: 0 ready; 4 a failover would work, but a server differs or was not \
@@ -214,8 +217,8 @@ public final class ReadinessCommands {
     }
 
     /** Returns false for a finding that only reports that something could not be checked. */
-    private static boolean isCountedFinding(ReadinessFinding finding) {
-      return !finding.getSeverity().equals("UNSEEN");
+    private static boolean isCountedFinding(Finding finding) {
+      return finding.getResult() == CheckResult.CHECK_RESULT_FAILED;
     }
 
     private static void printServer(TextPage page, ServerReadiness s, boolean cluster) {
@@ -229,35 +232,42 @@ public final class ReadinessCommands {
         page.paragraph(6, s.getServer() + " SEEDING: will be checked when the copy is complete");
         return;
       }
-      List<ReadinessFinding> findings = s.getFindingsList();
+      List<Finding> findings = s.getFindingsList();
       boolean isStandby = s.getState() == ServerState.SERVER_STATE_STANDBY;
       String detail = isStandby || s.getMessage().isEmpty() ? "" : " (" + s.getMessage() + ")";
       String compared =
           !s.getCompared()
               ? ": not compared with the ACTIVE server yet"
               : (isStandby ? "" : ", as of the last successful poll")
-                  + (findings.stream().anyMatch(Ready::isCountedFinding)
-                      ? ":"
-                      : ": matches the ACTIVE server");
+                  + summarizeComparison(findings);
       page.paragraph(6, s.getServer() + " " + CliText.enumName(s.getState()) + detail + compared);
       printFindings(page, findings);
     }
 
-    private static void printFindings(TextPage page, List<ReadinessFinding> findings) {
+    private static String summarizeComparison(List<Finding> findings) {
+      if (findings.isEmpty()) {
+        return ": matches the ACTIVE server";
+      }
+      return findings.stream().anyMatch(Ready::isCountedFinding)
+          ? ":"
+          : ": no difference found, but some checks could not run:";
+    }
+
+    private static void printFindings(TextPage page, List<Finding> findings) {
       for (int i = 0; i < findings.size(); i++) {
-        ReadinessFinding finding = findings.get(i);
-        boolean breaks = finding.getSeverity().equals("BREAKS");
-        UnaryOperator<String> colour = breaks ? page.paint::bad : text -> text;
+        Finding finding = findings.get(i);
+        boolean error = finding.getSeverity() == Severity.SEVERITY_ERROR;
+        UnaryOperator<String> colour = error ? page.paint::bad : text -> text;
         page.labeledItem(
             8,
-            CliText.padRight(finding.getSeverity(), 7),
+            CliText.padRight(CliText.enumName(finding.getSeverity()), FindingText.SEVERITY_WIDTH),
             colour,
-            finding.getName() + "  " + finding.getDescription());
+            finding.getCheck() + "  " + finding.getDescription());
         boolean last =
             i + 1 == findings.size()
                 || !findings.get(i + 1).getRemedy().equals(finding.getRemedy());
         if (last && !finding.getRemedy().isEmpty()) { // Print a shared remedy only once.
-          page.paragraph(17, "-> " + finding.getRemedy());
+          page.paragraph(10 + FindingText.SEVERITY_WIDTH, "-> " + finding.getRemedy());
         }
       }
     }

@@ -265,7 +265,9 @@ final class DnsCommandsTest {
     }
     check(writeConfig("x:1"), "none")
         .assertExit(1)
-        .assertOutContains("ERROR  ns1.example.org 127.0.0.1:1 over TCP");
+        .assertOutContains(
+            "ERROR        NAME_SERVER  ns1.example.org 127.0.0.1:1 over TCP",
+            "NOT_CHECKED  DELEGATION");
   }
 
   @Test

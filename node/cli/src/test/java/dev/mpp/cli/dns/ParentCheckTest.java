@@ -3,6 +3,8 @@ package dev.mpp.cli.dns;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.checkpoints.dns.DnsClient;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.zone.AnswerTable;
@@ -28,7 +30,7 @@ class ParentCheckTest {
       ns 60 A 127.0.0.1
       """;
 
-  private static List<DnsCheck.CheckResult> check(String delegation) throws Exception {
+  private static List<Finding> check(String delegation) throws Exception {
     String parent =
         """
         $ORIGIN org.
@@ -61,8 +63,9 @@ class ParentCheckTest {
   void checksDelegationAndGlueInParentZone() throws Exception {
     assertEquals(
         List.of(
-            new DnsCheck.CheckResult(
-                true, "parent name server ns.other.test. has the correct delegation and glue")),
+            Finding.passed(
+                new CheckId("GLUE"),
+                "parent name server ns.other.test. has the correct delegation and glue")),
         check(
             """
             example 60 NS ns1.example
@@ -71,12 +74,12 @@ class ParentCheckTest {
             """));
     assertEquals(
         List.of(
-            new DnsCheck.CheckResult(
-                false,
+            Finding.error(
+                new CheckId("GLUE"),
                 "parent name server ns.other.test. delegates example.org. to"
                     + " [ns1.example.org.], not to [ns1.example.org., ns2.elsewhere.test.]; has"
-                    + " the addresses [192.0.2.9] for ns1.example.org, not 192.0.2.1; correct the"
-                    + " records there")),
+                    + " the addresses [192.0.2.9] for ns1.example.org, not 192.0.2.1",
+                "correct the records there")),
         check(
             """
             example 60 NS ns1.example

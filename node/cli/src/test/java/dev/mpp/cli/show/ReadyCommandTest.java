@@ -77,14 +77,30 @@ final class ReadyCommandTest extends CliTestBase {
     mpp("ready %s", SERVICE)
         .assertExit(4)
         .unwrapped()
-        .assertOutContains("BREAKS SQL_MODE sql_mode is ANSI, but");
-    mpp("ready --json").assertOutContains("\"name\" : \"SQL_MODE\"");
+        .assertOutContains("ERROR SQL_MODE sql_mode is ANSI, but");
+    mpp("ready --json").assertOutContains("\"check\" : \"SQL_MODE\"");
     mpp("status")
         .unwrapped()
         .assertOutContains("! 10.2.0.1:3306 differs from the ACTIVE server: sql_mode is");
     mpp("why-not %s site2", SERVICE)
         .unwrapped()
         .assertOutContains("After a takeover: 10.2.0.1:3306 differs");
+  }
+
+  @Test
+  void skippedComparisonIsNotReportedAsMatch() {
+    var complete = control.profiles;
+    control.profiles =
+        (site, service, server) ->
+            complete
+                .findProfile(site, service, server)
+                .map(profile -> profile.withSkippedCheck("accounts", "mpp mysql prepare"));
+    mpp("ready")
+        .assertExit(0)
+        .unwrapped()
+        .assertOutContains("NOT_CHECKED COMPARISON 10.2.0.1:3306: accounts not compared")
+        .assertOutOmits("matches the ACTIVE server");
+    mpp("ready --json").assertOutContains("CHECK_RESULT_NOT_CHECKED");
   }
 
   @Test

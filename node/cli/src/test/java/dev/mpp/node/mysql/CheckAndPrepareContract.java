@@ -117,7 +117,7 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     cli.prepare(db).assertOutContains("nothing to do");
     CliResult repaired = cli.check(db).assertExit(0);
     if (mariaDb) {
-      repaired.assertOutContains("UNSEEN   SYNC_BINLOG  was set to 1 at runtime");
+      repaired.assertOutContains("NOT_CHECKED  SYNC_BINLOG  was set to 1 at runtime");
     }
     assertUntouched(db, before);
   }
@@ -178,9 +178,19 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     String[] check = {"mysql", "check", db.name(), "--admin", "dba"};
     CliResult unprivilegedCheck =
         cli.runWithInput("\n", check).assertNeverPrints("there is no event");
-    assertFindings(unprivilegedCheck, "UNSEEN", "PROCEDURES");
+    assertFindings(unprivilegedCheck, "NOT_CHECKED", "PROCEDURES");
     // Findings visible to the account are still reported.
     assertFindings(unprivilegedCheck, "WARNING", "SOURCES");
+
+    // The server hides these rows without an error, so empty results must not count as passed.
+    db.executeLocally("REVOKE PROCESS ON *.* FROM dba@'%'");
+    try (Connection intruder = db.connectAsApp()) {
+      Rows.query(intruder, "SELECT GET_LOCK('mpp_lease', 10)");
+      assertFindings(cli.runWithInput("\n", check), "NOT_CHECKED", "LOCK");
+    }
+    if (!mariaDb) {
+      assertFindings(unprivilegedCheck, "NOT_CHECKED", "EVENTS");
+    }
 
     db.executeLocally("GRANT SELECT ON *.* TO dba@'%'");
     if (!mariaDb) {
@@ -295,6 +305,7 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
       String json =
           mpp.runAsRoot("mysql", "check", "--json")
               .assertExit(1)
+              .assertOutContains("CHECK_RESULT_FAILED", "CHECK_RESULT_PASSED", "SEVERITY_ERROR")
               .assertNeverPrints("\"SERVER_UUID\"")
               .out();
       assertEquals(2, json.lines().filter(l -> l.contains("\"SERVER_ID\"")).count(), json);

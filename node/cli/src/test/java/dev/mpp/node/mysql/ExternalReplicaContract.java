@@ -184,8 +184,8 @@ abstract class ExternalReplicaContract extends RealServerTestBase {
     for (CliResult checked :
         List.of(mpp.run("mysql", "check", warehouse.name()), mpp.check(warehouse))) {
       checked.assertOutContains(
-          byFlavor(": 1 error, 1 warning", ": 1 error, 0 warnings"), "ERROR    ACKNOWLEDGES");
-      assertEquals(mariaDb, checked.out().contains("WARNING  GTID_STRICT_MODE"));
+          byFlavor(": 1 error, 1 warning", ": 1 error, 0 warnings"), "ERROR        ACKNOWLEDGES");
+      assertEquals(mariaDb, checked.out().contains("WARNING      GTID_STRICT_MODE"));
     }
   }
 

@@ -13,18 +13,19 @@ class MariaDbCheckAndPrepareIT extends CheckAndPrepareContract {
   void assertOnlyUsualFindings(ServerProcess db, CliResult checked) throws SQLException {
     checked.assertOutContains(
         """
-        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 5 not checked, 20 passed
-          WARNING  INNODB_FLUSH_LOG_AT_TRX_COMMIT  is 1: a crash loses the latest acknowledged commits once my.cnf has init-rpl-role=SLAVE
-                     -> SET GLOBAL innodb_flush_log_at_trx_commit = 3, and innodb_flush_log_at_trx_commit=3 in my.cnf
+        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 6 not checked, 20 passed
+          WARNING      INNODB_FLUSH_LOG_AT_TRX_COMMIT  is 1: a crash loses the latest acknowledged commits once my.cnf has init-rpl-role=SLAVE
+                       -> SET GLOBAL innodb_flush_log_at_trx_commit = 3, and innodb_flush_log_at_trx_commit=3 in my.cnf
         """
             .formatted(db.name(), db.queryValue("SELECT VERSION()")));
     assertEquals(
         List.of(
-            "UNSEEN BYPASS",
-            "UNSEEN FENCE_ACCOUNT",
-            "UNSEEN INIT_RPL_ROLE",
-            "UNSEEN SKIP_SLAVE_START",
-            "UNSEEN TABLES",
+            "NOT_CHECKED BYPASS",
+            "NOT_CHECKED FENCE_ACCOUNT",
+            "NOT_CHECKED INIT_RPL_ROLE",
+            "NOT_CHECKED PROCEDURES",
+            "NOT_CHECKED SKIP_SLAVE_START",
+            "NOT_CHECKED TABLES",
             "WARNING INNODB_FLUSH_LOG_AT_TRX_COMMIT",
             "WARNING RPL_SEMI_SYNC_MASTER_WAIT_POINT",
             "WARNING RPL_SEMI_SYNC_SLAVE_KILL_CONN_TIMEOUT",

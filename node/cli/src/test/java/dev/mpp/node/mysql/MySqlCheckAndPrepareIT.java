@@ -25,10 +25,12 @@ class MySqlCheckAndPrepareIT extends CheckAndPrepareContract {
   void assertOnlyUsualFindings(ServerProcess db, CliResult checked) {
     assertEquals(
         List.of(
-            "UNSEEN BYPASS",
-            "UNSEEN FENCE_ACCOUNT",
-            "UNSEEN READ_ONLY_AT_BOOT",
-            "UNSEEN TABLES",
+            "NOT_CHECKED APPLIER_ACCOUNT",
+            "NOT_CHECKED BYPASS",
+            "NOT_CHECKED FENCE_ACCOUNT",
+            "NOT_CHECKED PROCEDURES",
+            "NOT_CHECKED READ_ONLY_AT_BOOT",
+            "NOT_CHECKED TABLES",
             "WARNING BINLOG_ROWS_QUERY_LOG_EVENTS",
             "WARNING SOURCE",
             "WARNING SOURCES"),

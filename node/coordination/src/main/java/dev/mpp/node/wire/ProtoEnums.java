@@ -1,5 +1,7 @@
 package dev.mpp.node.wire;
 
+import dev.mpp.core.check.CheckResult;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -129,6 +131,24 @@ final class ProtoEnums {
       case PROMOTION_FAILED -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_PROMOTION_FAILED;
       case SOURCE_UNREACHABLE -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_SOURCE_UNREACHABLE;
       case UNEXPECTED_ACK -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_UNEXPECTED_ACK;
+    };
+  }
+
+  static dev.mpp.proto.v1.Severity encodeSeverity(Severity value) {
+    return switch (value) {
+      case ERROR -> dev.mpp.proto.v1.Severity.SEVERITY_ERROR;
+      case WARNING -> dev.mpp.proto.v1.Severity.SEVERITY_WARNING;
+      case NOTICE -> dev.mpp.proto.v1.Severity.SEVERITY_NOTICE;
+      case NOT_CHECKED -> dev.mpp.proto.v1.Severity.SEVERITY_NOT_CHECKED;
+      case PASSED -> dev.mpp.proto.v1.Severity.SEVERITY_PASSED;
+    };
+  }
+
+  static dev.mpp.proto.v1.CheckResult encodeCheckResult(CheckResult value) {
+    return switch (value) {
+      case PASSED -> dev.mpp.proto.v1.CheckResult.CHECK_RESULT_PASSED;
+      case FAILED -> dev.mpp.proto.v1.CheckResult.CHECK_RESULT_FAILED;
+      case NOT_CHECKED -> dev.mpp.proto.v1.CheckResult.CHECK_RESULT_NOT_CHECKED;
     };
   }
 

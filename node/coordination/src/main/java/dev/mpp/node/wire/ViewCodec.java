@@ -1,5 +1,8 @@
 package dev.mpp.node.wire;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
@@ -38,7 +41,6 @@ import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.proto.v1.CommitOutcome;
@@ -53,7 +55,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Converts site views and server profiles to and from protobuf. GTID sets are sent as text, so an
@@ -75,6 +76,11 @@ public final class ViewCodec {
           ServerType.SECONDARY,
           dev.mpp.proto.v1.ServerType.SERVER_TYPE_UNSPECIFIED,
           ProtoEnums::encodeServerType);
+  private static final WireEnum<Severity, dev.mpp.proto.v1.Severity> SEVERITY =
+      new WireEnum<>(
+          Severity.NOTICE,
+          dev.mpp.proto.v1.Severity.SEVERITY_UNSPECIFIED,
+          ProtoEnums::encodeSeverity);
   private static final WireEnum<Reach, dev.mpp.proto.v1.Reach> REACH =
       new WireEnum<>(Reach.NONE, dev.mpp.proto.v1.Reach.REACH_UNSPECIFIED, ProtoEnums::encodeReach);
   private static final WireEnum<CheckpointClass, dev.mpp.proto.v1.CheckpointClass> CLASS =
@@ -649,26 +655,23 @@ public final class ViewCodec {
         profile.getFindingsList().stream().map(ViewCodec::decode).toList());
   }
 
-  public static dev.mpp.proto.v1.ReadinessFinding encode(ReadinessFinding finding) {
-    return dev.mpp.proto.v1.ReadinessFinding.newBuilder()
-        .setSeverity(finding.severity().externalName())
-        .setName(finding.name())
+  public static dev.mpp.proto.v1.Finding encode(Finding finding) {
+    return dev.mpp.proto.v1.Finding.newBuilder()
+        .setCheck(finding.check().name())
+        .setResult(ProtoEnums.encodeCheckResult(finding.result()))
+        .setSeverity(SEVERITY.encode(finding.severity()))
         .setDescription(finding.description())
         .setRemedy(finding.remedy())
         .build();
   }
 
-  /**
-   * Decodes a finding. An unknown severity from a newer version is mapped to a non-blocking one.
-   */
-  private static ReadinessFinding decode(dev.mpp.proto.v1.ReadinessFinding finding) {
-    ReadinessFinding.Severity severity =
-        Stream.of(ReadinessFinding.Severity.values())
-            .filter(known -> known.externalName().equals(finding.getSeverity()))
-            .findFirst()
-            .orElse(ReadinessFinding.Severity.DIFFERS);
-    return new ReadinessFinding(
-        severity, finding.getName(), finding.getDescription(), finding.getRemedy());
+  /** Decodes a finding. An unknown severity from a newer version neither blocks nor passes. */
+  private static Finding decode(dev.mpp.proto.v1.Finding finding) {
+    return new Finding(
+        SEVERITY.decode(finding.getSeverity()),
+        new CheckId(finding.getCheck()),
+        finding.getDescription(),
+        finding.getRemedy());
   }
 
   public static dev.mpp.proto.v1.HealthLevel encode(HealthLevel status) {

@@ -623,8 +623,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
                     && allSitesEligible
                     && standbysMatchActive
                     && failedPromotion.isEmpty()
-                    && readiness.activeFindings().stream()
-                        .noneMatch(f -> f.severity().isActualFinding()))
+                    && readiness.activeFindings().stream().noneMatch(f -> f.hasFailed()))
             .setSummary(
                 (plan.activeSite().isEmpty() ? "no site is ACTIVE: " : verdict) + explanation)
             .setActiveSite(siteNameOrEmpty(plan.activeSite()));

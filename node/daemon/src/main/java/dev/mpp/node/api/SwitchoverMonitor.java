@@ -2,6 +2,7 @@ package dev.mpp.node.api;
 
 import static dev.mpp.node.api.TargetResolver.refuseIf;
 
+import dev.mpp.core.check.CheckId;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverEntry;
@@ -16,7 +17,6 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.readiness.Readiness;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.node.api.control.NodeControl;
@@ -338,8 +338,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
         readiness.standbys().stream()
             .filter(isTarget)
             .flatMap(s -> s.findings().stream())
-            .filter(
-                d -> d.name().equals("VERSION") || d.name().equals(ReadinessFinding.REPLICATION))
+            .filter(d -> d.check().equals(CheckId.VERSION) || d.check().equals(CheckId.REPLICATION))
             .map(d -> "; " + d.description() + " (" + d.remedy() + ")")
             .distinct()
             .collect(Collectors.joining());

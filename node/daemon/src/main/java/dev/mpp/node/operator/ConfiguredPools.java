@@ -1,5 +1,7 @@
 package dev.mpp.node.operator;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -12,7 +14,6 @@ import dev.mpp.node.config.yaml.Durations;
 import dev.mpp.node.loop.ServerStatePersistence;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.store.OverrideRecord;
 import dev.mpp.node.store.ServerRecord;
 import dev.mpp.node.wire.ViewCodec;
@@ -34,16 +35,16 @@ record ConfiguredPools(MppConfig config) {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   /** The checks that must pass before a server can be adopted, promoted or fenced. */
-  private static final Set<String> REQUIRED_CHECKS =
+  private static final Set<CheckId> REQUIRED_CHECKS =
       Set.of(
-          "MANAGER",
-          "FENCE_ACCOUNT",
-          "DEAD_MAN",
-          "PREPARED",
-          "PROCEDURES",
-          "EVENT_SCHEDULER",
-          "LOG_BIN",
-          "GTID_MODE");
+          CheckId.MANAGER,
+          CheckId.FENCE_ACCOUNT,
+          CheckId.DEAD_MAN,
+          CheckId.PREPARED,
+          CheckId.PROCEDURES,
+          CheckId.EVENT_SCHEDULER,
+          CheckId.LOG_BIN,
+          CheckId.GTID_MODE);
 
   /**
    * Lists the pools of all sites, and the stored state of servers that are no longer in a local
@@ -197,10 +198,7 @@ record ConfiguredPools(MppConfig config) {
     try (ServerSession session =
         ServerSession.open(address, server.mppCredentials(), CONNECT_TIMEOUT)) {
       return ServerCheck.run(session, server.checkRequirements()).findings().stream()
-          .filter(
-              finding ->
-                  finding.level() == CheckFinding.Level.ERROR
-                      && REQUIRED_CHECKS.contains(finding.check()))
+          .filter(finding -> finding.isError() && REQUIRED_CHECKS.contains(finding.check()))
           .map(finding -> formatFinding(address, finding))
           .toList();
     } catch (IOException | UncheckedIOException e) {
@@ -209,7 +207,7 @@ record ConfiguredPools(MppConfig config) {
     }
   }
 
-  private static String formatFinding(ServerAddress address, CheckFinding finding) {
+  private static String formatFinding(ServerAddress address, Finding finding) {
     return "%s %s: %s%s"
         .formatted(
             address,

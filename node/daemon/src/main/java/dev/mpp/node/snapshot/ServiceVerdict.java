@@ -1,5 +1,6 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.LeaseEntry;
@@ -17,7 +18,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.readiness.Readiness;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.text.ElapsedTime;
 import java.util.ArrayList;
@@ -155,7 +155,7 @@ public record ServiceVerdict(
                 .withDetail("automatic failover starts once MPP has adopted the server");
         return readiness.blockers(s -> s.server().address().equals(writer.get())).stream()
             .map(Readiness.Blocker::finding)
-            .filter(finding -> finding.name().equals(ReadinessFinding.READ_ONLY_BYPASS))
+            .filter(finding -> finding.check().equals(CheckId.READ_ONLY_BYPASS))
             .findFirst()
             .map(
                 finding ->

@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -10,7 +12,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.Readiness;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -375,13 +376,13 @@ public final class ServerProfileCollector extends PeriodicWorker {
         || !LOGIN_REFUSALS.contains(cause.failure())) {
       return lastProfile;
     }
-    ReadinessFinding refusal =
-        ReadinessFinding.blocking(
-            ReadinessFinding.MPP_LOGIN,
+    Finding refusal =
+        Finding.error(
+            CheckId.MPP_LOGIN,
             "the server refuses new logins by MPP: " + cause.getMessage(),
             "mpp mysql check " + lastProfile.address() + " --admin USER");
-    Stream<ReadinessFinding> others =
-        lastProfile.findings().stream().filter(finding -> !finding.name().equals(refusal.name()));
+    Stream<Finding> others =
+        lastProfile.findings().stream().filter(finding -> !finding.check().equals(refusal.check()));
     return lastProfile.withFindings(Stream.concat(Stream.of(refusal), others).toList());
   }
 

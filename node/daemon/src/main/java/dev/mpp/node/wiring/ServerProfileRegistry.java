@@ -1,11 +1,12 @@
 package dev.mpp.node.wiring;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfileComparator;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -49,7 +50,7 @@ public final class ServerProfileRegistry implements StandbyReadiness.ProfileSour
       ServerProfile active,
       ServerProfile standby,
       Set<ReplicatedObject> omitted,
-      List<ReadinessFinding> result) {}
+      List<Finding> result) {}
 
   /**
    * Recently changed objects, with the monotonic nanoseconds from which they are compared again.
@@ -146,7 +147,7 @@ public final class ServerProfileRegistry implements StandbyReadiness.ProfileSour
   }
 
   @Override
-  public List<ReadinessFinding> compare(ServerProfile active, ServerProfile standby) {
+  public List<Finding> compare(ServerProfile active, ServerProfile standby) {
     Set<ReplicatedObject> omitted = Set.copyOf(settlingObjects(active.service()).keySet());
     Comparison last = comparisons.get(standby.address());
     if (last == null
@@ -177,10 +178,10 @@ public final class ServerProfileRegistry implements StandbyReadiness.ProfileSour
   }
 
   @Override
-  public boolean isIgnored(ServiceName service, String findingName) {
+  public boolean isIgnored(ServiceName service, CheckId check) {
     ServiceConfig config = node.settings().services().get(service);
     return config != null
-        && config.readiness().ignore().stream().anyMatch(findingName::equalsIgnoreCase);
+        && config.readiness().ignore().stream().map(CheckId::new).anyMatch(check::equals);
   }
 
   /** Drops the data of servers and services that a reload has removed. */

@@ -18,7 +18,8 @@ function collapseOverflow(key, limit, elements) {
 const SERVICE_DETAILS = [["Data", "dataLoss"], ["Action", "remedy"], ["Reason", "reason"], ["Runbook", "runbook"]];
 
 function renderFindings(findings, prefix = "") {
-  return findings.map(({description, remedy}) => h("li", {}, prefix + description, remedy ? muted(remedy) : null));
+  return findings.map(({result, description, remedy}) => h("li", {},
+    prefix + (result === "CHECK_RESULT_NOT_CHECKED" ? "not checked: " : "") + description, remedy ? muted(remedy) : null));
 }
 
 export function renderReadiness(reply) {

@@ -5,6 +5,8 @@ import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
@@ -21,7 +23,6 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Transactions;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.api.SnapshotFixtures;
@@ -424,8 +425,8 @@ class NotificationPlannerTest {
 
   @Test
   void reportsLastingReadinessFindingOnceAndThenItsResolution() {
-    ReadinessFinding finding =
-        ReadinessFinding.blocking("SYNC_BINLOG", "sync_binlog is 0", "SET GLOBAL sync_binlog = 1");
+    Finding finding =
+        Finding.error(new CheckId("SYNC_BINLOG"), "sync_binlog is 0", "SET GLOBAL sync_binlog = 1");
     inspections.put(
         B,
         new ServerProfile(

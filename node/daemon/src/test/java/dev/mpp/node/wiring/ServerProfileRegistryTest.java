@@ -2,9 +2,9 @@ package dev.mpp.node.wiring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.config.ConfigFixtures;
@@ -98,7 +98,7 @@ final class ServerProfileRegistryTest {
                 .standbys()
                 .stream()
                 .flatMap(standby -> standby.findings().stream())
-                .map(ReadinessFinding::description)
+                .map(Finding::description)
                 .toList();
     report.accept(SnapshotFixtures.SITE1_SECONDARY, Map.of());
     report.accept(SnapshotFixtures.SITE1_PRIMARY, Map.of("old", "tables=1"));

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ChannelOptions;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
@@ -60,7 +60,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     channel = new ChannelOptions(user, false, "", false, false);
   }
 
-  private List<ReadinessFinding> inspect() throws Exception {
+  private List<Finding> inspect() throws Exception {
     var requirements =
         new ServerCheck.Requirements(
             "mpp",
@@ -81,8 +81,8 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     }
   }
 
-  private List<ReadinessFinding> blockers() throws Exception {
-    return inspect().stream().filter(ReadinessFinding::isBlocking).toList();
+  private List<Finding> blockers() throws Exception {
+    return inspect().stream().filter(Finding::isError).toList();
   }
 
   private void assertBlocked(String... parts) throws Exception {
@@ -165,7 +165,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             .formatted(account, password));
     replicateAs("remote", password);
     assertEquals(List.of(), blockers());
-    assertContains(inspect().toString(), "UNSEEN", "cannot be fully tested from MPP's host");
+    assertContains(inspect().toString(), "NOT_CHECKED", "cannot be fully tested from MPP's host");
 
     String alter = "ALTER USER " + account;
     assertBlockedUntilUndone(

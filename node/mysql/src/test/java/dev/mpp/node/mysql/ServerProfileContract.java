@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.readiness.ReadinessFinding;
-import dev.mpp.core.readiness.ReadinessFinding.Severity;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfileComparator;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -25,19 +25,19 @@ abstract class ServerProfileContract extends RealServerTestBase {
     }
   }
 
-  private static List<ReadinessFinding> differences(ServerProcess active, ServerProcess other)
+  private static List<Finding> differences(ServerProcess active, ServerProcess other)
       throws Exception {
     return ServerProfileComparator.compare(readProfile(active), readProfile(other));
   }
 
   private static void assertFinding(
-      List<ReadinessFinding> findings, Severity severity, String name, String description) {
+      List<Finding> findings, Severity severity, String name, String description) {
     assertTrue(
         findings.stream()
             .anyMatch(
                 d ->
                     d.severity() == severity
-                        && d.name().equals(name)
+                        && d.check().name().equals(name)
                         && d.description().contains(description)),
         severity + " " + name + " " + description + " in " + findings);
   }
@@ -48,8 +48,7 @@ abstract class ServerProfileContract extends RealServerTestBase {
     ServerProcess other = startPrepared(2);
     active.executeLocally("SET GLOBAL read_only = 0");
     assertEquals(
-        List.of(),
-        differences(active, other).stream().filter(d -> d.severity().isActualFinding()).toList());
+        List.of(), differences(active, other).stream().filter(d -> d.hasFailed()).toList());
 
     active.executeLocally(
         "CREATE USER shop@'10.%' IDENTIFIED BY 'x'; GRANT SELECT ON app.* TO shop@'10.%'");
@@ -67,20 +66,20 @@ abstract class ServerProfileContract extends RealServerTestBase {
     other.executeLocally(
         "SET GLOBAL server_id = " + active.queryValue("SELECT @@global.server_id"));
 
-    List<ReadinessFinding> findings = differences(active, other);
-    assertFinding(findings, Severity.BREAKS, "ACCOUNT", "'shop'@'10.%' is missing on the standby");
-    assertFinding(findings, Severity.DIFFERS, "ACCOUNT", "'former'@'%' exists only on the standby");
-    assertFinding(findings, Severity.BREAKS, "GRANT", "'app'@'%' on app.*: privileges differ");
-    assertFinding(findings, Severity.BREAKS, "EVENT", "app.nightly is missing on the standby");
-    assertFinding(findings, Severity.BREAKS, "SCHEMA", "different tables on the standby");
-    assertFinding(findings, Severity.BREAKS, "ENGINE", "app.cart uses MEMORY");
-    assertFinding(findings, Severity.BREAKS, "SQL_MODE", "lacks");
-    assertFinding(findings, Severity.SLOWS, "MAX_CONNECTIONS", "is 40, but ");
-    assertFinding(findings, Severity.BREAKS, "MAX_ALLOWED_PACKET", "is 1 MiB, but ");
-    assertFinding(findings, Severity.BREAKS, "TIME_ZONE", "+05:00");
-    assertFinding(findings, Severity.BREAKS, "COLLATION_SERVER", "latin1_german1_ci");
+    List<Finding> findings = differences(active, other);
+    assertFinding(findings, Severity.ERROR, "ACCOUNT", "'shop'@'10.%' is missing on the standby");
+    assertFinding(findings, Severity.NOTICE, "ACCOUNT", "'former'@'%' exists only on the standby");
+    assertFinding(findings, Severity.ERROR, "GRANT", "'app'@'%' on app.*: privileges differ");
+    assertFinding(findings, Severity.ERROR, "EVENT", "app.nightly is missing on the standby");
+    assertFinding(findings, Severity.ERROR, "SCHEMA", "different tables on the standby");
+    assertFinding(findings, Severity.ERROR, "ENGINE", "app.cart uses MEMORY");
+    assertFinding(findings, Severity.ERROR, "SQL_MODE", "lacks");
+    assertFinding(findings, Severity.WARNING, "MAX_CONNECTIONS", "is 40, but ");
+    assertFinding(findings, Severity.ERROR, "MAX_ALLOWED_PACKET", "is 1 MiB, but ");
+    assertFinding(findings, Severity.ERROR, "TIME_ZONE", "+05:00");
+    assertFinding(findings, Severity.ERROR, "COLLATION_SERVER", "latin1_german1_ci");
     assertFinding(
-        findings, Severity.BREAKS, "SERVER_ID", "could not replicate from it after a failover");
+        findings, Severity.ERROR, "SERVER_ID", "could not replicate from it after a failover");
     assertFalse(findings.toString().contains("authentication_string"), findings.toString());
   }
 
@@ -89,13 +88,12 @@ abstract class ServerProfileContract extends RealServerTestBase {
     ServerProcess server = startPrepared(1);
     server.executeLocally("DROP PROCEDURE mpp.describe_server");
     ServerProfile profile = readProfile(server);
-    List<ReadinessFinding> findings = ServerProfileComparator.compare(profile, profile);
-    assertTrue(
-        findings.stream().noneMatch(d -> d.severity().isActualFinding()), findings.toString());
+    List<Finding> findings = ServerProfileComparator.compare(profile, profile);
+    assertTrue(findings.stream().noneMatch(d -> d.hasFailed()), findings.toString());
     assertFinding(
         findings,
-        Severity.UNSEEN,
-        "UNSEEN",
+        Severity.NOT_CHECKED,
+        "COMPARISON",
         "accounts, privileges, events and tables not compared");
   }
 }

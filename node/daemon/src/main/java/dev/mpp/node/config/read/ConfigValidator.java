@@ -1,12 +1,12 @@
 package dev.mpp.node.config.read;
 
+import dev.mpp.core.check.CheckId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.reachability.CheckpointSpec;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.config.CheckpointSpecResolver;
 import dev.mpp.node.config.CheckpointsConfig;
 import dev.mpp.node.config.ConfigKeys;
@@ -401,10 +401,11 @@ final class ConfigValidator {
     s.replication().ifPresent(this::checkChannelTls);
     boolean ignoresBypass =
         s.readiness().ignore().stream()
-            .anyMatch(ReadinessFinding.READ_ONLY_BYPASS::equalsIgnoreCase);
+            .map(CheckId::new)
+            .anyMatch(CheckId.READ_ONLY_BYPASS::equals);
     reportIf(ignoresBypass, block.block("readiness"), ConfigRule.IGNORE_BYPASS);
     boolean ignoresSeries =
-        s.readiness().ignore().stream().anyMatch(ReadinessFinding.SERVER_SERIES::equalsIgnoreCase);
+        s.readiness().ignore().stream().map(CheckId::new).anyMatch(CheckId.SERVER_SERIES::equals);
     reportIf(ignoresSeries, block.block("readiness"), ConfigRule.IGNORE_SERIES);
     validateBlockedAccounts(s);
     validatePools(s);

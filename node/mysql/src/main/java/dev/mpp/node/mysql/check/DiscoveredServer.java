@@ -1,9 +1,10 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.ChannelCertificates;
-import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
@@ -54,7 +55,9 @@ public record DiscoveredServer(
     boolean semiSync,
     Optional<String> cluster,
     GaleraStatus galera,
-    List<CheckFinding> deniedChecks) {
+    List<Finding> deniedChecks) {
+  private static final CheckId RECEIVERS = new CheckId("RECEIVERS");
+  private static final CheckId REPLICAS = new CheckId("REPLICAS");
 
   private static final String BINLOG_READERS_QUERY =
       "SELECT HOST AS host FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'";
@@ -124,9 +127,9 @@ public record DiscoveredServer(
     // MariaDB 11.4 requests TLS by default and falls back to an unencrypted connection.
     boolean tls = !mariaDb || server.offersTls();
     List<Source> sources = new ArrayList<>();
-    context.runCheck("SOURCE", () -> collectSources(context, tls, sources));
+    context.runCheck(CheckId.SOURCE, () -> collectSources(context, tls, sources));
     List<Replica> replicas = new ArrayList<>();
-    context.runCheck("REPLICAS", () -> collectReplicas(context, replicas));
+    context.runCheck(REPLICAS, () -> collectReplicas(context, replicas));
     Set<String> binlogReaderHosts = readBinlogReaderHosts(context);
     return new DiscoveredServer(
         server.version(),
@@ -217,10 +220,12 @@ public record DiscoveredServer(
    */
   private static Set<String> readBinlogReaderHosts(CheckContext context) throws SQLException {
     if (!Privileges.currentUserHasAny(context.connection(), "PROCESS")) {
-      context.addFinding(
-          "UNSEEN RECEIVERS | this account cannot list replication connections, so a"
-              + " replica without report_host may be missed | GRANT PROCESS ON *.* TO %s",
-          Privileges.currentAccount(context.connection()));
+      context.add(
+          Finding.notChecked(
+              RECEIVERS,
+              "this account cannot list replication connections, so a replica without"
+                  + " report_host may be missed",
+              "GRANT PROCESS ON *.* TO " + Privileges.currentAccount(context.connection())));
     }
     return Rows.queryColumn(context.connection(), BINLOG_READERS_QUERY).stream()
         .map(host -> host.replaceFirst(":[^:]*$", "").replaceAll("[\\[\\]]", ""))

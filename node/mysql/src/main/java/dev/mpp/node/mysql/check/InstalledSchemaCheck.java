@@ -1,7 +1,9 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.PollFailure;
-import dev.mpp.core.readiness.ReadinessFinding;
+import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -23,23 +25,29 @@ import java.util.TreeSet;
  * nothing after an interrupted run or a restored dump. One instance per server, confined to one
  * thread.
  */
-final class InstalledSchemaCheck {
+final class InstalledSchemaCheck implements Check {
   /** Digest of the last definitions that passed. Parsing the packaged SQL is the expensive part. */
   private String verifiedDigest = "";
 
+  @Override
+  public CheckId id() {
+    return CheckId.MPP_SCHEMA;
+  }
+
   /**
-   * Returns blocking findings if the {@code mpp} schema is missing, outdated or damaged. A newer
-   * schema is reported as unchecked.
+   * Reports errors if the {@code mpp} schema is missing, outdated or damaged. A newer schema is
+   * reported as not checked.
    */
-  List<ReadinessFinding> check(CheckContext context, ServerCheck.Requirements requirements)
-      throws SQLException {
+  @Override
+  public void run(CheckContext context, Requirements requirements) throws SQLException {
     int version = PrepareSql.compareInstalledVersion(context.connection());
     if (version > 0) {
-      return List.of(
-          ReadinessFinding.unchecked(
-              ReadinessFinding.MPP_SCHEMA,
+      context.add(
+          Finding.notChecked(
+              CheckId.MPP_SCHEMA,
               "a newer version of MPP installed the mpp schema, so this node cannot verify it",
               "finish the upgrade of the MPP nodes"));
+      return;
     }
     List<String> problems;
     try {
@@ -54,14 +62,13 @@ final class InstalledSchemaCheck {
       }
       problems = List.of(failure.getMessage());
     }
-    return problems.stream()
-        .map(
-            problem ->
-                ReadinessFinding.blocking(
-                    ReadinessFinding.MPP_SCHEMA,
-                    "the mpp schema is incomplete: " + problem,
-                    "mpp mysql prepare " + context.address()))
-        .toList();
+    for (String problem : problems) {
+      context.add(
+          Finding.error(
+              CheckId.MPP_SCHEMA,
+              "the mpp schema is incomplete: " + problem,
+              "mpp mysql prepare " + context.address()));
+    }
   }
 
   /**
@@ -73,7 +80,7 @@ final class InstalledSchemaCheck {
     List<List<Map<String, String>>> installed =
         Rows.query(context.connection(), "CALL mpp.describe_schema()");
     Privileges manager = Privileges.readGranted(context.connection(), "");
-    Map<String, String> event = new HashMap<>(SchemaObjectCheck.readDeadManEvent(context));
+    Map<String, String> event = new HashMap<>(SchemaObjects.readDeadManEvent(context));
     event.keySet().removeAll(Set.of("age", "since"));
     String digest = sha256Hex(List.of(installed, manager, event).toString());
     if (digest.equals(verifiedDigest)) {
@@ -83,7 +90,7 @@ final class InstalledSchemaCheck {
     PrepareSql sql = requirements.prepareSql(context.isMariaDb());
     Set<String> damaged = new TreeSet<>(sql.tableDefinitions().keySet());
     installed.get(1).forEach(row -> damaged.remove(Rows.text(row, "name")));
-    damaged.addAll(SchemaObjectCheck.findChangedProcedures(installed.get(0), sql));
+    damaged.addAll(SchemaObjects.findChangedProcedures(installed.get(0), sql));
     Privileges definer =
         Privileges.parse(
             installed.get(2).stream()
@@ -95,13 +102,13 @@ final class InstalledSchemaCheck {
 
     List<String> problems = new ArrayList<>();
     addUnlessEmpty(problems, "missing or changed: ", String.join(", ", damaged));
-    addUnlessEmpty(problems, "", SchemaObjectCheck.findEventProblem(event, sql));
+    addUnlessEmpty(problems, "", SchemaObjects.findEventProblem(event, sql));
     addUnlessEmpty(
         problems,
         requirements.managerUser() + " lacks ",
-        AccountCheck.missingPrivileges(manager, sql, requirements.managerUser()));
+        ServerAccounts.missingPrivileges(manager, sql, requirements.managerUser()));
     addUnlessEmpty(
-        problems, "mppfence lacks ", AccountCheck.missingPrivileges(definer, sql, "mppfence"));
+        problems, "mppfence lacks ", ServerAccounts.missingPrivileges(definer, sql, "mppfence"));
     verifiedDigest = problems.isEmpty() ? digest : "";
     return problems;
   }

@@ -1,6 +1,8 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.core.readiness.ReadinessFinding;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.SqlQuoting;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -23,7 +25,7 @@ import java.util.function.Predicate;
  * <p>An account counts if it has a TCP session, recently had several, or has write grants on an
  * application schema. One instance per server; thread-safe. See docs/concepts/readiness.md.
  */
-public final class ReadOnlyBypassCheck {
+public final class ReadOnlyBypassCheck implements Check {
   private static final String SESSIONS =
       """
     SELECT ID AS id, USER AS user, HOST AS host FROM information_schema.PROCESSLIST
@@ -50,13 +52,27 @@ public final class ReadOnlyBypassCheck {
   /** Sessions that were seen while their account had the privilege. They keep it after a REVOKE. */
   private final Map<ClientSession, AccountUse> privilegedSessions = new HashMap<>();
 
+  @Override
+  public CheckId id() {
+    return CheckId.READ_ONLY_BYPASS;
+  }
+
+  @Override
+  public void run(CheckContext context, Requirements requirements) throws SQLException {
+    if (context.isMariaDb()) {
+      ServerInspector.Inspection inspection = context.requireInspection();
+      check(context.connection(), inspection.expected().adminAccounts(), inspection.nowNanos())
+          .forEach(context::add);
+    }
+  }
+
   /**
-   * Returns one blocking finding for each such account.
+   * Returns one error for each such account.
    *
    * @param adminAccounts exempt accounts, as {@code user@host}
    * @param nowNanos monotonic time
    */
-  public synchronized List<ReadinessFinding> check(
+  public synchronized List<Finding> check(
       Connection connection, List<String> adminAccounts, long nowNanos) throws SQLException {
     // Sessions first: one that connects after a REVOKE must not be matched with the old privileges.
     List<ClientSession> sessions =
@@ -93,7 +109,7 @@ public final class ReadOnlyBypassCheck {
     }
     privilegedSessions.values().removeIf(use -> nowNanos - use.seenNanos() > HISTORY_NANOS);
 
-    List<ReadinessFinding> findings = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
     for (Map<String, String> row : privileged) {
       String account = nameOf(row);
       long recentSessions =
@@ -102,8 +118,8 @@ public final class ReadOnlyBypassCheck {
           || recentSessions >= REPEATED_SESSIONS
           || Rows.isOn(row, "has_data_grants")) {
         findings.add(
-            ReadinessFinding.blocking(
-                ReadinessFinding.READ_ONLY_BYPASS,
+            Finding.error(
+                CheckId.READ_ONLY_BYPASS,
                 "account %s is used like an application account and bypasses read_only, so a fence does not stop its writes"
                     .formatted(account),
                 "REVOKE READ_ONLY ADMIN ON *.* FROM %s; then reconnect its clients. If only administrators use it, add %s to readiness.admin-accounts"
@@ -112,8 +128,8 @@ public final class ReadOnlyBypassCheck {
     }
     for (String account : connected) {
       findings.add(
-          ReadinessFinding.blocking(
-              ReadinessFinding.READ_ONLY_BYPASS,
+          Finding.error(
+              CheckId.READ_ONLY_BYPASS,
               "sessions of %s from before its privilege was revoked still bypass read_only"
                   .formatted(account),
               "reconnect its clients, or run KILL USER "
@@ -130,7 +146,7 @@ public final class ReadOnlyBypassCheck {
       ClientSession session, List<Map<String, String>> accounts) {
     List<Map<String, String>> ofUser =
         accounts.stream().filter(row -> Rows.text(row, "user").equals(session.user())).toList();
-    return AccountCheck.findAccountFor(ofUser, session.host()).map(List::of).orElse(ofUser);
+    return ServerAccounts.findAccountFor(ofUser, session.host()).map(List::of).orElse(ofUser);
   }
 
   /** Returns the account as unquoted {@code user@host}. */

@@ -1,15 +1,17 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.readiness.ChannelOptions;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.KnownServers;
 import dev.mpp.node.mysql.account.PasswordSource;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.SqlQuoting;
@@ -35,7 +37,7 @@ import java.util.concurrent.TimeUnit;
  * also logs in, but only if its own address maps to the same account. One instance per server,
  * confined to one thread.
  */
-final class ReplicationLoginCheck {
+final class ReplicationLoginCheck implements Check {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   /** Refused logins can lock an account, so an unchanged login is repeated rarely. */
@@ -46,41 +48,45 @@ final class ReplicationLoginCheck {
   /** Test logins, keyed by everything that their outcome is known to depend on. */
   private final Map<List<Object>, Attempt> attempts = new HashMap<>();
 
-  void forgetSuccesses() {
-    attempts.values().removeIf(attempt -> attempt.refusal().isEmpty());
+  @Override
+  public CheckId id() {
+    return CheckId.REPLICATION;
   }
 
-  /**
-   * Checks whether each of the service's other servers could open a replication connection to this
-   * source, and returns the distinct findings.
-   */
-  List<ReadinessFinding> check(
-      ServerSession source, ServerInspector.Expectations expected, long nowNanos)
+  @Override
+  public void run(CheckContext context, Requirements requirements)
       throws SQLException, IOException {
+    ServerInspector.Inspection inspection = context.requireInspection();
+    ServerInspector.Expectations expected = inspection.expected();
+    long nowNanos = inspection.nowNanos();
+    if (inspection.repeatLogins()) {
+      attempts.values().removeIf(attempt -> attempt.refusal().isEmpty());
+    }
     attempts.values().removeIf(attempt -> nowNanos - attempt.atNanos() > RETRY_NANOS);
-    Set<ReadinessFinding> findings = new LinkedHashSet<>();
+    Set<Finding> findings = new LinkedHashSet<>();
     for (var replica : expected.replicas().entrySet()) {
-      ReplicaCheck check = new ReplicaCheck(source, expected, replica.getValue(), nowNanos);
+      ReplicaCheck check =
+          new ReplicaCheck(context.session(), expected, replica.getValue(), nowNanos);
       check.checkTransport().ifPresent(findings::add);
       check.checkAccount(replica.getKey().host()).ifPresent(findings::add);
     }
-    return List.copyOf(findings);
+    findings.forEach(context::add);
   }
 
   /** Returns a finding that a replication login would fail. Never empty. */
-  private static Optional<ReadinessFinding> blocked(String reason, String remedy) {
+  private static Optional<Finding> blocked(String reason, String remedy) {
     return Optional.of(
-        ReadinessFinding.blocking(
-            ReadinessFinding.REPLICATION,
+        Finding.error(
+            CheckId.REPLICATION,
             "a new replication connection to this server would fail: " + reason,
             remedy));
   }
 
   /** Returns a finding that the replication login could not be fully tested. Never empty. */
-  private static Optional<ReadinessFinding> unchecked(String reason) {
+  private static Optional<Finding> unchecked(String reason) {
     return Optional.of(
-        ReadinessFinding.unchecked(
-            ReadinessFinding.REPLICATION,
+        Finding.notChecked(
+            CheckId.REPLICATION,
             "the replication login cannot be fully tested from MPP's host: " + reason,
             "to test it, log in from the other database hosts"));
   }
@@ -117,7 +123,7 @@ final class ReplicationLoginCheck {
               + "=1 on every server's channel";
     }
 
-    Optional<ReadinessFinding> checkTransport() throws SQLException {
+    Optional<Finding> checkTransport() throws SQLException {
       boolean verifies = channel.verification() != ChannelOptions.Verification.NONE;
       // A MariaDB replica that verifies nothing falls back to an unencrypted connection.
       if (channel.tls() && !encrypted && (verifies || !source.isMariaDb())) {
@@ -133,7 +139,7 @@ final class ReplicationLoginCheck {
     }
 
     /** Only a path from mpp.yml is opened, never one that a server or another site reported. */
-    private Optional<ReadinessFinding> checkServerCertificate() {
+    private Optional<Finding> checkServerCertificate() {
       Optional<Path> caFile =
           expected
               .replication()
@@ -161,7 +167,7 @@ final class ReplicationLoginCheck {
      * Returns a finding if the replication account for this host is unusable or cannot be verified,
      * otherwise empty.
      */
-    Optional<ReadinessFinding> checkAccount(String replicaHost) throws SQLException {
+    Optional<Finding> checkAccount(String replicaHost) throws SQLException {
       Map<String, String> account = findAccount(replicaHost).orElse(null);
       if (account == null) {
         // Behind NAT, or with host names, mpp.yml does not tell where the replicas connect from.
@@ -214,8 +220,8 @@ final class ReplicationLoginCheck {
 
     /** A server on any loopback address connects from 127.0.0.1. */
     private Optional<Map<String, String>> findAccount(String host) {
-      return AccountCheck.findAccountFor(accounts, host.startsWith("127.") ? "127.0.0.1" : host)
-          .or(() -> AccountCheck.findAccountFor(accounts, host));
+      return ServerAccounts.findAccountFor(accounts, host.startsWith("127.") ? "127.0.0.1" : host)
+          .or(() -> ServerAccounts.findAccountFor(accounts, host));
     }
 
     /**
@@ -226,7 +232,7 @@ final class ReplicationLoginCheck {
      * @param name the quoted account name
      * @return empty if the password works, otherwise a blocking or unchecked finding
      */
-    private Optional<ReadinessFinding> checkConfiguredPassword(
+    private Optional<Finding> checkConfiguredPassword(
         Map<String, String> account, String name, Credentials login) throws SQLException {
       PasswordSource password = login.password();
       String remedy =
@@ -239,7 +245,7 @@ final class ReplicationLoginCheck {
       }
       String ownHost =
           Rows.queryValue(source.connection(), "SELECT SUBSTRING_INDEX(USER(), '@', -1)");
-      if (!AccountCheck.findAccountFor(accounts, ownHost).equals(Optional.of(account))) {
+      if (!ServerAccounts.findAccountFor(accounts, ownHost).equals(Optional.of(account))) {
         return unchecked(name + " does not apply to MPP's address");
       }
       if (Rows.isOn(account, "needs_certificate")
@@ -272,7 +278,7 @@ final class ReplicationLoginCheck {
     }
 
     /** MPP cannot read the password that a channel stores, but changing it requires a reconnect. */
-    private Optional<ReadinessFinding> checkStoredPassword(
+    private Optional<Finding> checkStoredPassword(
         Map<String, String> account, String name, String replicaHost) throws SQLException {
       String sql =
           "SELECT MIN(TIME) AS age FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER = ? AND (HOST LIKE ? OR HOST LIKE '127.%')";

@@ -1,8 +1,8 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.readiness.ChannelOptions;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
@@ -21,9 +21,8 @@ import java.util.Optional;
  * One instance per server, confined to one thread. See docs/concepts/readiness.md.
  */
 public final class ServerInspector {
-  private final InstalledSchemaCheck schema = new InstalledSchemaCheck();
-  private final ReadOnlyBypassCheck bypass = new ReadOnlyBypassCheck();
-  private final ReplicationLoginCheck logins = new ReplicationLoginCheck();
+  private final List<Check> checks = CheckRegistry.createChecks(CheckRegistry.Scope.READINESS);
+  private boolean repeatLogins;
 
   /**
    * What the server is checked against.
@@ -39,14 +38,22 @@ public final class ServerInspector {
       Map<ServerAddress, ChannelOptions> replicas,
       List<String> adminAccounts) {}
 
+  /**
+   * The input of one inspection.
+   *
+   * @param nowNanos monotonic time
+   * @param repeatLogins whether test logins that succeeded before must be repeated
+   */
+  record Inspection(Expectations expected, long nowNanos, boolean repeatLogins) {}
+
   /** Makes the next inspection repeat the test logins that succeeded before. */
   public void repeatLogins() {
-    logins.forgetSuccesses();
+    repeatLogins = true;
   }
 
   /**
    * Returns {@code traits} with the findings and the server's own channel options. A check that the
-   * server refuses is reported as unchecked. Blocks.
+   * server refuses is reported as not checked. Blocks.
    *
    * @param nowNanos monotonic time
    * @throws IOException if the connection fails
@@ -54,50 +61,14 @@ public final class ServerInspector {
   public ServerProfile inspect(
       ServerSession session, ServerProfile traits, Expectations expected, long nowNanos)
       throws IOException {
-    CheckContext context = new CheckContext(session);
-    List<ReadinessFinding> findings =
-        new ArrayList<>(
-            runCheck(
-                session,
-                ReadinessFinding.MPP_SCHEMA,
-                _ -> schema.check(context, expected.requirements())));
-    findings.addAll(
-        runCheck(
-            session,
-            ReadinessFinding.SERVER_SERIES,
-            c -> ServerSupportCheck.findBlockers(c, expected.requirements())));
-    if (session.isMariaDb()) {
-      findings.addAll(
-          runCheck(
-              session,
-              ReadinessFinding.READ_ONLY_BYPASS,
-              c -> bypass.check(c, expected.adminAccounts(), nowNanos)));
+    Inspection inspection = new Inspection(expected, nowNanos, repeatLogins);
+    List<Finding> findings = new ArrayList<>();
+    for (Check check : checks) {
+      findings.addAll(runCheck(check, session, inspection));
     }
-    findings.addAll(
-        runCheck(
-            session,
-            "SETTINGS",
-            _ -> new SettingCheck(context, expected.requirements()).findUnsafeSettings()));
-    findings.addAll(
-        runCheck(
-            session, ReadinessFinding.REPLICATION, _ -> logins.check(session, expected, nowNanos)));
+    repeatLogins = false;
 
     Optional<ReplicationChannel> channel = session.query(_ -> session.defaultChannel());
-    ChannelCertificates requiredCertificates =
-        expected
-            .replication()
-            .map(ReplicationAccount::certificates)
-            .orElse(ChannelCertificates.NONE);
-    if (channel
-        .filter(c -> c.isIoThreadStarted() && !c.hasCertificates(requiredCertificates))
-        .isPresent()) {
-      findings.add(
-          new ReadinessFinding(
-              ReadinessFinding.Severity.DIFFERS,
-              ReadinessFinding.REPLICATION_TLS,
-              "the running replication channel lacks the certificate options in mpp.yml",
-              "run STOP REPLICA IO_THREAD there; MPP restarts the channel with these options"));
-    }
     Map<String, String> options =
         effectiveOptions(channel, expected.replication())
             .map(ChannelOptions::toProfileSection)
@@ -130,22 +101,23 @@ public final class ServerInspector {
   }
 
   /**
-   * Runs a readiness check and returns its findings. An SQL error yields an unchecked finding under
-   * the given name, whereas a connection failure is thrown.
+   * Runs a readiness check and returns the findings that did not pass. An SQL error yields a
+   * NOT_CHECKED finding, whereas a connection failure is thrown.
    */
-  private static List<ReadinessFinding> runCheck(
-      ServerSession session, String name, ServerSession.Query<List<ReadinessFinding>> check)
+  private static List<Finding> runCheck(Check check, ServerSession session, Inspection inspection)
       throws IOException {
     try {
-      return check.run(session.connection());
+      CheckContext context = new CheckContext(session, Optional.of(inspection), new ArrayList<>());
+      check.run(context, inspection.expected().requirements());
+      return context.findings().stream().filter(finding -> !finding.hasPassed()).toList();
     } catch (SQLException e) {
       ServerCallException failure = ServerCallException.of(e);
       if (failure.kind() != ServerCallException.Kind.SQL) {
         throw session.wrapFailure(e);
       }
       return List.of(
-          ReadinessFinding.unchecked(
-              name,
+          Finding.notChecked(
+              check.id(),
               "this check could not run: " + failure.getMessage(),
               "mpp mysql check " + session.address() + " --admin USER"));
     }

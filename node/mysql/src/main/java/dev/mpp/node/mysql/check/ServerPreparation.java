@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.core.readiness.ReadinessFinding;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
-import dev.mpp.node.mysql.sql.CheckFinding;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
@@ -45,7 +45,7 @@ public final class ServerPreparation {
   private final ServerSession server;
   private final Connection connection;
   private final CheckContext context;
-  private final AccountCheck accounts;
+  private final ServerAccounts accounts;
   private final List<String> sessionSetup = new ArrayList<>();
   private final List<Step> objectSteps = new ArrayList<>();
   private final List<Step> settingSteps = new ArrayList<>();
@@ -89,7 +89,7 @@ public final class ServerPreparation {
     this.server = server;
     this.connection = server.connection();
     this.context = new CheckContext(server);
-    this.accounts = new AccountCheck(context, manager);
+    this.accounts = new ServerAccounts(context, manager);
   }
 
   /**
@@ -190,7 +190,7 @@ public final class ServerPreparation {
       throws SQLException {
     requireSupportedServer(requirements);
     List<String> existing = accounts.accountHosts(manager.user());
-    List<String> hosts = AccountCheck.desiredManagerHosts(existing, choices);
+    List<String> hosts = ServerAccounts.desiredManagerHosts(existing, choices);
     if (requirements.cluster()) {
       planClusterAccounts(manager, existing, hosts, managerLoginWorks, choices.narrow());
       return;
@@ -200,7 +200,7 @@ public final class ServerPreparation {
       // Keep the existing replication accounts and add one for each host that they do not match.
       Credentials account = login.get().account();
       List<String> replicaHosts =
-          AccountCheck.mergeHosts(
+          ServerAccounts.mergeHosts(
               accounts.accountHosts(account.user()), List.of(), login.get().hosts());
       login = Optional.of(new ReplicationLogin(account, replicaHosts));
     }
@@ -211,7 +211,7 @@ public final class ServerPreparation {
         requirements
             .prepareSql(mariaDb, masked, hosts, login.map(ReplicationLogin::masked))
             .statements();
-    SchemaObjectCheck objects = SchemaObjectCheck.of(context, requirements.prepareSql(mariaDb));
+    SchemaObjects objects = SchemaObjects.of(context, requirements.prepareSql(mariaDb));
     for (TableDefinitionCheck table : objects.mismatchedTables()) {
       table.repairStatements().forEach(this::addObjectStep);
       pendingDecision =
@@ -284,7 +284,7 @@ public final class ServerPreparation {
    * until MPP takes over.
    */
   private void planExternalReplica() throws SQLException {
-    if (!SchemaObjectCheck.readDeadManEvent(context).isEmpty()) {
+    if (!SchemaObjects.readDeadManEvent(context).isEmpty()) {
       addObjectStep("DROP EVENT IF EXISTS mpp.dead_man");
       addObjectStep("DROP TABLE IF EXISTS mpp.armed");
     }
@@ -293,7 +293,7 @@ public final class ServerPreparation {
 
   private static List<OptionFileLine> externalReplicaOptions(Connection connection)
       throws SQLException {
-    String line = ServerCheck.disableAcksOptionLine(connection);
+    String line = ExternalReplicaCheck.disableAcksOptionLine(connection);
     return line.isEmpty()
         ? List.of()
         : List.of(
@@ -306,7 +306,10 @@ public final class ServerPreparation {
   /** Returns whether the user has an account for any host. */
   public static boolean hasAccount(ServerSession administrator, String name) throws IOException {
     return administrator.query(
-        _ -> !new AccountCheck(new CheckContext(administrator), name).accountHosts(name).isEmpty());
+        _ ->
+            !new ServerAccounts(new CheckContext(administrator), name)
+                .accountHosts(name)
+                .isEmpty());
   }
 
   private void addObjectStep(String sql) {
@@ -318,7 +321,7 @@ public final class ServerPreparation {
       throws IOException {
     return administrator.query(
         connection ->
-            new AccountCheck(new CheckContext(administrator), name)
+            new ServerAccounts(new CheckContext(administrator), name)
                 .hasAccountForThisHost(name, administrator.isEncrypted()));
   }
 
@@ -331,7 +334,7 @@ public final class ServerPreparation {
               .formatted(cluster.get()));
     }
     if (requirements.cluster()) {
-      List<CheckFinding> errors = GaleraCheck.findErrors(context);
+      List<Finding> errors = GaleraCheck.findErrors(context);
       if (!errors.isEmpty()) {
         throw new SQLException(
             errors.getFirst().description()
@@ -344,7 +347,7 @@ public final class ServerPreparation {
       throw new SQLException(GaleraStatusReader.NEEDS_CLUSTER_LOGIC + ". Nothing was changed");
     }
 
-    List<ReadinessFinding> blockers = ServerSupportCheck.findBlockers(connection, requirements);
+    List<Finding> blockers = ServerSupportCheck.findBlockers(connection, requirements);
     if (!blockers.isEmpty()) {
       throw new SQLException(
           blockers.getFirst().description()
@@ -428,8 +431,8 @@ public final class ServerPreparation {
     if (!server.isMariaDb() && !Dialect.hasClonePlugin(connection)) {
       addObjectStep(INSTALL_CLONE_SQL);
     }
-    SettingCheck settings = new SettingCheck(context, requirements);
-    for (SettingCheck.Setting setting : settings.missingFromOptionFile()) {
+    ServerSettings settings = new ServerSettings(context, requirements);
+    for (ServerSettings.Setting setting : settings.missingFromOptionFile()) {
       if (!setting.isCorrect() && setting.dynamic()) {
         if (setting.name().equals("event_scheduler") && !startEvents && reportDormantEvents()) {
           continue;
@@ -461,17 +464,15 @@ public final class ServerPreparation {
             requirements.usage() == ServerCheck.ServerUsage.EXTERNAL_REPLICA
                 ? externalReplicaOptions(connection)
                 : poolMemberOptions(
-                    new SettingCheck(new CheckContext(server), requirements), requirements));
+                    new ServerSettings(new CheckContext(server), requirements), requirements));
   }
 
   private static List<OptionFileLine> poolMemberOptions(
-      SettingCheck settings, ServerCheck.Requirements requirements) {
+      ServerSettings settings, ServerCheck.Requirements requirements) {
     List<OptionFileLine> lines = new ArrayList<>();
-    for (SettingCheck.Setting setting : settings.missingFromOptionFile()) {
+    for (ServerSettings.Setting setting : settings.missingFromOptionFile()) {
       boolean unusable =
-          !setting.isCorrect()
-              && !setting.dynamic()
-              && setting.severity() == CheckFinding.Level.ERROR;
+          !setting.isCorrect() && !setting.dynamic() && setting.severity() == Severity.ERROR;
       lines.add(
           new OptionFileLine(
               unusable ? Urgency.RESTART_REQUIRED : Urgency.BEFORE_NEXT_RESTART,

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.readiness.EventState;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.node.mysql.sql.Privileges;
@@ -197,7 +198,7 @@ public final class ServerTraitsReader {
               ? "there are too many tables to inspect within 30 s"
               : "run mpp mysql prepare --all to create the procedure mpp.describe_server (%s)"
                   .formatted(e.getMessage());
-      traitsOf(Kind.UNSEEN).put("accounts, privileges, events and tables", reason);
+      traitsOf(Kind.NOT_COMPARED).put("accounts, privileges, events and tables", reason);
       return;
     }
     for (Kind kind : List.of(Kind.ACCOUNT, Kind.GRANT, Kind.EVENT, Kind.SCHEMA, Kind.ENGINE)) {
@@ -219,7 +220,7 @@ public final class ServerTraitsReader {
           kind.externalName().toLowerCase(Locale.ROOT)
               + "s, of which there are more than "
               + MAX_ROWS;
-      traitsOf(Kind.UNSEEN).put(description, "compare them manually if needed");
+      traitsOf(Kind.NOT_COMPARED).put(description, "compare them manually if needed");
     }
     removeExpectedAccountDifferences();
   }
@@ -233,11 +234,11 @@ public final class ServerTraitsReader {
       return value;
     }
     boolean asReplica = value.matches("(?s)state=(SLAVESIDE|REPLICA_SIDE)_DISABLED.*");
-    String state =
+    EventState state =
         asReplica
-            ? canSwitchEvents() ? ServerProfile.EVENT_STATE_BY_ROLE : "replica-side disabled"
-            : value.startsWith("state=ENABLED") ? "enabled" : "disabled";
-    return value.replaceFirst("state=[A-Z_]*", "state=" + state);
+            ? canSwitchEvents() ? EventState.ENABLED_ON_PROMOTION : EventState.REPLICA_SIDE_DISABLED
+            : value.startsWith("state=ENABLED") ? EventState.ENABLED : EventState.DISABLED;
+    return value.replaceFirst("state=[A-Z_]*", "state=" + state.externalName());
   }
 
   /**

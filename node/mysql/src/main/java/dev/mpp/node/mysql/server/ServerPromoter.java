@@ -1,8 +1,8 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.check.ReadOnlyBypassCheck;
@@ -696,8 +696,7 @@ final class ServerPromoter {
       return "the server is read-only";
     }
     if (initialAdoption && context.dialect().mariaDb()) {
-      List<ReadinessFinding> findings =
-          context.adminSession.call(deadlineNanos, this::findReadOnlyBypass);
+      List<Finding> findings = context.adminSession.call(deadlineNanos, this::findReadOnlyBypass);
       if (!findings.isEmpty()) {
         return findings.getFirst().description() + " -> " + findings.getFirst().remedy();
       }
@@ -728,7 +727,7 @@ final class ServerPromoter {
    * A server that is already armed is adopted anyway: a refusal would let its dead-man switch fence
    * it.
    */
-  private List<ReadinessFinding> findReadOnlyBypass(Connection connection) throws SQLException {
+  private List<Finding> findReadOnlyBypass(Connection connection) throws SQLException {
     boolean armed = !StoredProcedures.callForRow(connection, "SELECT 1 FROM mpp.armed").isEmpty();
     return armed
         ? List.of()

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.sql;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -10,27 +12,31 @@ import java.util.Optional;
  * log file positions. No setting makes MPP accept it (ADR 57).
  */
 public final class BinlogEngineCheck {
+  private static final CheckId BINLOG_STORAGE_ENGINE = new CheckId("BINLOG_STORAGE_ENGINE");
+
   private static final int ER_NOT_SUPPORTED_YET = 1235;
 
   private BinlogEngineCheck() {}
 
   /** Returns an error finding if {@code binlog_storage_engine} exists and is set. */
-  public static Optional<CheckFinding> findProblem(Connection connection) throws SQLException {
+  public static Optional<Finding> findProblem(Connection connection) throws SQLException {
     String engine =
         ServerError.UNKNOWN_VARIABLE.defaultOnError(
             "", () -> Rows.queryValue(connection, "SELECT @@global.binlog_storage_engine"));
     return engine.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            CheckFinding.of(
-                "ERROR BINLOG_STORAGE_ENGINE | binlog_storage_engine=%s is not supported, because the server would commit before a replica's ACK"
-                    + " | remove that option from my.cnf and restart the server",
-                engine));
+            Finding.error(
+                BINLOG_STORAGE_ENGINE,
+                "binlog_storage_engine="
+                    + engine
+                    + " is not supported, because the server would commit before a replica's ACK",
+                "remove that option from my.cnf and restart the server"));
   }
 
   /** Throws the finding of {@link #findProblem} with its remedy, if there is one. */
   public static void requireFileBasedBinlog(Connection connection) throws SQLException {
-    Optional<CheckFinding> problem = findProblem(connection);
+    Optional<Finding> problem = findProblem(connection);
     if (problem.isPresent()) {
       throw new SQLException(
           problem.get().description() + "; " + problem.get().remedy(),

@@ -2,7 +2,6 @@ package dev.mpp.node.mysql.sql;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,7 +27,7 @@ public final class InitSqlMonitor {
    * call sets the baseline, which is renewed daily.
    */
   public String describeChanges(Connection connection) throws SQLException {
-    Map<String, String> current = Rows.toVariableMap(Rows.queryRows(connection, VARIABLES_QUERY));
+    Map<String, String> current = readVariables(connection);
     Map<String, String> before = baseline;
     if (before == null) {
       baseline = current;
@@ -50,24 +49,8 @@ public final class InitSqlMonitor {
             + " who changed it; mpp mysql check explains the effect";
   }
 
-  /** Returns a warning for each of the variables that is set. */
-  public static List<CheckFinding> check(Connection connection) throws SQLException {
-    List<CheckFinding> findings = new ArrayList<>();
-    for (Map.Entry<String, String> variable :
-        Rows.toVariableMap(Rows.queryRows(connection, VARIABLES_QUERY)).entrySet()) {
-      String name = variable.getKey();
-      String effect =
-          name.equals("init_connect")
-              ? "it runs at the start of every unprivileged session"
-              : "it runs in the replication thread without privilege checks";
-      if (!variable.getValue().isEmpty()) {
-        findings.add(
-            CheckFinding.of(
-                "WARNING HIDDEN_SQL | %s is set: %s | verify that this is intended: SELECT"
-                    + " @@GLOBAL.%1$s",
-                name, effect));
-      }
-    }
-    return findings;
+  /** Returns the monitored variables by name. The value of an unset variable is empty. */
+  public static Map<String, String> readVariables(Connection connection) throws SQLException {
+    return Rows.toVariableMap(Rows.queryRows(connection, VARIABLES_QUERY));
   }
 }

@@ -25,6 +25,6 @@ class AccountCheckTest {
     "10.0.0.0/255.255.255.0, db1.paris.example.com, false",
   })
   void matchesHostAgainstAccountPattern(String hostPattern, String clientHost, boolean covers) {
-    assertEquals(covers, AccountCheck.matchesHost(hostPattern, clientHost));
+    assertEquals(covers, ServerAccounts.matchesHost(hostPattern, clientHost));
   }
 }

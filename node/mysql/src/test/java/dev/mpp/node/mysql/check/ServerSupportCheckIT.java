@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.readiness.ReadinessFinding;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.StandInVariable;
 import dev.mpp.node.mysql.sql.ServerCallException;
@@ -88,7 +87,7 @@ class ServerSupportCheckIT {
             ServerCheck.ServerUsage.CANDIDATE,
             List.of(allowed));
     return ServerSupportCheck.findBlockers(connection, requirements).stream()
-        .map(ReadinessFinding::name)
+        .map(finding -> finding.check().name())
         .toList();
   }
 }

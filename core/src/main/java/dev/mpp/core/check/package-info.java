@@ -1,0 +1,5 @@
+/** The result model shared by the server, readiness, DNS and certificate checks (ADR 35). */
+@NullMarked
+package dev.mpp.core.check;
+
+import org.jspecify.annotations.NullMarked;

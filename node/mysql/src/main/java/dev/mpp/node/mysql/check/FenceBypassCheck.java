@@ -1,0 +1,118 @@
+package dev.mpp.node.mysql.check;
+
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.core.text.PlainText;
+import dev.mpp.node.mysql.check.ServerCheck.Requirements;
+import dev.mpp.node.mysql.sql.Rows;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Reports accounts and definer procedures, other than MPP's, that can bypass a fence. */
+final class FenceBypassCheck implements Check {
+  private static final CheckId BYPASS = new CheckId("BYPASS");
+  private static final CheckId DEFINERS = new CheckId("DEFINERS");
+
+  /**
+   * Selects accounts and roles with READ ONLY ADMIN (bit 33 since 10.5), directly or through a
+   * role.
+   */
+  private static final String MARIADB_BYPASS_HOLDERS_CTE =
+      """
+      WITH RECURSIVE holder (User, Host) AS (
+        SELECT User, Host FROM mysql.global_priv WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
+          OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
+        UNION SELECT r.User, r.Host FROM mysql.roles_mapping r JOIN holder h ON r.Role = h.User AND h.Host = '')
+      """;
+
+  private static final String MYSQL_BYPASS_HOLDERS_CTE =
+      """
+      WITH RECURSIVE holder (User, Host) AS (
+        SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y'
+        UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
+        UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN holder ON FROM_USER = User AND FROM_HOST = Host)
+      """;
+
+  /**
+   * Only procedures are listed. Functions, triggers and views are refused together with the
+   * statement that uses them.
+   */
+  private static final String BYPASS_PROCEDURES_QUERY =
+      """
+      SELECT CONCAT(db, '.', name) FROM mysql.proc JOIN holder ON definer = CONCAT(User, '@', Host)
+      WHERE type IN ('PROCEDURE', 'PACKAGE BODY') AND security_type = 'DEFINER'
+        AND db NOT IN ('mpp', 'sys', 'mysql') ORDER BY 1\
+      """;
+
+  @Override
+  public CheckId id() {
+    return BYPASS;
+  }
+
+  @Override
+  public void run(CheckContext context, Requirements requirements) throws SQLException {
+    ServerAccounts accounts = new ServerAccounts(context, requirements.managerUser());
+    // MySQL's super_read_only also stops administrators, but they can turn it off.
+    List<String> bypassPrivileges =
+        context.isMariaDb()
+            ? List.of("READ ONLY ADMIN")
+            : List.of("SYSTEM VARIABLES ADMIN", "SUPER");
+    String consequence =
+        context.isMariaDb() ? "can write on a fenced server" : "can disable super_read_only";
+    if (!accounts.canListAccounts()) {
+      context.add(
+          Finding.notChecked(
+              BYPASS,
+              ("the list of accounts that have %s, and therefore %s, is not visible to the"
+                      + " manager account")
+                  .formatted(String.join(" or ", bypassPrivileges), consequence),
+              CheckContext.ADMIN_REMEDY));
+      return;
+    }
+    Set<String> bypassAccounts = new TreeSet<>();
+    String holders = context.isMariaDb() ? MARIADB_BYPASS_HOLDERS_CTE : MYSQL_BYPASS_HOLDERS_CTE;
+    String query =
+        """
+        SELECT CONCAT('''', User, '''@''', Host, '''') AS account, User AS user
+        FROM %s JOIN holder USING (User, Host)
+        WHERE NOT (%s) AND User NOT IN (?, 'mppfence') AND (Host <> '' OR User = 'PUBLIC')\
+        """
+            .formatted(accounts.accountTable, accounts.lockedExpression);
+    for (Map<String, String> row :
+        Rows.queryRows(context.connection(), holders + query, accounts.managerUser)) {
+      // These two accounts have the privileges on every MySQL server.
+      if (context.isMariaDb()
+          || !List.of("root", "mysql.session").contains(Rows.text(row, "user"))) {
+        bypassAccounts.add(Rows.text(row, "account"));
+      }
+    }
+    if (bypassAccounts.isEmpty()) {
+      context.add(
+          Finding.passed(BYPASS, "no other account has " + String.join(" or ", bypassPrivileges)));
+    } else {
+      context.add(
+          Finding.warning(
+              BYPASS,
+              "these accounts %s: %s".formatted(consequence, String.join(", ", bypassAccounts)),
+              "restrict the privilege to administrators: REVOKE "
+                  + String.join(", ", bypassPrivileges)
+                  + " ON *.* FROM … (affects new sessions only)"));
+    }
+    List<String> procedures =
+        context.isMariaDb()
+            ? Rows.queryColumn(context.connection(), holders + BYPASS_PROCEDURES_QUERY)
+            : List.of();
+    if (!procedures.isEmpty()) {
+      context.add(
+          Finding.warning(
+              DEFINERS,
+              "these procedures can write on a fenced server with their definers' privileges: "
+                  + PlainText.sanitizeLine(String.join(", ", procedures), 400),
+              "ALTER PROCEDURE … SQL SECURITY INVOKER, use a definer without READ ONLY"
+                  + " ADMIN, or list the calling accounts in fence.block-accounts"));
+    }
+  }
+}

@@ -149,8 +149,9 @@ final class SqliteDatabase implements AutoCloseable {
   }
 
   /**
-   * Runs the work atomically. Uses explicit BEGIN and COMMIT because the driver's transaction
-   * handling does not notice that SQLite rolls back on its own when the disk is full.
+   * Runs the work atomically, and rolls back if it throws anything. Uses explicit BEGIN and COMMIT
+   * because the driver's transaction handling does not notice that SQLite rolls back on its own
+   * when the disk is full.
    */
   <T> T inTransaction(TransactionBody<T> work) throws StoreException {
     execute("BEGIN IMMEDIATE");
@@ -158,7 +159,7 @@ final class SqliteDatabase implements AutoCloseable {
       T result = work.run();
       execute("COMMIT");
       return result;
-    } catch (StoreException e) {
+    } catch (StoreException | RuntimeException | Error e) {
       try {
         execute("ROLLBACK");
       } catch (StoreException rollbackFailure) {

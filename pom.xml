@@ -32,6 +32,8 @@
   <properties>
     <!-- Additional JVM options for the tests of one module. -->
     <test.options />
+    <!-- JaCoCo sets this property in the coverage profile. -->
+    <coverage.agent />
     <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <test.jvm>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</test.jvm>
@@ -334,7 +336,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${surefire.version}</version>
           <configuration>
-            <argLine>${test.jvm}</argLine>
+            <argLine>@{coverage.agent} ${test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <groups>${test.tags}</groups>
@@ -350,7 +352,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>${surefire.version}</version>
         <configuration>
-          <argLine>${test.jvm}</argLine>
+          <argLine>@{coverage.agent} ${test.jvm}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <runOrder>alphabetical</runOrder>
@@ -533,6 +535,36 @@
         <seeds.times>4</seeds.times>
         <integration.forks>2</integration.forks>
       </properties>
+    </profile>
+    <profile>
+      <!-- All modules append to one file, so that a report includes the tests of other modules. -->
+      <id>coverage</id>
+      <properties>
+        <jacoco.destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</jacoco.destFile>
+        <jacoco.dataFile>${jacoco.destFile}</jacoco.dataFile>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>coverage.agent</propertyName>
+                  <includes>
+                    <include>dev.mpp.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Used only by chaos-tests/bench/fuzz.sh. -->

@@ -1,6 +1,7 @@
+# shellcheck shell=bash
 # Sourced by ./mpp, which sets $home. `locked_build` rebuilds MPP if the sources have changed.
 
-target=$home/chaos-tests/target
+target=${home:?}/chaos-tests/target
 lab_target=$home/chaos-tests/lab/target
 stamp=$target/.mpp-built
 log=$target/.mpp-build.log
@@ -9,13 +10,13 @@ run=$target/run
 
 is_build_current() {
   [[ -f $stamp && -d $run/lab ]] || return 1
-  cd "$home"
+  cd "$home" || return
   [[ -z $(find pom.xml {.,node,chaos-tests}/*/{pom.xml,src} deploy/dist deploy/integrations/*[.-]* .mvn/wrapper -newer "$stamp" -type f \
     ! -path '*/src/test/*' -print -quit 2>/dev/null) ]]
 }
 
 progress() {
-  local line shown= downloads=0 step=0 steps=0 name= text bar
+  local line shown='' downloads=0 step=0 steps=0 name='' text bar
   while IFS= read -r line; do
     printf '%s\n' "$line" >>"$log"
     if [[ $line == *Building\ *\[*/*\]* && $line =~ Building\ (.*)\ [^\ ]+\ +\[([0-9]+)/([0-9]+)\] ]]; then
@@ -70,7 +71,7 @@ keep_build() {
 # A build consists of begin_build, Maven's `package` phase for deploy and chaos-tests/lab, and end_build.
 begin_build() {
   # Remove old jars, which would otherwise remain after a version change.
-  rm -rf "$lab_target/lib" "$lab_target"/mpp-lab-*.jar "$home/deploy/target/runtime"
+  rm -rf "${lab_target:?}/lib" "$lab_target"/mpp-lab-*.jar "$home/deploy/target/runtime"
   mkdir -p "$target"
   : >"$stamp.next" # A source file that changes during the build triggers another build.
 }
@@ -91,14 +92,15 @@ build() {
     return 0
   fi
   # Skip static analysis for the first build of an unmodified checkout, which has passed CI.
-  local attempt first=
+  local attempt first='' update=''
   [[ -e $stamp || -n $(git -C "$home" status --porcelain 2>/dev/null) ]] || first=-Dunchecked
   begin_build
   : >"$log"
   echo "building MPP (takes a minute or two; later runs reuse the build) …" >&2
   for attempt in 1 2 3; do
     # -U: Maven remembers for a day that a download failed.
-    "$home/mvnw" -B $([[ $attempt == 1 ]] || echo -U) -f "$home/pom.xml" -T 2 -pl deploy,chaos-tests/lab -am package $first \
+    ((attempt == 1)) || update=-U
+    "$home/mvnw" -B $update -f "$home/pom.xml" -T 2 -pl deploy,chaos-tests/lab -am package $first \
       -Dmaven.test.skip=true -Dspotless.check.skip=true </dev/null 2>&1 | progress && break
     if [[ $attempt != 3 ]] && grep -qE 'Could not transfer|Premature end|Checksum validation failed' "$log"; then
       echo "a download was interrupted; retrying …" >&2

@@ -30,7 +30,7 @@ link_runtime() {
   "$1/bin/java" -Xshare:dump -Xmx256m >/dev/null
   # jlink copies the build host's trust store, which may contain private CAs.
   rm -f "$1/lib/security/cacerts"
-  "$JAVA_HOME/bin/java" "$parts/TrustStore.java" "$1/lib/security/cacerts" "$public_cas"/*.crt
+  "$JAVA_HOME/bin/java" "${parts:?}/TrustStore.java" "$1/lib/security/cacerts" "$public_cas"/*.crt
 }
 
 # remove_foreign_native_libraries DIR: keeps only the libraries for Linux on x86-64 in the two largest jars.

@@ -6,6 +6,7 @@
 
 tool_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/mpp
 cached_mysql=$tool_cache/mysql-8.4
+apt_get_script=$(cd "${BASH_SOURCE[0]%/*}" && pwd)/apt-get-when-unlocked.sh
 system_packages=()
 # Services that Debian would enable with those packages. The tests start their own instances.
 unwanted_services=()
@@ -145,6 +146,7 @@ require_test_tools() {
   require_program pdns_server pdns-backend-sqlite3 pdns-backend-sqlite
   require_program prometheus prometheus golang-github-prometheus prometheus
   require_program sqlite3 sqlite3 sqlite
+  require_program shellcheck shellcheck ShellCheck
   require_publisher_targets
 }
 
@@ -191,14 +193,15 @@ install_haproxy_3() (
 
 # Prints the shell command that installs the missing system packages when root runs it.
 system_install_command() {
+  local apt_get=${apt_get_script@Q}
   if [[ $package_manager == dnf ]]; then
     echo "dnf install -y ${system_packages[*]}"
     return
   fi
   # An unreachable third-party repository fails the update, but need not stop the installation.
   # SYSTEMD_OFFLINE keeps Debian from starting five name servers that compete for port 53.
-  printf '%s' "apt-get -qq update; DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1" \
-    " apt-get -qq install -y --no-install-recommends --no-remove ${system_packages[*]}"
+  printf '%s' "$apt_get -qq update; DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1" \
+    " $apt_get -qq install -y --no-install-recommends --no-remove ${system_packages[*]}"
   if ((${#unwanted_services[@]} > 0)) && [[ -d /run/systemd/system ]]; then
     printf '%s' " && systemctl disable --now ${unwanted_services[*]}"
   fi

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sets JAVA_HOME to a JDK that is new enough for MPP. Sourced by ./mpp, ./mvnw and the distribution's bin/mpp. The
 # version is read from the JDK's `release` file, which avoids starting a JVM.
 
@@ -22,7 +23,7 @@ jdk_release() {
 # Searches JAVA_HOME, then PATH, then the usual installation directories. Among those directories, the oldest suitable
 # release is preferred, because MPP is tested with it.
 find_jdk() {
-  local dir best= best_release=999 on_path rejected=
+  local dir best='' best_release=999 on_path rejected=
   if [[ -n ${JAVA_HOME:-} ]]; then
     if jdk_release "$JAVA_HOME"; then
       ((REPLY >= mpp_java_release)) && return 0

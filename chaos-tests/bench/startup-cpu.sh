@@ -22,7 +22,7 @@ print_row() { printf '%-46s %10s %8s   %s\n' "$@"; }
 # median_cpu_millis COMMAND...: prints the median CPU time of nine runs.
 median_cpu_millis() {
   local i
-  for i in 1 2 3 4 5 6 7 8 9; do
+  for _ in 1 2 3 4 5 6 7 8 9; do
     { TIMEFORMAT='%U %S'; time "$@" >/dev/null 2>&1; } 2>&1 | awk '{ printf "%d\n", ($1 + $2) * 1000 }'
   done | sort -n | sed -n 5p
 }
@@ -85,5 +85,5 @@ print_row "" "now" "peer" "peer"
 print_row "mpp status, processor ms" "$(median_cpu_millis ./mpp status)" "$(median_cpu_millis "$JAVA_HOME/bin/java" -version)" "java -version"
 first=$(startup_cpu_millis)
 MPP_CACHE=$work/cache chaos-tests/target/run/lib/create-aot-cache.sh >&2
-print_row "node startup, CPU ms" "$(for i in 1 2 3; do startup_cpu_millis; done | sort -n | sed -n 2p)" "$first" \
+print_row "node startup, CPU ms" "$(for _ in 1 2 3; do startup_cpu_millis; done | sort -n | sed -n 2p)" "$first" \
   "the same without the AOT cache"

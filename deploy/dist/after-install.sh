@@ -28,6 +28,7 @@ activate_new_snapshot() {
 # Runs before the activation, so the previous snapshot remains for a process that is just starting.
 delete_unused_snapshots() {
   for snapshot in "$home"/snapshots/*; do
+    # shellcheck disable=SC3013 # dash and bash support -ef, and POSIX.1-2024 specifies it
     [ "$snapshot" -ef $home/current ] ||
       [ -n "$(find /proc/[0-9]*/fd -lname "$snapshot/*" -print -quit 2>/dev/null)" ] ||
       rm -rf "$snapshot"

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sourced by bin/mpp and bin/mpp-lab: the JVM options and environment that all commands share.
 
 flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow

@@ -9,7 +9,7 @@ init=
 boot() {
   local node
   mount --bind "$root" "$root"
-  cd "$root"
+  cd "$root" || exit
   mount -t proc proc proc
   mount -t sysfs -o ro sysfs sys
   mount -t cgroup2 cgroup2 sys/fs/cgroup
@@ -61,7 +61,7 @@ start_system() {
   (
     echo "$BASHPID" >"$cgroup/cgroup.procs"
     exec unshare --fork --kill-child --pid --mount --uts --ipc --net --cgroup bash -ec boot
-  ) >"$work/boot.log" 2>&1 &
+  ) >"${work:?}/boot.log" 2>&1 &
   until_true 10 pgrep -P $! || fail "The test system did not start:" "$(<"$work/boot.log")"
   init=$(pgrep -P $!)
   # Until systemd runs, commands would still see the host's file system.

@@ -28,6 +28,7 @@ while [[ ! -e /root/stop-writer ]]; do
     fi
     sleep 0.02
   done
+  # shellcheck disable=SC2154 # coproc sets db_PID
   kill "$db_PID" 2>/dev/null
   wait
   sleep 0.1

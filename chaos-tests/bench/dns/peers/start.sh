@@ -12,7 +12,8 @@ name=$1 workers=$2 cpus=$3
 here=$(cd "$(dirname "$0")" && pwd)
 work=${WORK:-$(mktemp -d)}; mkdir -p "$work"
 cp -r "$here/$name" "$work/"; cp "${ZONE:-$here/zone.db}" "$work/$name/gslb.test.zone"
-sed -i "s#@P@#$work#g; s/@W@/$workers/g; s/530\([1-5]\)/${PORTS:-530}\1/g" $(find "$work/$name" -name '*.conf' -o -name config)
+find "$work/$name" \( -name '*.conf' -o -name config \) \
+  -exec sed -i "s#@P@#$work#g; s/@W@/$workers/g; s/530\([1-5]\)/${PORTS:-530}\1/g" {} +
 chmod -R u+w "$work/$name"
 cd "$work/$name"
 pin="taskset -c $cpus"

@@ -2,7 +2,10 @@ package dev.mpp.core.cluster;
 
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.OverrideRegistry;
+import dev.mpp.core.event.RestartProgress;
+import dev.mpp.core.event.RunningService;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.SiteSettings;
@@ -24,9 +27,9 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.RoleRule;
-import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.network.SiteIsolation;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,10 +48,11 @@ import java.util.stream.Stream;
  * holds the service's lease. That site chooses all writers and lists them in its view, and the
  * other sites adopt that list.
  */
-public final class ClusterController {
+public final class ClusterController implements RunningService {
   private static final long EVALUATION_INTERVAL_NANOS = 250_000_000L;
 
   private final SiteId localSite;
+  private final SiteConditions conditions;
   private final LeaseClock lease;
   private final ClusterLease proposals;
   private final ClusterPool pool;
@@ -91,7 +95,9 @@ public final class ClusterController {
       PoolState restored,
       LeaseClock lease,
       OverrideRegistry overrides,
-      SiteMaintenanceRegistry maintenance) {
+      SiteMaintenanceRegistry maintenance,
+      SiteConditions conditions) {
+    this.conditions = conditions;
     this.settings = settings;
     this.service = service;
     this.lease = lease;
@@ -102,45 +108,86 @@ public final class ClusterController {
     isolation = new SiteIsolation(localSite, lease);
   }
 
+  @Override
   public SiteSettings.Service service() {
     return service;
   }
 
+  @Override
   public PoolState pool() {
     return pool.state();
   }
 
-  public LeaseClock lease() {
-    return lease;
+  @Override
+  public boolean canChangeServers() {
+    return false;
+  }
+
+  @Override
+  public boolean canHoldLease() {
+    return true;
+  }
+
+  @Override
+  public void start(StepContext step) {
+    for (ServerAddress server : service.pool().addresses()) {
+      step.emit(new SiteCommand.PollWithin(service.name(), server, 0));
+    }
   }
 
   /** Returns whether this process holds the lease and should renew it. */
+  @Override
   public boolean shouldRenewLease(long nowNanos) {
     return lease.holdsLease(nowNanos) && (galeraSeen || !started);
   }
 
   /** Returns the monotonic time at which {@link #evaluate} is due. */
+  @Override
   public long nextDeadlineNanos() {
     return nextDeadlineNanos;
   }
 
   /** Makes {@link #evaluate} due now. */
-  public void requestEvaluation() {
+  @Override
+  public void requestEvaluation(long nowNanos) {
     nextDeadlineNanos = LeaseClock.NEVER;
   }
 
-  public void applySettings(SiteSettings newSettings) {
+  @Override
+  public void applySettings(SiteSettings newSettings, long nowNanos) {
     settings = newSettings;
     service = newSettings.service(service.name());
     pool.applyConfig(service.pool());
   }
 
-  /** Keeps the lease, and so the writers, across a planned restart. Empty cancels the restart. */
-  public void setRestart(Optional<SiteEvent.OperatorRestart> request) {
-    proposals.setRestart(request);
+  @Override
+  public List<OperatorResult> findReloadObstacles(Optional<PoolConfig> newPool, long nowNanos) {
+    return List.of(); // Removing a member only changes the routing.
+  }
+
+  @Override
+  public void beginRestart(SiteEvent.OperatorRestart request, StepContext step) {
+    // With two instances, the other instance takes the lease over.
+    proposals.setRestart(Optional.of(request).filter(_ -> settings.instancePair().isEmpty()));
+  }
+
+  @Override
+  public void cancelRestart() {
+    proposals.setRestart(Optional.empty());
+  }
+
+  @Override
+  public RestartProgress restartProgress(long nowNanos) {
+    if (!lease.holdsLease(nowNanos)) {
+      return new RestartProgress.NoLease();
+    }
+    return lease.entry().settings().restart().isPresent()
+        ? new RestartProgress.LeaseKept()
+        : new RestartProgress.Pending();
   }
 
   /** Records the result of a poll and schedules the next poll. */
+  @Override
   public void onPollResult(SiteEvent.ServiceEvent event, StepContext step) {
     if (event instanceof SiteEvent.PollSucceeded poll) {
       galeraSeen |= poll.facts().galera().filter(GaleraStatus::isEnabled).isPresent();
@@ -156,13 +203,14 @@ public final class ClusterController {
       step.emit(
           new SiteCommand.PollWithin(service.name(), poll.server(), service.retryIntervalNanos()));
     }
-    requestEvaluation();
+    requestEvaluation(step.nowNanos());
   }
 
   /** Executes an operator command. After a dry run, discard the commands in {@code step}. */
+  @Override
   public List<OperatorResult> handleRequest(
       SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
-    requestEvaluation();
+    requestEvaluation(step.nowNanos());
     return new ClusterRequestHandler(pool, identity, isolation, this::activate)
         .handle(request, dryRun, lease.entry().epoch(), step);
   }
@@ -194,18 +242,17 @@ public final class ClusterController {
   /**
    * Chooses the writers or adopts the lease holder's choice, and proposes the lease commands that
    * are due.
-   *
-   * @param stopping whether the node is shutting down
-   * @param disconnected whether this site has lost MPP's quorum
    */
-  public void evaluate(
-      boolean stopping, boolean disconnected, ReachAssessment reach, StepContext step) {
+  @Override
+  public void evaluate(StepContext step) {
     long nowNanos = step.nowNanos();
+    boolean stopping = conditions.stepDownReason().isPresent();
     nextDeadlineNanos = nowNanos + EVALUATION_INTERVAL_NANOS;
     holding = galeraSeen && lease.canActAsHolder(nowNanos);
-    isolation.update(reach, service, nowNanos);
+    isolation.update(conditions.reach(this), service, nowNanos);
     observeCluster(step);
-    updateBlockers(stopping && !(holding && proposals.isRestarting()), disconnected);
+    updateBlockers(
+        stopping && !(holding && proposals.isRestarting()), conditions.isDisconnected(nowNanos));
     if (holding) {
       proposals.reconcileRestartGrace(step);
     }
@@ -229,7 +276,7 @@ public final class ClusterController {
     for (SiteId site : service.pools().keySet()) {
       step.reachablePeer(site)
           .flatMap(peer -> peer.pool(service.name()))
-          .filter(PoolView::isCluster)
+          .filter(view -> view.cluster().isPresent())
           .ifPresent(view -> peerPools.put(site, view));
     }
     peerPools.forEach(
@@ -413,7 +460,7 @@ public final class ClusterController {
       return current.stream().filter(writable::contains).limit(writerLimits().max()).toList();
     }
     List<WriterSelector.Candidate> candidates =
-        new ArrayList<>(candidatesAt(localSite, view(Map.of())));
+        new ArrayList<>(candidatesAt(localSite, buildView(Map.of())));
     peerPools.forEach((site, view) -> candidates.addAll(candidatesAt(site, view)));
     return WriterSelector.select(candidates, current, homeSite, writerLimits());
   }
@@ -436,8 +483,12 @@ public final class ClusterController {
         .toList();
   }
 
-  /** Describes this site's role in one sentence. */
-  public String summary() {
+  @Override
+  public String summary(long nowNanos) {
+    return describeRole();
+  }
+
+  private String describeRole() {
     if (!blockers.isEmpty()) {
       return blockers.getFirst().description();
     }
@@ -447,8 +498,12 @@ public final class ClusterController {
         : "a Galera member at this site can take over";
   }
 
-  /** Builds the pool's view for peers and operators. */
-  public PoolView view(Map<ServerAddress, Long> skippedPolls) {
+  @Override
+  public PoolView view(long nowNanos, Map<ServerAddress, Long> skippedPolls) {
+    return buildView(skippedPolls);
+  }
+
+  private PoolView buildView(Map<ServerAddress, Long> skippedPolls) {
     List<PromotionBlocker> shown = new ArrayList<>(blockers);
     lease
         .entry()
@@ -466,7 +521,7 @@ public final class ClusterController {
             service.pool().name(),
             poolFailed ? HealthLevel.FAIL : HealthLevel.OK,
             started && blockers.isEmpty(),
-            summary(),
+            describeRole(),
             Optional.empty(),
             -1,
             pool.views(skippedPolls),

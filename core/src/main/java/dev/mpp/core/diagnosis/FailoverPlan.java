@@ -12,6 +12,7 @@ import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.QuorumConnectivity;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -288,10 +289,9 @@ public record FailoverPlan(
           .flatMap(view -> view.pool(settings.service()));
     }
 
-    private boolean isCluster() {
-      return settings.dataSites().stream()
-          .flatMap(site -> pool(site).stream())
-          .anyMatch(PoolView::isCluster);
+    private ServiceKind serviceKind() {
+      return ServiceKind.fromReports(
+          settings.dataSites().stream().flatMap(site -> pool(site).stream()).map(PoolView::kind));
     }
 
     private List<SiteId> rankEligibleSites() {
@@ -502,7 +502,7 @@ public record FailoverPlan(
       String applyNote =
           unapplied > 0 ? "; meanwhile " + unapplied + " received transactions are applied" : "";
       String fenceNote = "fencing the old site's servers takes at most 500 ms";
-      if (!isCluster()) {
+      if (serviceKind().usesFencing()) {
         steps.add(new Step("promotion", REMOTE_FENCE_NANOS, fenceNote + applyNote));
       }
       settings
@@ -554,7 +554,7 @@ public record FailoverPlan(
         case NO_ELIGIBLE_SITE -> "No failover: none of the remaining sites is eligible.";
         case NO_QUORUM ->
             survivingActiveSite
-                    .filter(_ -> !isCluster())
+                    .filter(_ -> serviceKind().usesFencing())
                     .map(s -> s + " fences itself when its lease expires. ")
                     .orElse("")
                 + ("No site can acquire the lease: %d of %d voters remain connected, and quorum"
@@ -599,10 +599,14 @@ public record FailoverPlan(
     }
 
     private String describeDataLoss(SiteId nextActiveSite, OptionalLong missingTransactions) {
-      if (isCluster()) {
-        return "Galera sends each commit to all members of the Primary component";
-      }
+      return switch (serviceKind()) {
+        case FAILOVER -> describeReplicationLoss(nextActiveSite, missingTransactions);
+        case CLUSTER -> "Galera sends each commit to all members of the Primary component";
+      };
+    }
 
+    private String describeReplicationLoss(
+        SiteId nextActiveSite, OptionalLong missingTransactions) {
       String lagText =
           missingTransactions.isEmpty()
               ? "its replication lag is unknown"
@@ -663,23 +667,28 @@ public record FailoverPlan(
                     + " see different connectivity.")
                 .formatted(known.localSite()));
       }
-      if (isCluster()) {
-        notes.add(
-            "Commits also wait until Galera has evicted the lost members (evs.suspect_timeout). This plan assumes that garbd, if used, survives.");
-        return notes;
-      }
+      Optional<String> lostSiteNote =
+          switch (serviceKind()) {
+            case FAILOVER -> describeSelfFencing();
+            case CLUSTER ->
+                Optional.of(
+                    "Commits also wait until Galera has evicted the lost members (evs.suspect_timeout). This plan assumes that garbd, if used, survives.");
+          };
+      lostSiteNote.ifPresent(notes::add);
+      return notes;
+    }
+
+    private Optional<String> describeSelfFencing() {
       String lostSiteNote =
           "This plan assumes that all of %s is down or unreachable. If MPP is still"
               + " running there, it fences its server %s before the lease expires.";
-      known
+      return known
           .activeSite()
           .filter(lostSites::contains)
-          .ifPresent(
+          .map(
               s ->
-                  notes.add(
-                      lostSiteNote.formatted(
-                          s, formatNanosAsSeconds(settings.timing().fenceBudgetNanos()))));
-      return notes;
+                  lostSiteNote.formatted(
+                      s, formatNanosAsSeconds(settings.timing().fenceBudgetNanos())));
     }
   }
 }

@@ -3,10 +3,10 @@ package dev.mpp.core.event;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
-import dev.mpp.core.pool.RoleRule;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -234,12 +234,8 @@ public record SiteSettings(
               || (rpoZero && (pools.size() == 1 ? pool.servers().size() > 1 : managedReplication)));
     }
 
-    /**
-     * Returns whether the service is a Galera cluster, for which MPP only routes clients and never
-     * changes a server.
-     */
-    public boolean isCluster() {
-      return pool.roles() instanceof RoleRule.Cluster;
+    public ServiceKind kind() {
+      return pool.roles().kind();
     }
 
     /** Returns whether the service has more than two servers across all sites. */

@@ -2,7 +2,9 @@ package dev.mpp.core.instance;
 
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.ServiceHandler;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
@@ -12,6 +14,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -20,7 +23,9 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.PersistentServerStates;
 import java.util.HashMap;
@@ -35,13 +40,14 @@ import org.jspecify.annotations.Nullable;
  * A passive instance's copy of one service's pool: the server states that the acting instance
  * reports, plus this instance's own polls. It makes no decisions. Event-loop thread only.
  */
-public final class PassivePool {
+public final class PassivePool implements ServiceHandler {
   private record LocalPoll(
       @Nullable ServerFacts facts, long atNanos, long wallMillis, int failures) {}
 
   /** The acting instance sends its state twice a second. */
   private static final long MAX_MIRROR_AGE_NANOS = 2_000_000_000L;
 
+  private final SiteConditions conditions;
   private SiteSettings.Service service;
   private final Map<ServerAddress, LocalPoll> polls = new HashMap<>();
 
@@ -53,12 +59,14 @@ public final class PassivePool {
   /** Whether the site has promoted a server since {@link #mirroredView} was received. */
   private boolean outdated;
 
-  public PassivePool(SiteSettings.Service service, PoolState restored) {
+  public PassivePool(SiteSettings.Service service, PoolState restored, SiteConditions conditions) {
+    this.conditions = conditions;
     this.service = service;
     this.pool = restored;
     this.persistentStates = new PersistentServerStates(service.name());
   }
 
+  @Override
   public PoolState pool() {
     return pool;
   }
@@ -146,6 +154,7 @@ public final class PassivePool {
   }
 
   /** Records a poll and schedules the next one. Other events are ignored. */
+  @Override
   public void onPollResult(SiteEvent.ServiceEvent poll, StepContext step) {
     if (poll instanceof SiteEvent.PollSucceeded success) {
       recordPoll(
@@ -373,23 +382,34 @@ public final class PassivePool {
                         && polledFacts.isReadOnly() != server.address().equals(address));
   }
 
+  @Override
   public SiteSettings.Service service() {
     return service;
   }
 
-  public void applySettings(SiteSettings.Service next) {
-    service = next;
-    pool = pool.withConfig(next.pool());
+  @Override
+  public List<OperatorResult> findReloadObstacles(Optional<PoolConfig> newPool, long nowNanos) {
+    return service.kind().usesFencing()
+        ? PoolReloadValidator.findObstacles(pool, newPool)
+        : List.of();
   }
 
-  /**
-   * Builds the pool's view from the mirrored state and the local polls.
-   *
-   * @param localHealth the pool health according to this instance's checkpoints
-   * @param reason the status sentence to show
-   */
-  public PoolView view(
-      PoolHealth localHealth, String reason, Map<ServerAddress, Long> skippedPolls) {
+  @Override
+  public void applySettings(SiteSettings newSettings, long nowNanos) {
+    service = newSettings.service(service.name());
+    pool = pool.withConfig(service.pool());
+  }
+
+  @Override
+  public String summary(long nowNanos) {
+    return conditions.describePassiveRole(nowNanos);
+  }
+
+  /** Builds the pool's view from the mirrored state and the local polls. */
+  @Override
+  public PoolView view(long nowNanos, Map<ServerAddress, Long> skippedPolls) {
+    PoolHealth localHealth = conditions.poolHealth(this, conditions.isDisconnected(nowNanos));
+    String reason = summary(nowNanos) + (localHealth.ok() ? "" : "; " + localHealth.reason());
     PoolView source = mirroredView;
     List<ServerView> servers =
         pool.servers().stream().map(server -> serverView(server, skippedPolls)).toList();
@@ -413,7 +433,10 @@ public final class PassivePool {
         .withCluster(
             source != null
                 ? source.cluster()
-                : Optional.of(ClusterView.UNKNOWN).filter(_ -> service.isCluster()));
+                : switch (service.kind()) {
+                  case FAILOVER -> Optional.empty();
+                  case CLUSTER -> Optional.of(ClusterView.UNKNOWN);
+                });
   }
 
   private ServerView serverView(PoolState.Server server, Map<ServerAddress, Long> skippedPolls) {

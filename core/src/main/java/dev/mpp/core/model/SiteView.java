@@ -267,8 +267,9 @@ public record SiteView(
           newCluster);
     }
 
-    public boolean isCluster() {
-      return cluster.isPresent();
+    /** Returns the kind of the service according to the reporting site. */
+    public ServiceKind kind() {
+      return cluster.isPresent() ? ServiceKind.CLUSTER : ServiceKind.FAILOVER;
     }
 
     /** Whether the site reports an alert of that kind. */

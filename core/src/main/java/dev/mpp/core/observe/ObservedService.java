@@ -5,6 +5,8 @@ import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.RunningService;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteRanking;
 import dev.mpp.core.event.SiteRanking.Candidate;
@@ -29,6 +31,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.pool.PollResult;
+import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolState.LastPoll;
 import dev.mpp.core.service.consistency.FirstActiveSelector;
@@ -38,6 +41,7 @@ import dev.mpp.core.service.eligibility.BlockerCollector;
 import dev.mpp.core.service.eligibility.PromotionCandidates.Drawbacks;
 import dev.mpp.core.service.health.ReplicaHealthEvaluator;
 import dev.mpp.core.service.health.ServerWarnings;
+import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
@@ -68,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Deterministic; event-loop thread only.
  */
-public final class ObservedService {
+public final class ObservedService implements RunningService {
   /** Views of other sites arrive at most this often. */
   private static final long EVALUATION_INTERVAL_NANOS = 250_000_000L;
 
@@ -82,6 +86,7 @@ public final class ObservedService {
   private SiteSettings siteSettings;
   private SiteSettings.Service service;
   private final LeaseClock lease;
+  private final SiteConditions conditions;
   private final PersistentServerStates persistentStates;
   private final Map<ServerAddress, LocalServerState> localServers = new LinkedHashMap<>();
   private PoolState pool;
@@ -113,7 +118,9 @@ public final class ObservedService {
       SiteSettings.Service service,
       PoolState restored,
       LeaseClock lease,
-      PersistentServerStates persistentStates) {
+      PersistentServerStates persistentStates,
+      SiteConditions conditions) {
+    this.conditions = conditions;
     this.siteSettings = siteSettings;
     this.service = service;
     this.lease = lease;
@@ -152,6 +159,7 @@ public final class ObservedService {
     return 3 * service.pollIntervalNanos() + SETTLE_MARGIN_NANOS;
   }
 
+  @Override
   public SiteSettings.Service service() {
     return service;
   }
@@ -161,15 +169,32 @@ public final class ObservedService {
    *
    * @param newSettings must satisfy {@link SiteSettings#canReloadTo}
    */
-  public void applySettings(SiteSettings newSettings) {
+  @Override
+  public void applySettings(SiteSettings newSettings, long nowNanos) {
     siteSettings = newSettings;
     service = newSettings.service(service.name());
     pool = pool.withConfig(service.pool());
     syncLocalServers();
   }
 
+  @Override
   public PoolState pool() {
     return pool;
+  }
+
+  @Override
+  public boolean canChangeServers() {
+    return false;
+  }
+
+  @Override
+  public boolean canHoldLease() {
+    return false;
+  }
+
+  @Override
+  public List<OperatorResult> findReloadObstacles(Optional<PoolConfig> newPool, long nowNanos) {
+    return newPool.isEmpty() ? List.of() : PoolReloadValidator.findObstacles(pool, newPool);
   }
 
   private ObserverContext observerContext(StepContext step) {
@@ -177,6 +202,7 @@ public final class ObservedService {
   }
 
   /** Journals the start of observe mode and requests an immediate poll of every local server. */
+  @Override
   public void start(StepContext step) {
     ObserverContext context = observerContext(step);
     context.journal(
@@ -188,38 +214,25 @@ public final class ObservedService {
     localServers.keySet().forEach(server -> context.pollWithin(server, 0));
   }
 
-  /**
-   * Returns when the next evaluation is due without a new event, or {@link LeaseClock#NEVER} before
-   * the first.
-   */
+  /** An evaluation is due after each local poll, and otherwise at a fixed interval. */
+  @Override
   public long nextDeadlineNanos() {
-    return evaluatedAtNanos == LeaseClock.NEVER
+    return hasNewPoll || evaluatedAtNanos == LeaseClock.NEVER
         ? LeaseClock.NEVER
         : evaluatedAtNanos + EVALUATION_INTERVAL_NANOS;
   }
 
-  /**
-   * Re-evaluates the service if a local poll has finished or the evaluation interval has passed.
-   *
-   * @param hasNoQuorum whether no proposal of this site was committed for a lease duration
-   * @param hadQuorum whether the site has had a quorum since it started; until then it had no role
-   *     to lose
-   */
-  public void evaluate(
-      PoolHealth currentHealth,
-      boolean hasNoQuorum,
-      boolean hadQuorum,
-      boolean pairMode,
-      StepContext step) {
-    if (!hasNewPoll && step.nowNanos() < nextDeadlineNanos()) {
-      return;
-    }
+  @Override
+  public void evaluate(StepContext step) {
     hasNewPoll = false;
     evaluatedAtNanos = step.nowNanos();
     ObserverContext context = observerContext(step);
     clearOverridesAfterRelease(context);
-    poolHealth = currentHealth;
-    inPairMode = pairMode;
+    boolean hasNoQuorum = conditions.isDisconnected(step.nowNanos());
+    boolean hadQuorum = conditions.hasHadQuorum();
+    inPairMode = conditions.isPairMode();
+    // Before its first quorum, a site would have had no role to lose.
+    poolHealth = conditions.poolHealth(this, hasNoQuorum && (inPairMode || hadQuorum));
     quorumLost = hasNoQuorum && !inPairMode;
     List<ServerObservation> servers = observeAllServers(context);
     writers = WritableServers.of(servers);
@@ -342,6 +355,7 @@ public final class ObservedService {
   </pre> */
 
   /** Handles the result of a poll. Other events only trigger a new evaluation. */
+  @Override
   public void onPollResult(SiteEvent.ServiceEvent poll, StepContext step) {
     hasNewPoll = true;
     ObserverContext context = observerContext(step);
@@ -429,11 +443,26 @@ public final class ObservedService {
     }
   }
 
+  @Override
+  public List<OperatorResult> handleRequest(
+      SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
+    Optional<OperatorResult> result =
+        request instanceof SiteEvent.OperatorRecover recover
+            ? recover(recover, dryRun, step)
+            : Optional.empty();
+    return List.of(
+        result.orElseGet(
+            () ->
+                OperatorResult.refused(
+                    service.name() + " is in observe mode",
+                    "to let MPP manage it: mpp observe end " + service.name())));
+  }
+
   /**
    * Handles {@code mpp recover}, the only command accepted for an observed service, by clearing the
    * server's consistency risks. Returns empty if the server has none.
    */
-  public Optional<OperatorResult> recover(
+  private Optional<OperatorResult> recover(
       SiteEvent.OperatorRecover event, boolean dryRun, StepContext step) {
     Optional<ServerAddress> serverAtRisk =
         event.server().filter(localServers::containsKey).filter(persistentStates::hasClearableRisk);
@@ -641,7 +670,7 @@ public final class ObservedService {
   /** Returns the pool as its own site reports it, or empty if that site is unreachable. */
   private Optional<PoolView> poolView(SiteId site, ObserverContext context) {
     return site.equals(siteSettings.localSite())
-        ? Optional.of(view(Map.of()))
+        ? Optional.of(view(context.nowNanos(), Map.of()))
         : context.reachablePeer(site).flatMap(p -> p.pool(service.name()));
   }
 
@@ -862,7 +891,8 @@ public final class ObservedService {
   // Views
 
   /** Returns the status line for observe mode, including which server is writable. */
-  public String summary() {
+  @Override
+  public String summary(long nowNanos) {
     Optional<ManagementState> management =
         lease
             .entry()
@@ -884,7 +914,8 @@ public final class ObservedService {
    *
    * @param skippedPolls the number of skipped polls per server
    */
-  public PoolView view(Map<ServerAddress, Long> skippedPolls) {
+  @Override
+  public PoolView view(long nowNanos, Map<ServerAddress, Long> skippedPolls) {
     List<ServerView> servers = new ArrayList<>();
     for (PoolState.Server server : pool.servers()) {
       long skips = skippedPolls.getOrDefault(server.address(), 0L);
@@ -911,7 +942,7 @@ public final class ObservedService {
         service.pool().name(),
         poolHealth.ok() ? HealthLevel.OK : HealthLevel.FAIL,
         eligible,
-        poolHealth.ok() ? summary() : poolHealth.reason(),
+        poolHealth.ok() ? summary(nowNanos) : poolHealth.reason(),
         candidateFacts.map(ServerFacts::executed),
         candidateFacts.map(ObservedService::progress).orElse(-1L),
         servers,

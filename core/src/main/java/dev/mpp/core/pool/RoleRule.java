@@ -1,10 +1,17 @@
 package dev.mpp.core.pool;
 
+import dev.mpp.core.model.ServiceKind;
+
 /** Determines how many servers of a pool are ACTIVE, and which ones. */
 public sealed interface RoleRule {
 
   /** At most one server is ACTIVE, preferably the PRIMARY. */
-  record Failover(Failback failback) implements RoleRule {}
+  record Failover(Failback failback) implements RoleRule {
+    @Override
+    public ServiceKind kind() {
+      return ServiceKind.FAILOVER;
+    }
+  }
 
   /**
    * The servers are members of a Galera cluster. Both limits count the members at all sites.
@@ -19,7 +26,15 @@ public sealed interface RoleRule {
             "active " + min + ".." + max + " is not 1 <= min <= max");
       }
     }
+
+    @Override
+    public ServiceKind kind() {
+      return ServiceKind.CLUSTER;
+    }
   }
 
   RoleRule DEFAULT = new Failover(Failback.AUTO);
+
+  /** Returns the kind of service that this rule belongs to. */
+  ServiceKind kind();
 }

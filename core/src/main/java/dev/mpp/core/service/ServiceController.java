@@ -2,7 +2,10 @@ package dev.mpp.core.service;
 
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.RestartProgress;
 import dev.mpp.core.event.RouterDirectory;
+import dev.mpp.core.event.RunningService;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.SiteSettings;
@@ -12,19 +15,20 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverPhase;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.TrafficHold;
+import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.lifecycle.ProcessHandover;
 import dev.mpp.core.service.network.PairPeerTracker;
-import dev.mpp.core.service.operator.ServiceRequestHandler;
 import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
@@ -52,7 +56,7 @@ import java.util.Set;
  *
  * <p>The service is evaluated after each of its events and at {@link #nextDeadlineNanos()}.
  */
-public final class ServiceController {
+public final class ServiceController implements RunningService {
 
   /** The evaluation interval while an operation is in progress. */
   private static final long BUSY_INTERVAL_NANOS = 20_000_000L;
@@ -67,6 +71,7 @@ public final class ServiceController {
   private static final long STEADY_INTERVAL_NANOS = 1_000_000_000L;
 
   private final ServiceComponents components;
+  private final SiteConditions site;
   private boolean deferred;
   private long nextDeadlineNanos = Long.MIN_VALUE;
 
@@ -85,7 +90,9 @@ public final class ServiceController {
       SiteMaintenanceRegistry siteMaintenance,
       PersistentServerStates persistentStates,
       SiteBlockerSource siteBlockers,
-      RouterDirectory routers) {
+      RouterDirectory routers,
+      SiteConditions site) {
+    this.site = site;
     components =
         new ServiceComponents(
             config,
@@ -105,6 +112,7 @@ public final class ServiceController {
    * @param newSettings must satisfy {@link SiteSettings#canReloadTo} and have passed {@link
    *     PoolReloadValidator}
    */
+  @Override
   public void applySettings(SiteSettings newSettings, long nowNanos) {
     List<ServerAddress> before = components.localPool.addresses();
     components.topology.reload(newSettings);
@@ -125,6 +133,7 @@ public final class ServiceController {
   }
 
   /** Returns when the next evaluation is due if no event arrives. */
+  @Override
   public long nextDeadlineNanos() {
     return nextDeadlineNanos;
   }
@@ -140,11 +149,13 @@ public final class ServiceController {
   }
 
   /** Returns the current settings of the service. */
+  @Override
   public SiteSettings.Service service() {
     return components.topology.service();
   }
 
   /** Returns the state of the service's local pool. */
+  @Override
   public PoolState pool() {
     return components.localPool.pool();
   }
@@ -197,17 +208,96 @@ public final class ServiceController {
     return components.trafficDrain.requestedHold(nowNanos);
   }
 
-  /** Returns the handler for operator commands. */
-  public ServiceRequestHandler operatorCommands() {
-    return components.operatorCommands;
+  @Override
+  public boolean canChangeServers() {
+    return true;
   }
 
-  /** Returns the component that checks whether a reload may add or remove servers. */
-  public PoolReloadValidator reloadValidator() {
-    return components.reloadValidator;
+  @Override
+  public boolean canHoldLease() {
+    return true;
+  }
+
+  @Override
+  public boolean shouldRenewLease(long nowNanos) {
+    return lease().holdsLease(nowNanos);
+  }
+
+  // Lifecycle
+
+  @Override
+  public void start(StepContext step) {
+    processHandover().start(ProcessHandover.PredecessorState.NONE, step);
+  }
+
+  @Override
+  public void leaveToOtherInstance(StepContext step) {
+    processHandover().leaveToOtherInstance(step);
+  }
+
+  @Override
+  public List<OperatorResult> findReloadObstacles(Optional<PoolConfig> newPool, long nowNanos) {
+    return components.reloadValidator.findObstacles(newPool, nowNanos);
+  }
+
+  /**
+   * Returns whether a restart costs the ACTIVE role unless the lease is kept for the next process.
+   */
+  public boolean needsLeaseAcrossRestart(long nowNanos) {
+    return lease().holdsLease(nowNanos) && !processHandover().staysWritableUnattended(nowNanos);
+  }
+
+  /** Returns whether the lease store names this process as the holder, regardless of expiry. */
+  public boolean isRecordedHolder() {
+    SiteSettings config = components.topology.config();
+    return lease().entry().isHeldBy(config.localSite(), config.incarnation());
+  }
+
+  @Override
+  public void beginRestart(SiteEvent.OperatorRestart request, StepContext step) {
+    if (needsLeaseAcrossRestart(step.nowNanos())
+        && processHandover().restartObstacle(step.nowNanos()).isEmpty()) {
+      processHandover().beginRestart(request, step);
+    }
+  }
+
+  @Override
+  public void cancelRestart() {
+    processHandover().cancelRestart();
+  }
+
+  @Override
+  public RestartProgress restartProgress(long nowNanos) {
+    ProcessHandover handover = processHandover();
+    if (handover.staysWritableUnattended(nowNanos)) {
+      return new RestartProgress.WritableUnattended();
+    }
+    if (handover.isReadyToExit()) {
+      return new RestartProgress.LeaseKept();
+    }
+    if (!isRecordedHolder()) {
+      return new RestartProgress.NoLease();
+    }
+    return handover.isKeepingLease()
+        ? new RestartProgress.Pending()
+        : new RestartProgress.Failed(
+            handover
+                .restartFailure()
+                .orElse("this site holds the lease but cannot keep it across a restart right now"));
   }
 
   // Events
+
+  @Override
+  public void onPollResult(SiteEvent.ServiceEvent poll, StepContext step) {
+    handle(poll, step);
+  }
+
+  @Override
+  public List<OperatorResult> handleRequest(
+      SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
+    return components.operatorCommands.handle(request, dryRun, step);
+  }
 
   /**
    * Passes a poll, command result or other event to the responsible component. The caller runs
@@ -294,6 +384,38 @@ public final class ServiceController {
 
   // Evaluation
 
+  @Override
+  public void evaluate(StepContext step) {
+    long nowNanos = step.nowNanos();
+    PoolHealth health = currentPoolHealth(nowNanos);
+    ReachAssessment reach = site.reach(this);
+    components.isolation.update(reach, service(), nowNanos);
+    runComponents(health, step);
+    if (site.isEvaluationSelective()
+        && health.ok()
+        && reach.level() == ReachAssessment.Level.SUFFICIENT) {
+      deferEvaluationIfSteady(nowNanos);
+    }
+  }
+
+  private PoolHealth currentPoolHealth(long nowNanos) {
+    return site.stepDownReason()
+        .filter(
+            _ ->
+                !processHandover().isKeepingLease()
+                    && !processHandover().staysWritableUnattended(nowNanos))
+        .or(
+            () ->
+                poolFailureReason()
+                    .or(pairPeer()::poolFailureReason)
+                    .map(reason -> new PoolHealth(false, reason)))
+        .or(
+            () ->
+                site.configurationConflict(this, nowNanos)
+                    .map(blocker -> new PoolHealth(false, blocker.description())))
+        .orElseGet(() -> site.poolHealth(this, site.isDisconnected(nowNanos)));
+  }
+
   /**
    * Performs all work that is due, in a fixed order: update GTID positions and operator commands,
    * fence, promote, and finally reconcile replication.
@@ -301,7 +423,7 @@ public final class ServiceController {
    * @param currentHealth the pool's health from the checkpoints, peers and servers, before any
    *     hold-down
    */
-  public void evaluate(PoolHealth currentHealth, StepContext step) {
+  private void runComponents(PoolHealth currentHealth, StepContext step) {
     deferred = false;
     components.forcedTakeover.expireForcedTakeover(step);
     components.processHandover.fenceAtStartupIfDue(step);
@@ -376,9 +498,9 @@ public final class ServiceController {
   /**
    * Defers the next time-driven evaluation by up to a second if the service is healthy and no
    * operation is in progress. Never defers it beyond the instant at which this site must fence or
-   * may claim. Call directly after {@link #evaluate}. See ADR 55.
+   * may claim. Call directly after {@link #runComponents}. See ADR 55.
    */
-  public void deferEvaluationIfSteady(long nowNanos) {
+  private void deferEvaluationIfSteady(long nowNanos) {
     LeaseClock lease = components.lease;
     if (nextDeadlineNanos - nowNanos < IDLE_INTERVAL_NANOS
         || !lease.isCaughtUp()
@@ -398,6 +520,7 @@ public final class ServiceController {
   }
 
   /** Makes the next evaluation due now. */
+  @Override
   public void requestEvaluation(long nowNanos) {
     nextDeadlineNanos = Math.min(nextDeadlineNanos, nowNanos);
   }
@@ -408,17 +531,13 @@ public final class ServiceController {
    *
    * @return false if the caller must {@link #evaluate} the service instead
    */
+  @Override
   public boolean tryHandleRenewal(StepContext step) {
     if (!deferred || step.nowNanos() >= nextDeadlineNanos) {
       return false;
     }
     components.deadManLocks.renewDeadManLock(step);
     return true;
-  }
-
-  /** Supplies the checkpoint results for the next {@link #evaluate}. */
-  public void updateReach(ReachAssessment reach, long nowNanos) {
-    components.isolation.update(reach, components.topology.service(), nowNanos);
   }
 
   /** Whether a server is the ACTIVE server, or a healthy replica without errant transactions. */
@@ -497,7 +616,8 @@ public final class ServiceController {
   // Status
 
   /** Returns the current role and its reason in one sentence. */
-  public String summary() {
+  @Override
+  public String summary(long nowNanos) {
     return components.viewBuilder.summary(components.roleDecider.lastDecision());
   }
 
@@ -516,6 +636,7 @@ public final class ServiceController {
    *
    * @param skippedPolls the number of skipped polls by server
    */
+  @Override
   public PoolView view(long nowNanos, Map<ServerAddress, Long> skippedPolls) {
     return components.viewBuilder.view(
         components.roleDecider.lastDecision(),

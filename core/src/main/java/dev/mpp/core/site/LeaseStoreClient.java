@@ -1,7 +1,7 @@
 package dev.mpp.core.site;
 
-import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.PeerState;
+import dev.mpp.core.event.RunningService;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
@@ -18,7 +18,6 @@ import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.service.ServiceController;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -232,15 +231,11 @@ final class LeaseStoreClient {
             step.nowNanos() - event.sinceReceivedNanos());
       }
 
-      if (services.clusters.get(name) instanceof ClusterController cluster) {
-        cluster.requestEvaluation();
-      }
-
-      ServiceController controller = services.managed.get(name);
+      RunningService service = services.running.get(name);
       boolean renewal =
           event.command() instanceof LeaseCommand.Renew && services.isInControl(step.nowNanos());
-      if (controller != null && !(renewal && controller.tryHandleRenewal(step))) {
-        services.affected.add(controller);
+      if (service != null && !(renewal && service.tryHandleRenewal(step))) {
+        services.markAffected(service, step.nowNanos());
       }
     }
     if (election != null) {
@@ -339,17 +334,10 @@ final class LeaseStoreClient {
     }
     lastHeartbeatAtNanos = nowNanos;
     List<LeaseCommand.HeldLease> held = new ArrayList<>();
-    for (ServiceController controller : services.managed.values()) {
-      if (services.isInControl(nowNanos) && controller.lease().holdsLease(nowNanos)) {
-        held.add(
-            new LeaseCommand.HeldLease(
-                controller.service().name(), controller.lease().entry().epoch()));
-      }
-    }
-    for (ClusterController cluster : services.clusters.values()) {
-      if (services.isInControl(nowNanos) && cluster.shouldRenewLease(nowNanos)) {
-        held.add(
-            new LeaseCommand.HeldLease(cluster.service().name(), cluster.lease().entry().epoch()));
+    for (RunningService service : services.running.values()) {
+      if (services.isInControl(nowNanos) && service.shouldRenewLease(nowNanos)) {
+        ServiceName name = service.service().name();
+        held.add(new LeaseCommand.HeldLease(name, services.lease(name).entry().epoch()));
       }
     }
     boolean refreshedByRenewals =

@@ -1,7 +1,7 @@
 package dev.mpp.core.site;
 
-import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.PeerState;
+import dev.mpp.core.event.RunningService;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
@@ -211,11 +211,9 @@ final class LeaseStoreRequestHandler {
           .flatMap(value -> value.pool(entry.service()))
           .ifPresent(value -> pools.put(peer, value));
     }
-    ServiceController controller = services.managed.get(entry.service());
-    if (controller != null) {
-      pools.put(services.config.localSite(), controller.view(step.nowNanos(), Map.of()));
-    } else if (services.clusters.get(entry.service()) instanceof ClusterController cluster) {
-      pools.put(services.config.localSite(), cluster.view(Map.of()));
+    RunningService service = services.running.get(entry.service());
+    if (service != null && service.canHoldLease()) {
+      pools.put(services.config.localSite(), service.view(step.nowNanos(), Map.of()));
     } else if (services.election != null) {
       var acting =
           services
@@ -363,7 +361,7 @@ final class LeaseStoreRequestHandler {
     LeaseEntry entry = lease.entry();
     boolean releasing = entry.settings().hasMode(Mode.RELEASING);
     boolean managed = !releasing && !services.isObserved(name);
-    ObservedService observed = services.observedServices.get(name);
+    ObservedService observed = services.findObserver(name);
     OperatorResult result;
     if (!lease.isCaughtUp()) {
       result = OperatorResult.refused(NOT_CAUGHT_UP_MESSAGE);

@@ -1,8 +1,9 @@
 package dev.mpp.core.site;
 
-import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.RestartProgress;
+import dev.mpp.core.event.RunningService;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
@@ -307,10 +308,7 @@ final class ProcessLifecycle {
    */
   private List<ServiceController> servicesToKeep(long nowNanos) {
     return services.managed.values().stream()
-        .filter(
-            controller ->
-                controller.lease().holdsLease(nowNanos)
-                    && !controller.processHandover().staysWritableUnattended(nowNanos))
+        .filter(controller -> controller.needsLeaseAcrossRestart(nowNanos))
         .toList();
   }
 
@@ -367,15 +365,8 @@ final class ProcessLifecycle {
       return;
     }
     pendingRestart = request;
-    // With two instances, the other instance takes the leases over.
-    services
-        .clusters
-        .values()
-        .forEach(cluster -> cluster.setRestart(Optional.of(request).filter(_ -> election == null)));
     readyToExitSinceNanos = LeaseClock.NEVER;
-    servicesToKeep(nowNanos).stream()
-        .filter(controller -> controller.processHandover().restartObstacle(nowNanos).isEmpty())
-        .forEach(controller -> controller.processHandover().beginRestart(request, step));
+    services.running.values().forEach(service -> service.beginRestart(request, step));
     if (request.forceExit()) {
       stepDownReason = Optional.of(new PoolHealth(false, "this node is shutting down"));
     }
@@ -392,50 +383,30 @@ final class ProcessLifecycle {
       return;
     }
     List<LeaseCommand.HeldLease> kept = new ArrayList<>();
-    List<ServiceController> unattended = new ArrayList<>();
+    List<RunningService> unattended = new ArrayList<>();
     boolean done = true;
-    for (ServiceController controller : services.managed.values()) {
-      if (controller.processHandover().staysWritableUnattended(step.nowNanos())) {
-        unattended.add(controller);
-      } else if (controller.processHandover().isReadyToExit()) {
-        kept.add(
-            new LeaseCommand.HeldLease(
-                controller.service().name(), controller.lease().entry().epoch()));
-      } else if (isRecordedHolder(controller)) {
-        done = false;
-        if (!request.forceExit() && !controller.processHandover().isKeepingLease()) {
-          String reason =
-              controller
-                  .processHandover()
-                  .restartFailure()
-                  .orElse(
-                      "this site holds the lease but cannot keep it across a restart right now");
-          services.managed.values().forEach(other -> other.processHandover().cancelRestart());
-          services.clusters.values().forEach(cluster -> cluster.setRestart(Optional.empty()));
-          pendingRestart = null;
-          step.emit(new SiteCommand.CancelRestart(controller.service().name() + ": " + reason));
-          return;
+    for (RunningService service : services.running.values()) {
+      LeaseEntry entry = services.lease(service.service().name()).entry();
+      switch (service.restartProgress(step.nowNanos())) {
+        case RestartProgress.NoLease _ -> {}
+        case RestartProgress.WritableUnattended _ -> unattended.add(service);
+        case RestartProgress.LeaseKept _ ->
+            kept.add(new LeaseCommand.HeldLease(entry.service(), entry.epoch()));
+        case RestartProgress.Pending _ -> done = false;
+        case RestartProgress.Failed(String reason) -> {
+          if (!request.forceExit()) {
+            services.running.values().forEach(RunningService::cancelRestart);
+            pendingRestart = null;
+            step.emit(new SiteCommand.CancelRestart(entry.service() + ": " + reason));
+            return;
+          }
+          done = false; // A forced restart waits until the lease is released.
         }
-      }
-    }
-    for (ClusterController cluster : services.clusters.values()) {
-      if (cluster.lease().holdsLease(step.nowNanos())) {
-        LeaseEntry entry = cluster.lease().entry();
-        done &= entry.settings().restart().isPresent();
-        kept.add(new LeaseCommand.HeldLease(entry.service(), entry.epoch()));
       }
     }
     if (done && !yieldLeadershipBeforeExit(step)) {
       emitExit(unattended, kept, step);
     }
-  }
-
-  /**
-   * Returns whether the lease store names this process as the service's holder, regardless of
-   * expiry.
-   */
-  private boolean isRecordedHolder(ServiceController controller) {
-    return controller.lease().entry().isHeldBy(localSite(), services.config.incarnation());
   }
 
   /**
@@ -447,7 +418,7 @@ final class ProcessLifecycle {
       return; // Fast path for the common case, because this runs after every event.
     }
     List<ServiceController> held =
-        services.managed.values().stream().filter(this::isRecordedHolder).toList();
+        services.managed.values().stream().filter(ServiceController::isRecordedHolder).toList();
     if (!held.isEmpty()
         && held.stream()
             .allMatch(
@@ -458,9 +429,11 @@ final class ProcessLifecycle {
   }
 
   private void emitExit(
-      List<ServiceController> unattended, List<LeaseCommand.HeldLease> kept, StepContext step) {
+      List<? extends RunningService> unattended,
+      List<LeaseCommand.HeldLease> kept,
+      StepContext step) {
     exiting = true;
-    for (ServiceController controller : unattended) {
+    for (RunningService controller : unattended) {
       String service = controller.service().name().name();
       String server =
           controller.pool().active().map(active -> active.address().toString()).orElse("");
@@ -472,7 +445,7 @@ final class ProcessLifecycle {
               server,
               "",
               "ENDS",
-              controller.lease().entry().epoch(),
+              services.lease(controller.service().name()).entry().epoch(),
               reason));
     }
     step.emit(new SiteCommand.ExitProcess(kept, List.copyOf(services.inheritedLeases.keySet())));

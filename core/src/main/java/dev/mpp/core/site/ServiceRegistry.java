@@ -3,9 +3,11 @@ package dev.mpp.core.site;
 import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.InheritedLease;
-import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.PeerState;
+import dev.mpp.core.event.RunningService;
+import dev.mpp.core.event.ServiceHandler;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.SiteSettings;
@@ -44,9 +46,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes each service's events to the object that is responsible for it: a controller if this
- * process manages the service, an observer if MPP only observes it, or a passive pool while the
- * other instance acts or a restart is incomplete. Event-loop thread only.
+ * Creates each service's {@link ServiceHandler} and routes events to it. The handler is a {@link
+ * RunningService}, or a passive pool while the other instance acts or a restart is incomplete.
+ * Event-loop thread only.
  *
  * <p>The previous process may have kept leases for a planned restart. Their servers are writable,
  * so they are left alone until the lease store has caught up:
@@ -80,20 +82,26 @@ final class ServiceRegistry {
   /** The leases of all services, including those without a local pool. */
   final Map<ServiceName, LeaseClock> leases = new LinkedHashMap<>();
 
-  /** The services that this process currently controls. */
+  /**
+   * The services for which this process acts. Each is also in {@link #managed} or {@link
+   * #monitored}.
+   */
+  final Map<ServiceName, RunningService> running = new LinkedHashMap<>();
+
+  /**
+   * The running services whose servers MPP fences and promotes. They are evaluated selectively (ADR
+   * 55).
+   */
   final Map<ServiceName, ServiceController> managed = new LinkedHashMap<>();
 
-  /** The Galera services, for which this process only routes clients. */
-  final Map<ServiceName, ClusterController> clusters = new LinkedHashMap<>();
-
-  /** The services whose servers MPP only monitors. */
-  final Map<ServiceName, ObservedService> observedServices = new LinkedHashMap<>();
+  /** The other running services, whose deadlines are checked after every event. */
+  final Map<ServiceName, RunningService> monitored = new LinkedHashMap<>();
 
   /** One for every service with a local pool, used while another process is in control. */
   final Map<ServiceName, PassivePool> passivePools = new LinkedHashMap<>();
 
-  /** The services that the current event affects. */
-  final Set<ServiceController> affected = new LinkedHashSet<>();
+  /** The managed services that the current event affects. */
+  final Set<RunningService> affected = new LinkedHashSet<>();
 
   /** The leases kept by the previous process, until they are resumed or abandoned. */
   final Map<ServiceName, InheritedLease> inheritedLeases;
@@ -103,6 +111,7 @@ final class ServiceRegistry {
 
   private final CommandIds commandIds = new CommandIds();
   private final ServiceController.SiteBlockerSource siteBlockers;
+  private final SiteConditions conditions;
   private final long startedAtNanos;
   private long nextResumeAtNanos = LeaseClock.NEVER;
   private final Map<ServiceName, Long> nextProposalAtNanos = new HashMap<>();
@@ -120,7 +129,9 @@ final class ServiceRegistry {
       Map<ServiceName, PoolState> restored,
       Map<ServiceName, InheritedLease> inheritedLeases,
       ServiceController.SiteBlockerSource siteBlockers,
+      SiteConditions conditions,
       long nowNanos) {
+    this.conditions = conditions;
     this.config = config;
     this.siteBlockers = siteBlockers;
     this.startedAtNanos = nowNanos;
@@ -136,9 +147,9 @@ final class ServiceRegistry {
               ? inherited.pool()
               : restored.getOrDefault(settings.name(), PoolState.initial(settings.pool()));
       leases.put(settings.name(), newLeaseClock(settings.name()));
-      passivePools.put(settings.name(), new PassivePool(settings, pool));
+      passivePools.put(settings.name(), new PassivePool(settings, pool, conditions));
       if (election == null && inherited == null) {
-        register(settings, pool);
+        register(newService(settings, pool));
       }
     }
     config.servicesWithoutPool().forEach(name -> leases.put(name, newLeaseClock(name)));
@@ -158,10 +169,7 @@ final class ServiceRegistry {
   }
 
   void start(StepContext step) {
-    managed
-        .values()
-        .forEach(controller -> controller.processHandover().start(PredecessorState.NONE, step));
-    observedServices.values().forEach(observed -> observed.start(step));
+    running.values().forEach(service -> service.start(step));
   }
 
   /** Returns whether this instance acts for the site, including during a handover. */
@@ -189,19 +197,27 @@ final class ServiceRegistry {
     return lease;
   }
 
-  PoolState pool(ServiceName service) {
-    if (clusters.get(service) instanceof ClusterController cluster) {
-      return cluster.pool();
-    }
+  /** Returns the current handler of a service, which must have a local pool. */
+  ServiceHandler handler(ServiceName name) {
+    RunningService service = running.get(name);
+    return service != null ? service : passivePool(name);
+  }
 
-    ObservedService observed = observedServices.get(service);
-    ServiceController controller = managed.get(service);
-    return observed != null
-        ? observed.pool()
-        : controller != null ? controller.pool() : passivePool(service).pool();
+  /** Returns the service's observer, or null unless this process observes the service. */
+  @Nullable ObservedService findObserver(ServiceName name) {
+    return running.get(name) instanceof ObservedService observer ? observer : null;
   }
 
   // Events and operator commands
+
+  /** Records that the current event has changed an input of the service. */
+  void markAffected(RunningService service, long nowNanos) {
+    if (managed.containsKey(service.service().name())) {
+      affected.add(service);
+    } else {
+      service.requestEvaluation(nowNanos);
+    }
+  }
 
   /** Runs the action and marks the service for evaluation, if this process manages it. */
   void withController(ServiceName service, Consumer<ServiceController> action) {
@@ -225,15 +241,14 @@ final class ServiceRegistry {
   }
 
   void dispatchPoll(SiteEvent.ServiceEvent poll, StepContext step) {
-    ObservedService observed = observedServices.get(poll.service());
+    RunningService service = running.get(poll.service());
     PassivePool mirror = passivePools.get(poll.service());
-    if (observed != null) {
-      observed.onPollResult(poll, step);
-    } else if (clusters.get(poll.service()) instanceof ClusterController cluster) {
-      cluster.onPollResult(poll, step);
-    } else if (isInControl(step.nowNanos()) && !inheritedLeases.containsKey(poll.service())) {
-      withController(poll.service(), controller -> controller.handle(poll, step));
-    } else if (mirror != null) {
+    boolean inControl =
+        isInControl(step.nowNanos()) && !inheritedLeases.containsKey(poll.service());
+    if (service != null && (inControl || !service.canChangeServers())) {
+      markAffected(service, step.nowNanos());
+      service.onPollResult(poll, step);
+    } else if (!inControl && mirror != null) {
       mirror.onPollResult(poll, step);
       if (!isActing() && lease(poll.service()).isCaughtUp() && !isObserved(poll.service())) {
         // New logins are probed only on managed servers. Releasing them is the acting instance's
@@ -254,27 +269,15 @@ final class ServiceRegistry {
    *     step}
    */
   void dispatchRequest(SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
-    if (isInControl(step.nowNanos())
-        && clusters.get(request.service()) instanceof ClusterController cluster) {
-      step.emit(new SiteCommand.ReplyToOperator(cluster.handleRequest(request, dryRun, step)));
+    RunningService service = running.get(request.service());
+    if (service == null || (service.canHoldLease() && !isInControl(step.nowNanos()))) {
+      step.emit(new SiteCommand.ReplyToOperator(refuseUnmanaged(request.service())));
       return;
     }
-
-    ServiceController controller =
-        isInControl(step.nowNanos()) ? managed.get(request.service()) : null;
-    if (controller != null && !dryRun) {
-      affected.add(controller);
+    if (!dryRun) {
+      markAffected(service, step.nowNanos());
     }
-    Optional<OperatorResult> observedResult =
-        request instanceof SiteEvent.OperatorRecover recover
-                && observedServices.get(recover.service()) instanceof ObservedService observer
-            ? observer.recover(recover, dryRun, step)
-            : Optional.empty();
-    List<OperatorResult> results =
-        controller == null
-            ? List.of(observedResult.orElseGet(() -> refuseUnmanaged(request.service())))
-            : controller.operatorCommands().handle(request, dryRun, step);
-    step.emit(new SiteCommand.ReplyToOperator(results));
+    step.emit(new SiteCommand.ReplyToOperator(service.handleRequest(request, dryRun, step)));
   }
 
   /** Returns the refusal for a service that this process does not control, with the reason. */
@@ -283,10 +286,6 @@ final class ServiceRegistry {
       return OperatorResult.refused(
           "this node has just started and will resume managing " + service + " shortly",
           "try again");
-    }
-    if (observedServices.containsKey(service)) {
-      return OperatorResult.refused(
-          service + " is in observe mode", "to let MPP manage it: mpp observe end " + service);
     }
     return election != null && passivePools.containsKey(service)
         ? OperatorResult.refused(election.describe(), "send the command to the acting instance")
@@ -306,25 +305,17 @@ final class ServiceRegistry {
     List<OperatorResult> obstacles = findServersOfOtherSites(newSettings, step);
     obstacles.addAll(SiteRemovalValidator.findObstacles(config, newSettings, leases, disconnected));
     for (SiteSettings.Service settings : config.services()) {
-      if (settings.isCluster()) {
-        continue; // Removing a member only changes the routing.
-      }
       Optional<PoolConfig> pool =
           newSettings.findService(settings.name()).map(SiteSettings.Service::pool);
-      ServiceController controller = managed.get(settings.name());
-      boolean observed = observedServices.containsKey(settings.name());
-      if (controller != null) {
-        obstacles.addAll(controller.reloadValidator().findObstacles(pool, step.nowNanos()));
-      } else if (!observed || pool.isPresent()) {
-        obstacles.addAll(PoolReloadValidator.findObstacles(pool(settings.name()), pool));
-      }
-      if (obstacles.isEmpty() && !observed && pool.isPresent()) {
+      obstacles.addAll(handler(settings.name()).findReloadObstacles(pool, step.nowNanos()));
+      boolean protectsData = settings.kind().usesFencing() && findObserver(settings.name()) == null;
+      if (obstacles.isEmpty() && protectsData && pool.isPresent()) {
         List<ServerAddress> removed = new ArrayList<>(settings.pool().addresses());
         removed.removeAll(pool.get().addresses());
         // A passive instance ignores servers that the acting instance has already removed.
         removed.removeIf(
             server ->
-                controller == null
+                !running.containsKey(settings.name())
                     && !passivePool(settings.name()).isKnownToActingInstance(server));
         obstacles.addAll(
             PoolReloadValidator.findIrreplaceableServers(
@@ -383,12 +374,10 @@ final class ServiceRegistry {
     config = newSettings;
     syncPeers();
     Set<ServiceName> names = newSettings.serviceNames();
-    List.of(managed, clusters, observedServices, passivePools, leases)
+    List.of(running, managed, monitored, passivePools, leases)
         .forEach(map -> map.keySet().retainAll(names));
-    managed.values().forEach(controller -> controller.applySettings(newSettings, step.nowNanos()));
-    observedServices.values().forEach(observed -> observed.applySettings(newSettings));
-    clusters.values().forEach(cluster -> cluster.applySettings(newSettings));
-    passivePools.forEach((name, pool) -> pool.applySettings(newSettings.service(name)));
+    running.values().forEach(service -> service.applySettings(newSettings, step.nowNanos()));
+    passivePools.values().forEach(pool -> pool.applySettings(newSettings, step.nowNanos()));
     for (ServiceName name : names) {
       if (!leases.containsKey(name)) {
         LeaseClock lease = newLeaseClock(name);
@@ -408,7 +397,7 @@ final class ServiceRegistry {
         if (!previousServers.contains(server)) {
           step.emit(
               new SiteCommand.SetManaged(
-                  settings.name(), server, !observedServices.containsKey(settings.name())));
+                  settings.name(), server, findObserver(settings.name()) == null));
           step.emit(new SiteCommand.PollWithin(settings.name(), server, 0));
         }
       }
@@ -417,34 +406,36 @@ final class ServiceRegistry {
 
   private void addService(SiteSettings.Service settings, StepContext step) {
     PoolState pool = PoolState.initial(settings.pool());
-    passivePools.put(settings.name(), new PassivePool(settings, pool));
+    passivePools.put(settings.name(), new PassivePool(settings, pool, conditions));
     if (isActing()) {
       startService(settings, pool, step);
     }
   }
 
   private void startService(SiteSettings.Service settings, PoolState pool, StepContext step) {
-    register(settings, pool);
-    if (observedServices.get(settings.name()) instanceof ObservedService observed) {
-      observed.start(step);
-    } else if (settings.isCluster()) {
-      settings
-          .pool()
-          .addresses()
-          .forEach(server -> step.emit(new SiteCommand.PollWithin(settings.name(), server, 0)));
+    RunningService service = newService(settings, pool);
+    register(service);
+    service.start(step);
+  }
+
+  /**
+   * Makes this the service's handler, replacing any other, and puts it last in the order of
+   * evaluation.
+   */
+  private void register(RunningService service) {
+    ServiceName name = service.service().name();
+    List.of(running, managed, monitored).forEach(map -> map.remove(name));
+    running.put(name, service);
+    if (service instanceof ServiceController controller) {
+      managed.put(name, controller);
     } else {
-      Objects.requireNonNull(managed.get(settings.name()))
-          .processHandover()
-          .start(PredecessorState.NONE, step);
+      monitored.put(name, service);
     }
   }
 
   private void restoreConfiguredOrder() {
     for (SiteSettings.Service settings : config.services()) {
-      ServiceController controller = managed.remove(settings.name());
-      if (controller != null) {
-        managed.put(settings.name(), controller);
-      }
+      Optional.ofNullable(running.get(settings.name())).ifPresent(this::register);
     }
   }
 
@@ -456,7 +447,8 @@ final class ServiceRegistry {
    * a record, as after recovery from quorum loss.
    */
   boolean isObserved(ServiceName service) {
-    if (isCluster(service)) {
+    if (passivePools.get(service) instanceof PassivePool pool
+        && !pool.service().kind().usesFencing()) {
       return false;
     }
 
@@ -468,30 +460,19 @@ final class ServiceRegistry {
                 && lease(service).entry().lastActiveSite().isEmpty());
   }
 
-  /** Returns whether the service is a Galera cluster with members at this site. */
-  boolean isCluster(ServiceName service) {
-    return passivePools.get(service) instanceof PassivePool pool && pool.service().isCluster();
-  }
-
-  /**
-   * Creates and registers an observer or a controller for the service, according to its management
-   * mode.
-   */
-  private void register(SiteSettings.Service settings, PoolState pool) {
-    if (settings.isCluster()) {
-      OverrideRegistry overrides = passivePool(settings.name()).persistentStates().overrides;
-      clusters.put(
-          settings.name(),
+  /** Creates the handler for the service's kind and management mode. */
+  private RunningService newService(SiteSettings.Service settings, PoolState pool) {
+    LeaseClock lease = lease(settings.name());
+    PersistentServerStates states = passivePool(settings.name()).persistentStates();
+    return switch (settings.kind()) {
+      case FAILOVER ->
+          isObserved(settings.name())
+              ? new ObservedService(config, settings, pool, lease, states, conditions)
+              : newController(settings, pool);
+      case CLUSTER ->
           new ClusterController(
-              config, settings, pool, lease(settings.name()), overrides, siteMaintenance));
-    } else if (isObserved(settings.name())) {
-      PersistentServerStates persistentStates = passivePool(settings.name()).persistentStates();
-      observedServices.put(
-          settings.name(),
-          new ObservedService(config, settings, pool, lease(settings.name()), persistentStates));
-    } else {
-      managed.put(settings.name(), newController(settings, pool));
-    }
+              config, settings, pool, lease, states.overrides, siteMaintenance, conditions);
+    };
   }
 
   private ServiceController newController(SiteSettings.Service settings, PoolState pool) {
@@ -505,7 +486,8 @@ final class ServiceRegistry {
         siteMaintenance,
         persistentStates,
         siteBlockers,
-        routers);
+        routers,
+        conditions);
   }
 
   /**
@@ -520,11 +502,9 @@ final class ServiceRegistry {
       boolean observe = isObserved(settings.name());
       if (lease(settings.name()).isCaughtUp()
           && !inheritedLeases.containsKey(settings.name())
-          && observe != observedServices.containsKey(settings.name())) {
+          && observe != (findObserver(settings.name()) != null)) {
         changed = true;
-        PoolState former = pool(settings.name());
-        managed.remove(settings.name());
-        observedServices.remove(settings.name());
+        PoolState former = handler(settings.name()).pool();
         startService(
             settings,
             observe ? former : PoolState.afterRestart(settings.pool(), former.servers()),
@@ -559,7 +539,10 @@ final class ServiceRegistry {
    * writable server is local, it also records this site, to which DNS answers then point.
    */
   void proposeObserved(StepContext step) {
-    for (ObservedService observed : observedServices.values()) {
+    for (RunningService service : monitored.values()) {
+      if (!(service instanceof ObservedService observed)) {
+        continue;
+      }
       ServiceName name = observed.service().name();
       LeaseEntry entry = lease(name).entry();
       ManagementState current = entry.settings().management().orElse(null);
@@ -634,14 +617,15 @@ final class ServiceRegistry {
   private void startAfterRestart(
       ServiceName name, long graceNanos, boolean resumed, StepContext step) {
     PassivePool pool = passivePool(name);
-    if (isCluster(name)) {
+    if (!pool.service().kind().usesFencing()) {
+      // No dead-man lock or pending fence has to be taken over.
       inheritedLeases.remove(name);
       startService(pool.service(), resumed ? pool.pool() : pool.poolWithoutActive(), step);
       return;
     }
     ServiceController controller =
         newController(pool.service(), resumed ? pool.pool() : pool.poolWithoutActive());
-    managed.put(name, controller);
+    register(controller);
     restoreConfiguredOrder();
     inheritedLeases.remove(name);
     restoredEvents.stream()
@@ -660,13 +644,10 @@ final class ServiceRegistry {
 
   /** Discards all controllers and observers because another process now acts for the site. */
   void becomePassive(StepContext step) {
-    managed.values().forEach(controller -> controller.processHandover().leaveToOtherInstance(step));
-    managed.forEach((name, controller) -> passivePool(name).onBecamePassive(controller.pool()));
-    observedServices.forEach(
-        (name, observed) -> passivePool(name).onBecamePassive(observed.pool()));
-    clusters.forEach((name, cluster) -> passivePool(name).onBecamePassive(cluster.pool()));
-    clusters.clear();
-    observedServices.clear();
+    running.values().forEach(service -> service.leaveToOtherInstance(step));
+    running.forEach((name, service) -> passivePool(name).onBecamePassive(service.pool()));
+    running.clear();
+    monitored.clear();
     managed.clear();
     affected.clear();
   }
@@ -677,12 +658,12 @@ final class ServiceRegistry {
     for (SiteSettings.Service settings : config.services()) {
       boolean observe = isObserved(settings.name());
       setServersManaged(settings, !observe, step);
-      if (settings.isCluster()) {
+      if (!settings.kind().usesFencing()) {
         startService(settings, passivePool(settings.name()).pool(), step);
       } else if (observe) {
         startService(settings, passivePool(settings.name()).poolWithoutActive(), step);
       } else {
-        managed.put(settings.name(), takeOverService(settings, inheritance, step));
+        register(takeOverService(settings, inheritance, step));
       }
     }
   }

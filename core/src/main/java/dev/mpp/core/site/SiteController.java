@@ -1,16 +1,17 @@
 package dev.mpp.core.site;
 
-import dev.mpp.core.cluster.ClusterController;
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.RunningService;
+import dev.mpp.core.event.ServiceHandler;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.instance.InstanceElection;
-import dev.mpp.core.instance.PassivePool;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseClock;
@@ -25,7 +26,6 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.TrafficView;
-import dev.mpp.core.observe.ObservedService;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.ReachAssessment;
@@ -96,7 +96,9 @@ public final class SiteController {
       Map<ServiceName, InheritedLease> inheritedLeases,
       long nowNanos) {
     this.checkpoints = checkpoints;
-    services = new ServiceRegistry(config, restored, inheritedLeases, this::siteBlockers, nowNanos);
+    services =
+        new ServiceRegistry(
+            config, restored, inheritedLeases, this::siteBlockers, new Conditions(), nowNanos);
     leaseStore = new LeaseStoreClient(services, nowNanos);
     process = new ProcessLifecycle(services, leaseStore);
     leaseStoreRequests = new LeaseStoreRequestHandler(services);
@@ -139,16 +141,9 @@ public final class SiteController {
       managementCheckDue = false;
       affectsAll |= services.applyManagementChanges(step);
     }
-    evaluateServices(affectsAll, event instanceof SiteEvent.Tick, disconnected, step);
-    evaluateClusters(affectsAll, disconnected, step);
+    evaluateManagedServices(affectsAll, event instanceof SiteEvent.Tick, disconnected, step);
     reportReachIfChanged(event, step);
-    // Before its first quorum, a site would have had no role to lose.
-    boolean lostContact = disconnected && (checkpoints.isPairMode() || leaseStore.hasHadQuorum());
-    for (ObservedService observed : services.observedServices.values()) {
-      PoolHealth health = checkpoints.poolHealth(observed.service(), observed.pool(), lostContact);
-      observed.evaluate(
-          health, disconnected, leaseStore.hasHadQuorum(), checkpoints.isPairMode(), step);
-    }
+    evaluateMonitoredServices(affectsAll, step);
     services.proposeObserved(step);
     leaseStore.takeOverFromRemovedInstance(step);
     leaseStore.proposeHeartbeatIfDue(step);
@@ -163,12 +158,12 @@ public final class SiteController {
    * @param tick whether the event is a timer tick
    * @param disconnected whether this site has lost contact with the other sites
    */
-  private void evaluateServices(
+  private void evaluateManagedServices(
       boolean affectsAll, boolean tick, boolean disconnected, StepContext step) {
     boolean all = affectsAll || disconnected != wasDisconnected;
     wasDisconnected = disconnected;
     if (!all) {
-      services.affected.forEach(controller -> evaluateService(controller, disconnected, step));
+      services.affected.forEach(controller -> controller.evaluate(step));
     }
     if (all
         || ((tick || hasFewServices())
@@ -176,21 +171,20 @@ public final class SiteController {
       lastSweepAtNanos = step.nowNanos();
       for (ServiceController controller : services.managed.values()) {
         if (all || step.nowNanos() >= controller.nextDeadlineNanos()) {
-          evaluateService(controller, disconnected, step);
+          controller.evaluate(step);
         }
       }
     }
     services.affected.clear();
   }
 
-  private void evaluateClusters(boolean affectsAll, boolean disconnected, StepContext step) {
-    for (ClusterController cluster : services.clusters.values()) {
-      if (affectsAll || step.nowNanos() >= cluster.nextDeadlineNanos()) {
-        cluster.evaluate(
-            process.stepDownReason.isPresent(),
-            disconnected,
-            checkpoints.assess(cluster.service()),
-            step);
+  private void evaluateMonitoredServices(boolean affectsAll, StepContext step) {
+    for (RunningService service : services.monitored.values()) {
+      if (affectsAll) {
+        service.requestEvaluation(step.nowNanos());
+      }
+      if (step.nowNanos() >= service.nextDeadlineNanos()) {
+        service.evaluate(step);
       }
     }
   }
@@ -205,41 +199,6 @@ public final class SiteController {
 
   private boolean hasFewServices() {
     return !alwaysSelective && services.managed.size() <= FEW_SERVICES;
-  }
-
-  /**
-   * Determines the pool's health and reachability, and runs the service controller with them.
-   *
-   * @param disconnected whether this site has lost contact with the other sites
-   */
-  private void evaluateService(
-      ServiceController controller, boolean disconnected, StepContext step) {
-    PoolHealth health =
-        process
-            .stepDownReason
-            .filter(
-                reason ->
-                    !controller.processHandover().isKeepingLease()
-                        && !controller.processHandover().staysWritableUnattended(step.nowNanos()))
-            .or(
-                () ->
-                    controller
-                        .poolFailureReason()
-                        .or(controller.pairPeer()::poolFailureReason)
-                        .map(reason -> new PoolHealth(false, reason)))
-            .or(
-                () ->
-                    findConfigurationConflict(controller, step.nowNanos())
-                        .map(blocker -> new PoolHealth(false, blocker.description())))
-            .orElseGet(
-                () ->
-                    checkpoints.poolHealth(controller.service(), controller.pool(), disconnected));
-    ReachAssessment reach = checkpoints.assess(controller.service());
-    controller.updateReach(reach, step.nowNanos());
-    controller.evaluate(health, step);
-    if (!hasFewServices() && health.ok() && reach.level() == ReachAssessment.Level.SUFFICIENT) {
-      controller.deferEvaluationIfSteady(step.nowNanos());
-    }
   }
 
   /**
@@ -357,10 +316,8 @@ public final class SiteController {
         if (!before.service().equals(after.service())) {
           return true;
         }
-        if (services.managed.get(after.service()) instanceof ServiceController controller) {
-          controller.requestEvaluation(step.nowNanos());
-        } else if (services.clusters.get(after.service()) instanceof ClusterController cluster) {
-          cluster.requestEvaluation();
+        if (services.running.get(after.service()) instanceof RunningService service) {
+          service.requestEvaluation(step.nowNanos());
         }
       }
     }
@@ -447,19 +404,18 @@ public final class SiteController {
    * that one wrong file does not stop the service.
    */
   private Optional<PromotionBlocker> findConfigurationConflict(
-      ServiceController controller, long nowNanos) {
+      SiteSettings.Service service, long nowNanos) {
     for (PeerState peer : services.peers.values()) {
       boolean peerHasActive = peer.rejection != null && peer.rejection.peerHasActive();
       boolean mismatched =
-          peer.rejection != null
-              || (peer.isLinkUp() && peer.pool(controller.service().name()).isEmpty());
-      List<ServerAddress> servers = mismatched ? controller.service().pools().get(peer.site) : null;
+          peer.rejection != null || (peer.isLinkUp() && peer.pool(service.name()).isEmpty());
+      List<ServerAddress> servers = mismatched ? service.pools().get(peer.site) : null;
       Optional<PromotionBlocker> conflict =
           servers == null ? Optional.empty() : findConflictWith(peer, servers);
       if (conflict.isPresent()
           && (peerHasActive
-              || !controller.lease().holdsLease(nowNanos)
-              || !controller.lease().entry().serving())) {
+              || !lease(service.name()).holdsLease(nowNanos)
+              || !lease(service.name()).entry().serving())) {
         return conflict;
       }
     }
@@ -516,7 +472,7 @@ public final class SiteController {
                 blockers.add(
                     new PromotionBlocker(
                         PromotionBlocker.Kind.POOL_FAIL, reason, reconnectRemedy)));
-    findConfigurationConflict(controller, nowNanos).ifPresent(blockers::add);
+    findConfigurationConflict(controller.service(), nowNanos).ifPresent(blockers::add);
     boolean disconnected = isDisconnected(nowNanos);
     PoolHealth health =
         checkpoints.poolHealth(controller.service(), controller.pool(), disconnected);
@@ -605,14 +561,8 @@ public final class SiteController {
     }
     long deadlineNanos =
         leaseStore.lastHeartbeatAtNanos + services.config.timing().renewIntervalNanos();
-    for (ServiceController controller : services.managed.values()) {
-      deadlineNanos = Math.min(deadlineNanos, controller.nextDeadlineNanos());
-    }
-    for (ObservedService observed : services.observedServices.values()) {
-      deadlineNanos = Math.min(deadlineNanos, observed.nextDeadlineNanos());
-    }
-    for (ClusterController cluster : services.clusters.values()) {
-      deadlineNanos = Math.min(deadlineNanos, cluster.nextDeadlineNanos());
+    for (RunningService service : services.running.values()) {
+      deadlineNanos = Math.min(deadlineNanos, service.nextDeadlineNanos());
     }
     return wasDisconnected
         ? deadlineNanos
@@ -646,7 +596,7 @@ public final class SiteController {
   }
 
   public PoolState pool(ServiceName service) {
-    return services.pool(service);
+    return services.handler(service).pool();
   }
 
   /** Returns whether this instance acts for the site. A single instance always does. */
@@ -706,24 +656,13 @@ public final class SiteController {
 
   /** Returns the service's last decision and its reason in one sentence. */
   public String summary(ServiceName service, long nowNanos) {
-    if (services.clusters.get(service) instanceof ClusterController cluster) {
-      return cluster.summary();
-    }
-
-    ServiceController controller = services.managed.get(service);
-    ObservedService observed = services.observedServices.get(service);
-    if (controller != null) {
-      return controller.summary();
-    }
-    if (observed != null) {
-      return observed.summary();
+    if (services.passivePools.containsKey(service)) {
+      return services.handler(service).summary(nowNanos);
     }
     LeaseEntry entry = lease(service).entry();
-    return services.passivePools.containsKey(service)
-        ? describeInstance(nowNanos).orElse(ServiceRegistry.AWAITING_LEASE_STORE_MESSAGE)
-        : entry.holder().isEmpty()
-            ? "no site holds the lease (epoch %d)".formatted(entry.epoch())
-            : "%s holds epoch %d".formatted(entry.holder().get(), entry.epoch());
+    return entry.holder().isEmpty()
+        ? "no site holds the lease (epoch %d)".formatted(entry.epoch())
+        : "%s holds epoch %d".formatted(entry.holder().get(), entry.epoch());
   }
 
   /**
@@ -753,23 +692,11 @@ public final class SiteController {
   public SiteView view(long nowNanos, Map<ServerAddress, Long> skippedPolls) {
     SiteSettings config = services.config;
     List<PoolView> pools = new ArrayList<>(services.passivePools.size());
-    services
-        .managed
-        .values()
-        .forEach(controller -> pools.add(controller.view(nowNanos, skippedPolls)));
+    services.running.values().forEach(service -> pools.add(service.view(nowNanos, skippedPolls)));
     for (ServiceName name :
         services.isActing() ? services.inheritedLeases.keySet() : services.passivePools.keySet()) {
-      PassivePool pool = services.passivePool(name);
-      PoolHealth health =
-          checkpoints.poolHealth(pool.service(), pool.pool(), isDisconnected(nowNanos));
-      String reason = health.ok() ? "" : "; " + health.reason();
-      pools.add(pool.view(health, summary(name, nowNanos) + reason, skippedPolls));
+      pools.add(services.passivePool(name).view(nowNanos, skippedPolls));
     }
-    services
-        .observedServices
-        .values()
-        .forEach(controller -> pools.add(controller.view(skippedPolls)));
-    services.clusters.values().forEach(cluster -> pools.add(cluster.view(skippedPolls)));
     List<LinkView> links = new ArrayList<>(services.peers.size());
     for (PeerState peer : services.peers.values()) {
       long ageMillis =
@@ -802,5 +729,53 @@ public final class SiteController {
         config.instancePair().map(SiteSettings.InstancePair::instance).orElse(""),
         !services.isActing(),
         new TrafficView(holds.update(pools, nowNanos), services.routers.siteReports(nowNanos)));
+  }
+
+  /** Gives the services' handlers read access to the state of the site. */
+  private final class Conditions implements SiteConditions {
+    @Override
+    public Optional<PoolHealth> stepDownReason() {
+      return process.stepDownReason;
+    }
+
+    @Override
+    public boolean isDisconnected(long nowNanos) {
+      return SiteController.this.isDisconnected(nowNanos);
+    }
+
+    @Override
+    public boolean hasHadQuorum() {
+      return leaseStore.hasHadQuorum();
+    }
+
+    @Override
+    public boolean isPairMode() {
+      return checkpoints.isPairMode();
+    }
+
+    @Override
+    public boolean isEvaluationSelective() {
+      return !hasFewServices();
+    }
+
+    @Override
+    public ReachAssessment reach(ServiceHandler handler) {
+      return checkpoints.assess(handler.service());
+    }
+
+    @Override
+    public PoolHealth poolHealth(ServiceHandler handler, boolean disconnected) {
+      return checkpoints.poolHealth(handler.service(), handler.pool(), disconnected);
+    }
+
+    @Override
+    public Optional<PromotionBlocker> configurationConflict(ServiceHandler handler, long nowNanos) {
+      return findConfigurationConflict(handler.service(), nowNanos);
+    }
+
+    @Override
+    public String describePassiveRole(long nowNanos) {
+      return describeInstance(nowNanos).orElse(ServiceRegistry.AWAITING_LEASE_STORE_MESSAGE);
+    }
   }
 }

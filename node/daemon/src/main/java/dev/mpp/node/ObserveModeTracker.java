@@ -119,7 +119,7 @@ public final class ObserveModeTracker {
 
   /** Returns whether the service is only observed until the lease store says otherwise. */
   boolean startsObserved(ServiceConfig service) {
-    return !service.isCluster()
+    return service.kind().usesFencing()
         && (request == Request.OBSERVE || service.observe())
         && !managedAtStartup.contains(service.name().name());
   }

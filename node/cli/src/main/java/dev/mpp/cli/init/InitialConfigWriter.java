@@ -240,9 +240,12 @@ public final class InitialConfigWriter {
     }
     if (sites.names().size() == 2) {
       String choices =
-          survey.isCluster()
-              ? "A Galera cluster at two sites needs garbd and an MPP witness at a third site.\n"
-              : TWO_SITE_CHOICES;
+          switch (survey.kind()) {
+            case FAILOVER -> TWO_SITE_CHOICES;
+            case CLUSTER ->
+                "A Galera cluster at two sites needs garbd and an MPP witness at a third site.\n";
+          };
+      boolean pairPossible = survey.kind().usesFencing();
       choices.lines().forEach(text -> writeLine("  # " + text));
       String witness =
           options.pair
@@ -252,8 +255,8 @@ public final class InitialConfigWriter {
                       answers.ask(
                           choices
                               + "IP address of the witness"
-                              + (survey.isCluster() ? "" : ", or \"none\""),
-                          "--witness ADDRESS" + (survey.isCluster() ? "" : " (or --pair)")));
+                              + (pairPossible ? ", or \"none\"" : ""),
+                          "--witness ADDRESS" + (pairPossible ? " (or --pair)" : "")));
       if (witness.equals("none")) {
         writeLine(
             "  # For choice 3, add to each site: independent-paths: [\"icmp:ITS-PUBLIC-ADDRESS:default\"]");
@@ -283,11 +286,12 @@ public final class InitialConfigWriter {
                 "--service NAME");
     serviceNames.add(name);
     writeLine("  - name: " + YamlQuoting.scalar(name));
-    if (topology.isCluster()) {
-      writeLine("    logic: cluster # Galera protects the data, and MPP only routes");
-      writeLine("    active: 1..1 # the number of members that receive writes");
-    } else {
-      writeFailoverPolicy(topology);
+    switch (topology.kind()) {
+      case FAILOVER -> writeFailoverPolicy(topology);
+      case CLUSTER -> {
+        writeLine("    logic: cluster # Galera protects the data, and MPP only routes");
+        writeLine("    active: 1..1 # the number of members that receive writes");
+      }
     }
     if (!options.allowedUntestedSeries().isEmpty()) {
       List<String> series =

@@ -1,5 +1,6 @@
 package dev.mpp.cli.init;
 
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.DiscoveredServer;
 import java.util.ArrayList;
@@ -45,9 +46,12 @@ record SurveyedTopology(
     return members.getFirst();
   }
 
-  /** Returns whether the members form a Galera cluster. The first member is the initial writer. */
-  boolean isCluster() {
-    return primary().galera().isEnabled();
+  /**
+   * Returns the kind of service that the members form. In a cluster, the first member is the
+   * initial writer.
+   */
+  ServiceKind kind() {
+    return primary().galera().isEnabled() ? ServiceKind.CLUSTER : ServiceKind.FAILOVER;
   }
 
   /** Returns the pool members followed by the external replicas. */
@@ -74,7 +78,9 @@ record SurveyedTopology(
             .map(DiscoveredServer.Source::account)
             .filter(SurveyedTopology::isValidUserName)
             .orElse(DEFAULT_REPLICATION_USER);
-    return replicas().isEmpty() || isCluster() ? Optional.empty() : Optional.of(account);
+    return replicas().isEmpty() || !kind().usesBinlogReplication()
+        ? Optional.empty()
+        : Optional.of(account);
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.check.DiscoveredServer;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;
@@ -184,9 +185,9 @@ public record TopologySurvey(
     return findings.hasSeverity(Severity.ERROR);
   }
 
-  /** Returns whether the servers form a Galera cluster. */
-  public boolean isCluster() {
-    return topologies.stream().anyMatch(SurveyedTopology::isCluster);
+  /** Returns CLUSTER if any of the surveyed servers form a Galera cluster. */
+  public ServiceKind kind() {
+    return ServiceKind.fromReports(topologies.stream().map(SurveyedTopology::kind));
   }
 
   /** Returns the human-readable list of servers and required changes. */
@@ -208,10 +209,14 @@ public record TopologySurvey(
   }
 
   private static String describeRole(SurveyedServer m, SurveyedTopology topology) {
-    if (topology.isCluster()) {
-      return "Galera member" + (m.details.isPresent() ? ", " + m.galera().describeState() : "");
-    }
+    return switch (topology.kind()) {
+      case FAILOVER -> describeReplicationRole(m, topology);
+      case CLUSTER ->
+          "Galera member" + (m.details.isPresent() ? ", " + m.galera().describeState() : "");
+    };
+  }
 
+  private static String describeReplicationRole(SurveyedServer m, SurveyedTopology topology) {
     SurveyedServer source = topology.sources().get(m);
     if (m.equals(topology.primary())) {
       return m.problem.isEmpty()

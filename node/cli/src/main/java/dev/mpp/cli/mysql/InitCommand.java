@@ -14,6 +14,7 @@ import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.KnownServers;
@@ -205,7 +206,7 @@ public final class InitCommand extends Subcommand {
     } else {
       survey.reportLines().forEach(out()::println);
       warnings.forEach(warning -> printLine("warning: %s", warning));
-      printResult(config.hosts(), files, survey.isCluster());
+      printResult(config.hosts(), files, survey.kind());
     }
     out().flush();
     return survey.hasBlockers() ? EXIT_HAS_BLOCKERS : 0;
@@ -351,7 +352,7 @@ public final class InitCommand extends Subcommand {
     out().println(root.toPrettyString());
   }
 
-  private void printResult(Map<String, String> hosts, List<String> files, boolean cluster) {
+  private void printResult(Map<String, String> hosts, List<String> files, ServiceKind kind) {
     if (dryRun) {
       printLine("Would write %d files to %s", files.size(), outputDirectory);
       files.forEach(file -> printLine("  %s", file));
@@ -367,27 +368,20 @@ public final class InitCommand extends Subcommand {
     }
     printLine(
         "%nNext steps (%s):%n1. Copy each bundle to its host:",
-        cluster ? "docs/how-to/galera.md" : "docs/getting-started/install.md");
+        switch (kind) {
+          case FAILOVER -> "docs/getting-started/install.md";
+          case CLUSTER -> "docs/how-to/galera.md";
+        });
     hosts.forEach(
         (site, host) ->
             printLine(
                 "     rsync -a --chown=mpp %s/* %s:/etc/mpp/",
                 shellQuote(outputDirectory.resolve(HostBundles.pathOf(site, "")).toString()),
                 shellQuote(HostName.bracketed(host))));
-    if (cluster) {
-      out()
-          .print(
-"""
-2. Create MPP's account:
-   mpp mysql prepare --all --admin USER
-3. On every host, start MPP:
-   echo MPP_ONCE=--bootstrap > /run/mpp.once; systemctl start mpp
-""");
-      return;
-    }
-    out()
-        .print(
-            """
+    String remainingSteps =
+        switch (kind) {
+          case FAILOVER ->
+              """
       2. Prepare the servers. This also changes the settings that need no restart:
            mpp mysql prepare --all --admin USER
       3. On every host, start MPP in observe mode:
@@ -395,7 +389,16 @@ public final class InitCommand extends Subcommand {
       4. Enable automatic failover:
            mpp observe end --reason adopted
       5. Only then, copy each server's files from /etc/mpp/mysql into its my.cnf directory.
-      """);
+      """;
+          case CLUSTER ->
+"""
+2. Create MPP's account:
+   mpp mysql prepare --all --admin USER
+3. On every host, start MPP:
+   echo MPP_ONCE=--bootstrap > /run/mpp.once; systemctl start mpp
+""";
+        };
+    out().print(remainingSteps);
   }
 
   private int fail(String reason) {

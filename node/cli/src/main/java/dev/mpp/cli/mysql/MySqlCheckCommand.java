@@ -138,7 +138,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
   /** Adds findings from comparing the server with the other servers of its service. */
   private static void addCrossServerFindings(ServerResult result, List<ServerResult> results) {
     ServiceConfig service = result.server().service();
-    if (service.isCluster()) {
+    if (!service.kind().usesBinlogReplication()) {
       for (ServerResult other : results) {
         if (service.servers().contains(other.server().address())
             && result.galera().isSeparateFrom(other.galera())) {

@@ -225,10 +225,12 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     String summary =
         steps == 0
             ? "nothing to do"
-            : server.service().isCluster()
-                ? "updated MPP's account, which Galera replicates to all members"
-                : "%d steps done: %d for accounts, plugins and the mpp schema, %d for settings"
-                    .formatted(steps, steps - settings, settings);
+            : switch (server.service().kind()) {
+              case FAILOVER ->
+                  "%d steps done: %d for accounts, plugins and the mpp schema, %d for settings"
+                      .formatted(steps, steps - settings, settings);
+              case CLUSTER -> "updated MPP's account, which Galera replicates to all members";
+            };
     printAndFlush("  " + summary + (verbose ? "; " + binaryLog : ""));
     return steps > 0;
   }

@@ -129,7 +129,9 @@ final class NodeAccounts {
 
   /** Returns the instruction for setting up a server that has not been prepared for MPP. */
   static String describeSetupStep(Server server) {
-    return (server.service().isCluster() ? "Run mpp mysql prepare " : "Run mpp server add ")
-        + server.address();
+    return switch (server.service().kind()) {
+      case FAILOVER -> "Run mpp server add " + server.address();
+      case CLUSTER -> "Run mpp mysql prepare " + server.address();
+    };
   }
 }

@@ -4,6 +4,7 @@ import static dev.mpp.node.config.yaml.Durations.format;
 import static java.time.Duration.ZERO;
 
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
@@ -49,33 +50,42 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
 
   /** Builds the plans for one service. */
   private record PlanBuilder(MppConfig config, ServiceConfig service) {
+    private static final String CRASH = "the ACTIVE server crashes";
+    private static final String HOST_UNREACHABLE = "the ACTIVE server's host becomes unreachable";
+
     /** Adds a plan per applicable failure. Failover within a site has no lease release stage. */
     void addPlans(List<TimingPlan> plans, ServiceConfig.ServiceSite localSite) {
-      String crash = "the ACTIVE server crashes";
-      String hostUnreachable = "the ACTIVE server's host becomes unreachable";
-      if (service.isCluster()) {
-        plans.add(writerChange(crash, detectionTerm(false)));
-        plans.add(writerChange(hostUnreachable, detectionTerm(true)));
-        if (service.sites().size() > 1) {
-          plans.add(
-              writerChange(
-                  "the ACTIVE site or its MPP node is lost", electionTerm(), leaseExpiryTerm()));
-        }
-        return;
+      switch (service.roles()) {
+        case RoleRule.Failover _ -> addFailoverPlans(plans, localSite);
+        case RoleRule.Cluster _ -> addClusterPlans(plans);
       }
+    }
+
+    private void addClusterPlans(List<TimingPlan> plans) {
+      plans.add(writerChange(CRASH, detectionTerm(false)));
+      plans.add(writerChange(HOST_UNREACHABLE, detectionTerm(true)));
+      if (service.sites().size() > 1) {
+        plans.add(
+            writerChange(
+                "the ACTIVE site or its MPP node is lost", electionTerm(), leaseExpiryTerm()));
+      }
+    }
+
+    private void addFailoverPlans(List<TimingPlan> plans, ServiceConfig.ServiceSite localSite) {
       boolean hasLocalReplica = localSite.pool().servers().size() > 1;
       if (hasLocalReplica) {
         String next = ", another server of the pool takes over";
-        plans.add(localFailover(crash + next, detectionTerm(false), immediateFenceTerm("")));
-        plans.add(localFailover(hostUnreachable + next, detectionTerm(true), deadManTerm("")));
+        plans.add(localFailover(CRASH + next, detectionTerm(false), immediateFenceTerm("")));
+        plans.add(localFailover(HOST_UNREACHABLE + next, detectionTerm(true), deadManTerm("")));
       }
       if (service.sites().size() < 2) {
         return;
       }
       String alone =
           hasLocalReplica ? ", no local replica is available" : ", the site has no other server";
-      plans.add(siteFailover(crash + alone, detectionTerm(false), immediateFenceTerm("release")));
-      plans.add(siteFailover(hostUnreachable + alone, detectionTerm(true), deadManTerm("release")));
+      plans.add(siteFailover(CRASH + alone, detectionTerm(false), immediateFenceTerm("release")));
+      plans.add(
+          siteFailover(HOST_UNREACHABLE + alone, detectionTerm(true), deadManTerm("release")));
       String killed =
           "MPP killed or frozen at the ACTIVE site (its servers fence themselves: %s, before the lease ends)"
               .formatted(deadManTerm("").formula());

@@ -605,7 +605,7 @@ final class OperatorRequestHandler {
    */
   private List<OperatorResult> setManaged(String name, boolean managed, boolean force) {
     ServiceName service = targets.resolveService(name);
-    if (snapshot.isCluster(snapshot.service(service))) {
+    if (!snapshot.kindOf(snapshot.service(service)).usesFencing()) {
       String explanation =
           service
               + " is a Galera cluster, which has no observe mode because MPP only routes its clients";
@@ -669,7 +669,9 @@ final class OperatorRequestHandler {
               OperatorResult.refused(end.getText());
         });
     if (end.getResult() == SwitchoverEnd.Result.POSSIBLE
-        && !snapshot.isCluster(snapshot.service(targets.resolveService(arguments.getService())))) {
+        && snapshot
+            .kindOf(snapshot.service(targets.resolveService(arguments.getService())))
+            .usesFencing()) {
       String cost =
           "writes pause briefly and no data is lost; a failure before the handover"
               + " rolls the switchover back";
@@ -838,7 +840,9 @@ final class OperatorRequestHandler {
     return OperatorResult.started(
         "%s will switch over to %s%s"
             .formatted(
-                s.name(), targetNames, snapshot.isCluster(s) ? "" : ", with a brief write pause"));
+                s.name(),
+                targetNames,
+                snapshot.kindOf(s).usesFencing() ? ", with a brief write pause" : ""));
   }
 
   private List<OperatorResult> stopNode() {

@@ -11,6 +11,7 @@ import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -557,7 +558,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         FailoverPlan.of(setting, input, input.activeSite().map(Set::of).orElse(Set.of()));
     Readiness readiness = evaluateReadiness(name);
     List<StandbyReadiness> standbys = readiness.standbys();
-    boolean cluster = snapshot.isCluster(snapshot.service(name));
+    ServiceKind kind = snapshot.kindOf(snapshot.service(name));
     boolean failoverPossible =
         plan.activeSite().isPresent() && plan.outcome() == FailoverPlan.Outcome.FAILS_OVER;
     String explanation = plan.summary();
@@ -567,7 +568,8 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
               .filter(
                   s ->
                       s.server().isReadyStandby()
-                          || (cluster && s.server().state() == ServerState.ACTIVE))
+                          || (kind.allowsSeveralWriters()
+                              && s.server().state() == ServerState.ACTIVE))
               .findFirst();
       Optional<String> noTargetReason =
           snapshot.explainNoFailoverTarget(snapshot.service(name), nowNanos);
@@ -608,15 +610,22 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         standbys.stream()
             .allMatch(
                 s ->
-                    cluster
-                        ? s.server().isInService() && s.server().status() == HealthLevel.OK
-                        : s.server().state() == ServerState.STANDBY
-                            && s.compared()
-                            && s.findingCount() == 0);
+                    switch (kind) {
+                      case FAILOVER ->
+                          s.server().state() == ServerState.STANDBY
+                              && s.compared()
+                              && s.findingCount() == 0;
+                      case CLUSTER ->
+                          s.server().isInService() && s.server().status() == HealthLevel.OK;
+                    });
     ServiceReadiness.Builder builder =
         ServiceReadiness.newBuilder()
             .setService(name.name())
-            .setCluster(cluster)
+            .setCluster(
+                switch (kind) {
+                  case FAILOVER -> false;
+                  case CLUSTER -> true;
+                })
             .setFailoverPossible(failoverPossible)
             .setReady(
                 failoverPossible

@@ -10,6 +10,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -284,9 +285,9 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   /** Derives the outcome from the site's server states. Returns empty while in progress. */
   private Optional<SwitchoverEnd> checkLocalProgress(NodeSnapshot snapshot, LeaseEntry lease) {
-    boolean cluster = snapshot.isCluster(snapshot.service(service));
+    ServiceKind kind = snapshot.kindOf(snapshot.service(service));
     Optional<ServerAddress> active =
-        cluster
+        kind.allowsSeveralWriters()
             ? lease.writer()
             : firstTargetServer(snapshot, n -> n.state() == ServerState.ACTIVE);
     boolean targetHoldsLease = lease.holder().equals(Optional.of(target));
@@ -309,7 +310,8 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     }
     if (active.isPresent() && active.equals(targetServer)) {
       long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - fencedAtNanos);
-      return endWith(Result.DONE, active.get() + " is ACTIVE", cluster ? 0 : pauseMillis);
+      return endWith(
+          Result.DONE, active.get() + " is ACTIVE", kind.usesFencing() ? pauseMillis : 0);
     }
     if ((fencedAtNanos == Long.MIN_VALUE || hold.isPresent()) && targetHoldsLease) {
       return Optional.empty();
@@ -485,7 +487,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   private void emitCurrentPhase(
       NodeSnapshot snapshot, LeaseEntry lease, SwitchoverEntry switchover) {
-    if (snapshot.isCluster(snapshot.service(service))) {
+    if (!snapshot.kindOf(snapshot.service(service)).usesFencing()) {
       emitPhase(
           "HANDOVER", target, "routing new connections to the target; existing sessions continue");
       return;

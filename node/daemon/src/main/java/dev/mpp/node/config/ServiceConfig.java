@@ -5,6 +5,7 @@ import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
@@ -74,9 +75,8 @@ public record ServiceConfig(
     return sites.stream().map(ServiceSite::site).collect(Collectors.toSet());
   }
 
-  /** Returns whether the service is a Galera cluster, for which MPP only routes. */
-  public boolean isCluster() {
-    return roles instanceof RoleRule.Cluster;
+  public ServiceKind kind() {
+    return roles.kind();
   }
 
   /** Returns the pool servers of all sites. */

@@ -118,7 +118,7 @@ record ConfiguredPools(MppConfig config) {
     policy.accept("poll.interval", Durations.format(service.poll().interval()));
     policy.accept("poll.retry-interval", Durations.format(service.poll().retryInterval()));
     policy.accept("poll.timeout", Durations.format(service.poll().timeout()));
-    if (!service.isCluster()) {
+    if (service.kind().usesBinlogReplication()) {
       policy.accept("lag-limit", Durations.format(service.lagLimit()));
       policy.accept("heartbeat.interval", Durations.format(service.heartbeat().interval()));
       policy.accept("heartbeat.on-stall", lowerCaseName(service.heartbeat().onStall()));

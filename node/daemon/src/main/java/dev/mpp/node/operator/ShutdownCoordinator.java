@@ -4,6 +4,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
@@ -214,9 +215,12 @@ public final class ShutdownCoordinator {
     String galeraEffect = "Galera members stay writable, but this node stops routing clients";
     NodeSnapshot snapshot = snapshots.get();
     String effect;
-    if (snapshot == null || snapshot.services().stream().noneMatch(snapshot::isCluster)) {
+    if (snapshot == null
+        || snapshot.services().stream().map(snapshot::kindOf).allMatch(ServiceKind::usesFencing)) {
       effect = failoverEffect;
-    } else if (snapshot.services().stream().allMatch(snapshot::isCluster)) {
+    } else if (snapshot.services().stream()
+        .map(snapshot::kindOf)
+        .noneMatch(ServiceKind::usesFencing)) {
       effect = galeraEffect;
     } else {
       effect = galeraEffect + "; in the other services, " + failoverEffect;

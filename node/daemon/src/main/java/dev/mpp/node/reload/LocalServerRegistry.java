@@ -64,11 +64,12 @@ public final class LocalServerRegistry implements AutoCloseable {
   /** Opens a local server, which MPP polls, fences and promotes. */
   private MySqlServer openLocal(ServiceConfig service, ServerAddress server) {
     ServerOptions options = options(service, server, true);
-    if (service.isCluster()) {
-      return new GaleraServer(options, loginLimiter);
-    }
-    return MySqlServers.openSwitchable(
-        serverFactory, options, loginLimiter, !startsObserved.test(service));
+    return switch (service.kind()) {
+      case FAILOVER ->
+          MySqlServers.openSwitchable(
+              serverFactory, options, loginLimiter, !startsObserved.test(service));
+      case CLUSTER -> new GaleraServer(options, loginLimiter);
+    };
   }
 
   /** Opens a server at another site in order to send it commands. */

@@ -11,6 +11,7 @@ import dev.mpp.core.model.QuorumConnectivity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceIndexedList;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -98,14 +99,14 @@ public record NodeSnapshot(
     return service.entry().settings().hasMode(ManagementState.Mode.OBSERVED);
   }
 
-  /** Returns whether a site reports the service as a Galera cluster. */
-  public boolean isCluster(Service service) {
-    return service.addresses().stream()
-        .anyMatch(
-            address ->
-                lastKnownPool(address.site(), service.name())
-                    .filter(PoolView::isCluster)
-                    .isPresent());
+  /**
+   * Returns the kind of the service according to the sites' last views; FAILOVER before any view.
+   */
+  public ServiceKind kindOf(Service service) {
+    return ServiceKind.fromReports(
+        service.addresses().stream()
+            .flatMap(address -> lastKnownPool(address.site(), service.name()).stream())
+            .map(PoolView::kind));
   }
 
   /**
@@ -318,7 +319,7 @@ public record NodeSnapshot(
    * Returns why no other server of this pool could take over. Empty if no such problem is found.
    */
   private static Optional<String> explainNoLocalFailoverTarget(PoolView pool) {
-    if (pool.isCluster() && hasAdditionalWriter(pool)) {
+    if (hasAdditionalWriter(pool)) {
       return Optional.empty();
     }
     boolean noStandby =

@@ -878,9 +878,10 @@ public final class OutageHistory {
     Optional<WriteLoss> locallyAssessedLoss =
         history.writeLoss.filter(g -> target.site().equals(snapshot.localView().site()));
     Optional<WriteLoss> estimate =
-        snapshot.isCluster(service)
-            ? Optional.of(new WriteLoss.ProtectedByCluster())
-            : locallyAssessedLoss.or(() -> noLoss);
+        switch (snapshot.kindOf(service)) {
+          case FAILOVER -> locallyAssessedLoss.or(() -> noLoss);
+          case CLUSTER -> Optional.of(new WriteLoss.ProtectedByCluster());
+        };
     Optional<WriteLoss> writeLoss =
         history
             .earlyEvidence

@@ -142,12 +142,14 @@ public record ServiceVerdict(
                     .formatted(localSite, ageNanos / 1_000_000_000L)),
             "query another node, and restart MPP at " + localSite);
       }
-      if (snapshot.isCluster(service)) {
-        return new ClusterVerdict(snapshot, service, outageHistory, nowNanos).evaluate();
-      }
-      if (snapshot.isObserveOnly(service)) {
-        return evaluateObserveMode();
-      }
+      return switch (snapshot.kindOf(service)) {
+        case FAILOVER ->
+            snapshot.isObserveOnly(service) ? evaluateObserveMode() : evaluateManaged(localSite);
+        case CLUSTER -> new ClusterVerdict(snapshot, service, outageHistory, nowNanos).evaluate();
+      };
+    }
+
+    private ServiceVerdict evaluateManaged(String localSite) {
       Optional<ServerAddress> writer = findUnadoptedWriter();
       if (writer.isPresent()) {
         VerdictText text =

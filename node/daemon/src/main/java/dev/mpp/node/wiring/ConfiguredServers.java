@@ -146,7 +146,10 @@ public final class ConfiguredServers {
                   r ->
                       new ServerCheck.ReplicationLogin(
                           r.credentials().withEncryption(connectionSecurity()), replicaHosts)),
-          service.isCluster(),
+          switch (service.kind()) {
+            case FAILOVER -> false;
+            case CLUSTER -> true;
+          },
           Set.copyOf(service.servers()),
           intendedUse(),
           service.allowedUntestedSeries());
@@ -276,7 +279,7 @@ public final class ConfiguredServers {
    */
   public static void requireFailoverService(ServiceConfig service, String alternative)
       throws InvalidSelectionException {
-    if (service.isCluster()) {
+    if (!service.kind().usesBinlogReplication()) {
       throw new InvalidSelectionException(
           "this command does not apply to %s, which is a Galera cluster. %s (docs/how-to/galera.md)"
               .formatted(service.name(), alternative));

@@ -189,7 +189,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     appliedConfig = config;
     Map<String, InspectedServer> next = new LinkedHashMap<>();
     for (ServiceConfig service : config.services()) {
-      if (service.isCluster()) {
+      if (!service.kind().usesBinlogReplication()) {
         continue; // Galera replicates schemas and accounts, and MPP has no privileges to read them.
       }
       for (ServerAddress address : service.serversAt(site)) {

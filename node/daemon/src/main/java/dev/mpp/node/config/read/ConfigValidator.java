@@ -352,20 +352,13 @@ final class ConfigValidator {
 
   private void validateService(ServiceConfig s) {
     ConfigBlock block = blockOf(s);
-    boolean cluster = s.isCluster();
-    boolean rpoZero = s.rpo() == Rpo.ZERO;
     boolean bounded = s.rpo() == Rpo.BOUNDED;
     boolean managed = block.get(String.class, "replication").equals("managed");
     reportIf(bounded && s.bound().isEmpty(), block, ConfigRule.RPO_BOUND_MISSING);
-    if (s.roles() instanceof RoleRule.Cluster range) {
-      validateCluster(s, range);
+    switch (s.roles()) {
+      case RoleRule.Failover _ -> validateFailover(s, managed);
+      case RoleRule.Cluster range -> validateCluster(s, range, managed);
     }
-    boolean moreThanTwoServers =
-        s.sites().stream().mapToInt(site -> site.pool().servers().size()).sum() > 2;
-    reportIf(
-        rpoZero && !cluster && !managed && moreThanTwoServers,
-        block,
-        ConfigRule.RPO_ZERO_NEEDS_MANAGED_REPLICATION);
     boolean replicated = s.rpo() == Rpo.ZERO && s.semiSync() && s.servers().size() > 1;
     reportIf(s.semiSyncStrict() && !replicated, block, ConfigRule.STRICT_SEMI_SYNC);
     reportIf(s.autoRejoin().isPresent() && !replicated, block, ConfigRule.REJOIN_SEMI_SYNC);
@@ -373,15 +366,6 @@ final class ConfigValidator {
         s.autoRejoin().filter(a -> a.user().equals(s.mysql().user())).isPresent(),
         block,
         ConfigRule.REJOIN_ACCOUNT);
-    reportIf(!cluster && block.has("active"), block, ConfigRule.ACTIVE_NEEDS_CLUSTER);
-    reportIf(cluster && block.has("server-failback"), block, ConfigRule.FAILBACK_IN_CLUSTER);
-    reportIf(cluster && s.semiSync(), block, ConfigRule.CLUSTER_SEMI_SYNC);
-    reportIf(cluster && managed, block, ConfigRule.CLUSTER_MANAGED);
-    ConfigRule ruleName =
-        block.has("replication")
-            ? ConfigRule.MANAGED_NEEDS_ACCOUNT
-            : ConfigRule.MANY_SERVERS_NEED_ACCOUNT;
-    reportIf(managed && !cluster && !block.has("replication-account"), block, ruleName);
     Duration retry = s.poll().retryInterval();
     Duration interval = s.poll().interval();
     reportIf(
@@ -414,7 +398,23 @@ final class ConfigValidator {
         !isWithin(s.name().name(), zone), block, ConfigRule.SERVICE_OUTSIDE_ZONE, s.name(), zone);
   }
 
-  private void validateCluster(ServiceConfig service, RoleRule.Cluster range) {
+  private void validateFailover(ServiceConfig service, boolean managedReplication) {
+    ConfigBlock block = blockOf(service);
+    reportIf(
+        service.rpo() == Rpo.ZERO && !managedReplication && service.servers().size() > 2,
+        block,
+        ConfigRule.RPO_ZERO_NEEDS_MANAGED_REPLICATION);
+    reportIf(block.has("active"), block, ConfigRule.ACTIVE_NEEDS_CLUSTER);
+    reportIf(
+        managedReplication && !block.has("replication-account"),
+        block,
+        block.has("replication")
+            ? ConfigRule.MANAGED_NEEDS_ACCOUNT
+            : ConfigRule.MANY_SERVERS_NEED_ACCOUNT);
+  }
+
+  private void validateCluster(
+      ServiceConfig service, RoleRule.Cluster range, boolean managedReplication) {
     ConfigBlock block = blockOf(service);
     reportIf(service.rpo() != Rpo.AVAILABILITY, block, ConfigRule.CLUSTER_RPO);
     reportIf(service.observe(), block, ConfigRule.CLUSTER_OBSERVE);
@@ -430,6 +430,9 @@ final class ConfigValidator {
         ConfigRule.CLUSTER_TOO_SMALL,
         range.min(),
         candidates);
+    reportIf(block.has("server-failback"), block, ConfigRule.FAILBACK_IN_CLUSTER);
+    reportIf(service.semiSync(), block, ConfigRule.CLUSTER_SEMI_SYNC);
+    reportIf(managedReplication, block, ConfigRule.CLUSTER_MANAGED);
   }
 
   private static boolean hasMultiServerPool(ServiceConfig s) {
@@ -544,7 +547,7 @@ final class ConfigValidator {
     for (ServiceSite serviceSite : s.sites()) {
       ConfigBlock block = blockOf(serviceSite);
       reportIf(
-          s.isCluster() && block.has("external-replicas"),
+          !s.kind().usesBinlogReplication() && block.has("external-replicas"),
           block,
           ConfigRule.EXTERNAL_REPLICAS_IN_CLUSTER);
       for (ServerAddress f : serviceSite.externalReplicas()) {
@@ -716,25 +719,29 @@ final class ConfigValidator {
 
   private void warnAboutService(ServiceConfig s) {
     ConfigBlock block = blockOf(s);
-    boolean cluster = s.isCluster();
     boolean singleSite = s.sites().size() == 1;
-    for (String key :
-        List.of(
-            "fence",
-            "heartbeat",
-            "readiness",
-            "lag-limit",
-            "site-failback",
-            "switchover-pause",
-            "switchover-drain")) {
-      reportIf(cluster && block.has(key), block, ConfigRule.CLUSTER_UNUSED_KEY, key);
+    List<String> unusedKeys =
+        switch (s.kind()) {
+          case FAILOVER -> List.of();
+          case CLUSTER ->
+              List.of(
+                  "fence",
+                  "heartbeat",
+                  "readiness",
+                  "lag-limit",
+                  "site-failback",
+                  "switchover-pause",
+                  "switchover-drain");
+        };
+    for (String key : unusedKeys) {
+      reportIf(block.has(key), block, ConfigRule.CLUSTER_UNUSED_KEY, key);
     }
     reportIf(singleSite, block, ConfigRule.ONE_SITE);
     reportIf(
         s.rpo() == Rpo.ZERO && !s.semiSync() && (!singleSite || hasMultiServerPool(s)),
         block,
         ConfigRule.NO_SEMI_SYNC);
-    boolean circular = !cluster && s.replication().isEmpty();
+    boolean circular = s.kind().usesBinlogReplication() && s.replication().isEmpty();
     reportIf(
         s.rpo() == Rpo.BOUNDED && circular && hasMultiServerPool(s),
         block,

@@ -2,11 +2,13 @@ package dev.mpp.core.cluster;
 
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.OverrideRegistry;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,14 +81,15 @@ final class ClusterPool {
     for (ServerAddress address : overrides.expiredServers(context.nowNanos())) {
       String settings = overrides.remove(address).orElseThrow().settings().toString();
       context.deleteStoredOverride(address);
-      context.journal("override", address.toString(), settings, "", "the override expired");
+      context.journal(
+          JournalKind.OVERRIDE, address.toString(), settings, "", "the override expired");
     }
     List<PoolState.Server> servers = new ArrayList<>();
     for (ServerView view : views(Map.of())) {
       ServerState previous = state.findServer(view.address()).orElseThrow().state();
       if (previous != view.state()) {
         context.journal(
-            "state",
+            JournalKind.STATE,
             view.address().toString(),
             previous.name(),
             view.state().name(),
@@ -100,7 +103,7 @@ final class ClusterPool {
               view.measured(),
               HealthLevel.OK,
               view.state(),
-              view.message()));
+              PoolMessage.of(view.message())));
     }
     state = PoolState.inherited(state.config(), servers, "");
   }

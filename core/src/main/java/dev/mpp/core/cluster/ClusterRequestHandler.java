@@ -1,6 +1,7 @@
 package dev.mpp.core.cluster;
 
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -99,9 +100,9 @@ final class ClusterRequestHandler {
       OperatorResult result,
       ObserverContext context) {
     context.journalOperatorCommand(
-        command,
+        JournalDetail.Command.of(command, reason, List.of(result)),
         subject.toString(),
-        (reason.isEmpty() ? "" : reason + " — ") + result.toLine(),
+        result.toLine(),
         requestedBy);
     return List.of(result);
   }
@@ -117,7 +118,11 @@ final class ClusterRequestHandler {
     if (!dryRun) {
       var view =
           new OverrideView(
-              merged, command.untilWallMillis(), command.requestedBy(), command.reason());
+              merged,
+              command.untilWallMillis(),
+              command.requestedBy(),
+              command.reason(),
+              command.holdPurpose());
       pool.overrides().put(command.server(), view, command.durationNanos(), step.nowNanos());
       step.emit(
           new SiteCommand.PersistOverride(command.service(), command.server(), Optional.of(view)));

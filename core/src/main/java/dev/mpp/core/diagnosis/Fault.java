@@ -1,6 +1,7 @@
 package dev.mpp.core.diagnosis;
 
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
@@ -372,16 +373,12 @@ public record Fault(
     return ConnectFailureMessage.withoutHost(text);
   }
 
-  /** Returns the failure's description up to its first colon or comma. */
-  private static String shortDescription(PollFailure failure) {
-    return failure.description().replaceFirst("[:,].*", "");
-  }
-
   /** Finds the most important fault of one server. */
   private record ServerDiagnosis(SiteId site, ServerView view, String displayName) {
     Optional<Fault> findFault() {
       // Polls report missing privileges only if read_only is off.
-      if (view.isForcedFailed() && view.pollFailure().equals(Optional.of(PollFailure.NO_RIGHT))) {
+      if (view.isForcedFailed()
+          && view.pollFailure().equals(Optional.of(PollFailure.MISSING_PRIVILEGES))) {
         return serverFault(
             FaultType.UNEXPECTEDLY_WRITABLE,
             "MPP lacks the privileges to fence it",
@@ -406,7 +403,7 @@ public record Fault(
                 .orElse("mpp mysql check {}");
         return serverFault(
             FaultType.UNREACHABLE_BUT_SERVING,
-            view.pollFailure().map(Fault::shortDescription).orElse(""),
+            view.pollFailure().map(PollFailure::summary).orElse(""),
             remedy);
       }
       if (view.galera().isPresent()) {
@@ -421,13 +418,13 @@ public record Fault(
       }
       // The server responds and reports the cause itself, so neither a start nor an MPP command
       // would help.
-      if (view.facts().filter(facts -> facts.vitals().isOfflineMode()).isPresent()) {
+      if (view.facts().filter(facts -> facts.vitals().offlineMode()).isPresent()) {
         return diagnosePollFailure(PollFailure.OFFLINE_MODE);
       }
       if (view.facts().filter(facts -> facts.integrity().isBinlogOff()).isPresent()) {
-        String[] causeAndRemedy = view.facts().get().integrity().unloggedCause().split(": ", 2);
+        BinlogProblem problem = view.facts().get().integrity().binlogProblem().orElseThrow();
         return serverFault(
-            FaultType.BINLOG_UNUSABLE, causeAndRemedy[0], "on {}: " + causeAndRemedy[1]);
+            FaultType.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy());
       }
       Optional<ServerFacts> failingFacts =
           view.facts().filter(facts -> failing && view.state() != ServerState.FAILED_ONLINE);
@@ -481,7 +478,7 @@ public record Fault(
       // Existing sessions keep working and hide a login problem.
       String loginProblem = view.facts().map(facts -> facts.vitals().login().problem()).orElse("");
       if (view.facts().filter(facts -> facts.vitals().login().refused()).isPresent()) {
-        return serverFault(FaultType.LOGIN_REFUSED, withoutHost(loginProblem), passwordRemedy());
+        return serverFault(FaultType.LOGIN_REFUSED, loginProblem, passwordRemedy());
       }
       return view.facts()
           .flatMap(
@@ -490,7 +487,7 @@ public record Fault(
               () ->
                   serverFault(
                           FaultType.NEEDS_ATTENTION,
-                          withoutHost(loginProblem),
+                          loginProblem,
                           "follow the message for {} in mpp status --all")
                       .filter(_ -> !loginProblem.isEmpty()));
     }
@@ -573,7 +570,7 @@ public record Fault(
 
     /** Maps each poll failure to its fault and remedy. */
     private Optional<Fault> diagnosePollFailure(PollFailure failure) {
-      String shortDescription = shortDescription(failure);
+      String shortDescription = failure.summary();
       String privilegeRemedy = "restore the privileges of MPP's account: mpp mysql prepare {}";
       return switch (failure) {
         case REFUSED, SHUTTING_DOWN -> serverFault(FaultType.DOWN, shortDescription, startRemedy());
@@ -614,13 +611,14 @@ public record Fault(
                 "raise MAX_USER_CONNECTIONS of MPP's account at {}");
         case AUTHENTICATION ->
             serverFault(FaultType.LOGIN_REFUSED, shortDescription, passwordRemedy());
-        case NO_RIGHT -> serverFault(FaultType.LOGIN_REFUSED, shortDescription, privilegeRemedy);
+        case MISSING_PRIVILEGES ->
+            serverFault(FaultType.LOGIN_REFUSED, shortDescription, privilegeRemedy);
         case HOST_DENIED ->
             serverFault(
                 FaultType.LOGIN_REFUSED,
                 shortDescription,
                 "run mariadb-admin flush-hosts (MySQL: mysqladmin) on {}; then " + privilegeRemedy);
-        case TLS, UNENCRYPTED, UNPROVEN ->
+        case TLS, UNENCRYPTED, IDENTITY_UNVERIFIED ->
             serverFault(
                 FaultType.LOGIN_REFUSED,
                 shortDescription,
@@ -653,10 +651,10 @@ public record Fault(
                             facts ->
                                 !facts
                                     .integrity()
-                                    .causeOf(ConsistencyRisk.LATE_ON_PURPOSE)
+                                    .causeOf(ConsistencyRisk.REPLICATION_DELAY)
                                     .isEmpty())
                         .isPresent()
-                    ? "on {}: " + ConsistencyRisk.LATE_ON_PURPOSE.remedy()
+                    ? "on {}: " + ConsistencyRisk.REPLICATION_DELAY.remedy()
                     : "wait; if the lag keeps growing, check the load and disk of {}");
         case PROMOTION_FAILED ->
             faultNeedingLocalCommand(
@@ -686,7 +684,7 @@ public record Fault(
         case STALLED, FAILED ->
             serverFault(
                 FaultType.COMMITS_FAILING,
-                withoutHost(probe.detail()),
+                probe.detail(),
                 "check {} for a full or stalled disk and for blocking locks");
         case WAITS_FOR_REPLICA ->
             serverFault(
@@ -708,7 +706,7 @@ public record Fault(
       if (!facts.vitals().unwritableReason().isEmpty()) {
         return serverFault(
             FaultType.CANNOT_WRITE,
-            withoutHost(facts.vitals().unwritableReason()),
+            facts.vitals().unwritableReason(),
             "free disk space on {}, or remove the reported cause");
       }
       if (view.state() == ServerState.UNKNOWN
@@ -732,23 +730,22 @@ public record Fault(
         ConsistencyRisk risk, ServerFacts.ReplicationIntegrity integrity) {
       String remedy = risk.remedyFor(view.address());
       return switch (risk) {
-        case LEAVES_ROWS_OUT, LEFT_ROWS_OUT, NUMBERS_USED_TWICE, DAMAGED, OTHER ->
+        case FILTERING_CHANGES, SKIPPED_CHANGES, GTID_REUSE, FORCED_RECOVERY, OTHER ->
             faultNeedingLocalCommand(
                 FaultType.LACKS_ROWS,
-                withoutHost(integrity.missingRowCauses()),
+                integrity.missingRowCauses(),
                 "revert the reported setting, if any, then run mpp rejoin {} --reseed"
                     + " --admin root; or, if you have verified that its tables match the ACTIVE"
                     + " server's, run mpp recover {}");
-        case HOLE_IN_LOG ->
+        case BINLOG_GAP ->
             faultNeedingLocalCommand(
                 FaultType.BINLOG_UNUSABLE,
                 "applied transactions are missing from the log: " + integrity.causeOf(risk),
                 remedy);
-        case NOT_STRICT, PREPARED_AT_START ->
-            faultNeedingLocalCommand(
-                FaultType.MAY_DIFFER, withoutHost(integrity.causeOf(risk)), remedy);
+        case GTID_STRICT_MODE_OFF, RECOVERED_XA ->
+            faultNeedingLocalCommand(FaultType.MAY_DIFFER, integrity.causeOf(risk), remedy);
         // Reported as a blocker of the site.
-        case LATE_ON_PURPOSE, OLDER_COPY -> Optional.empty();
+        case REPLICATION_DELAY, OLDER_COPY -> Optional.empty();
       };
     }
   }

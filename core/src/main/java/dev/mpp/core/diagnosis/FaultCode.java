@@ -73,6 +73,11 @@ public enum FaultCode {
 
   /** Appends this code and its runbook to a one-line message. */
   public String appendTo(String message) {
-    return message + " [" + externalName + ", " + runbook() + "]";
+    return message + " " + reference();
+  }
+
+  /** Returns this code and its runbook in brackets. */
+  public String reference() {
+    return "[" + externalName + ", " + runbook() + "]";
   }
 }

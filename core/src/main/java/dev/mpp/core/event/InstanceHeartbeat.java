@@ -4,6 +4,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.pool.PoolMessage;
 import java.util.List;
 import java.util.Set;
 
@@ -19,7 +20,7 @@ import java.util.Set;
  * @param lastProposalSequence the sequence of the sender's latest lease command
  * @param sentWallMillis the sender's wall clock, against which override expiries are compared
  * @param busyServices the services with a promotion, fence or release in progress
- * @param healthFloors the servers whose health level is capped
+ * @param serverDetails the servers whose pool state the view does not show completely
  * @param unfencedServers see {@link dev.mpp.core.model.PersistentServerState#fencePending()}
  */
 public record InstanceHeartbeat(
@@ -31,16 +32,21 @@ public record InstanceHeartbeat(
     long lastProposalSequence,
     long sentWallMillis,
     Set<ServiceName> busyServices,
-    List<HealthFloor> healthFloors,
+    List<ServerDetail> serverDetails,
     Set<ServerAddress> unfencedServers) {
 
-  /** The best health level that a server may show, regardless of its polls. */
-  public record HealthFloor(ServiceName service, ServerAddress server, HealthLevel floor) {}
+  /**
+   * The part of a server's pool state that its view omits.
+   *
+   * @param floor the best health level that the server may show, regardless of its polls
+   */
+  public record ServerDetail(
+      ServiceName service, ServerAddress server, HealthLevel floor, PoolMessage message) {}
 
   public InstanceHeartbeat {
     busyServices = Set.copyOf(busyServices);
     unfencedServers = Set.copyOf(unfencedServers);
-    healthFloors = List.copyOf(healthFloors);
+    serverDetails = List.copyOf(serverDetails);
   }
 
   /** Returns the ID of the sending process, which changes on every restart. */

@@ -1,6 +1,7 @@
 package dev.mpp.core.event;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.text.ElapsedTime;
 import java.util.ArrayList;
@@ -40,20 +41,28 @@ public final class JournalThrottle {
   /** Beyond this number, the oldest conditions are summarized and evicted. */
   private static final int MAX_CONDITIONS = 2_000;
 
-  private static final Set<String> UNTHROTTLED_KINDS =
+  private static final Set<JournalKind> UNTHROTTLED_KINDS =
       Set.of(
-          "operator",
-          "override",
-          "errant",
-          "position",
-          "overlap",
-          "switchover",
-          "traffic",
-          "adoption",
-          "timing");
-  private static final Set<String> ROLE_CHANGE_KINDS =
+          JournalKind.OPERATOR,
+          JournalKind.OVERRIDE,
+          JournalKind.ERRANT,
+          JournalKind.POSITION,
+          JournalKind.SPLIT_BRAIN,
+          JournalKind.SWITCHOVER,
+          JournalKind.TRAFFIC,
+          JournalKind.ADOPTION,
+          JournalKind.TIMING);
+  private static final Set<JournalKind> ROLE_CHANGE_KINDS =
       Set.of(
-          "claim release lease-store promotion fence in-sync restart instance observe".split(" "));
+          JournalKind.CLAIM,
+          JournalKind.RELEASE,
+          JournalKind.LEASE_STORE,
+          JournalKind.PROMOTION,
+          JournalKind.FENCE,
+          JournalKind.IN_SYNC,
+          JournalKind.RESTART,
+          JournalKind.INSTANCE,
+          JournalKind.OBSERVE);
   private static final String ACTIVE = ServerState.ACTIVE.name();
   private static final Pattern TOKEN_WITH_DIGIT = Pattern.compile("[^\\s,;()]*[0-9][^\\s,;()]*");
 
@@ -92,10 +101,10 @@ public final class JournalThrottle {
       String ago = ElapsedTime.formatWholeUnits((nowNanos - lastAtNanos) / 1_000_000);
       String text =
           "%s %s ago: %s"
-              .formatted(suppressedCount == 1 ? "repeated once," : times, ago, lastEntry.reason());
+              .formatted(suppressedCount == 1 ? "repeated once," : times, ago, lastEntry.message());
       suppressedCount = 0;
       intervalIndex = Math.min(intervalIndex + 1, SUMMARY_INTERVALS_NANOS.length - 1);
-      return lastEntry.withReason(text);
+      return lastEntry.withMessage(text);
     }
   }
 
@@ -107,7 +116,7 @@ public final class JournalThrottle {
    * @return true if the caller should write the entry; false if it was counted for a later summary
    */
   public boolean admit(AppendJournal entry, long nowNanos) {
-    if (UNTHROTTLED_KINDS.contains(entry.kind())
+    if (UNTHROTTLED_KINDS.contains(entry.type())
         || !entry.requestedBy().isEmpty()
         || entry.to().equals(AppendJournal.WRITABLE)) {
       return true;
@@ -133,7 +142,7 @@ public final class JournalThrottle {
   }
 
   private static boolean isRoleChange(AppendJournal entry) {
-    return ROLE_CHANGE_KINDS.contains(entry.kind())
+    return ROLE_CHANGE_KINDS.contains(entry.type())
         || entry.from().equals(ACTIVE)
         || entry.to().equals(ACTIVE);
   }

@@ -1,5 +1,6 @@
 package dev.mpp.core.event;
 
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -55,15 +56,15 @@ public final class ObserverContext {
    * @param from the subject's previous state, or an empty string
    * @param to the subject's new state
    */
-  public void journal(String kind, String subject, String from, String to, String reason) {
+  public void journal(JournalKind kind, String subject, String from, String to, String reason) {
     step.emit(
         new SiteCommand.AppendJournal(service.name(), kind, subject, from, to, epoch, reason));
   }
 
   public void journalOperatorCommand(
-      String command, String subject, String reason, String requestedBy) {
+      JournalDetail.Command command, String subject, String output, String requestedBy) {
     step.emit(
-        new SiteCommand.AppendJournal(
-            service.name(), "operator", subject, "", command, epoch, reason, requestedBy));
+        SiteCommand.AppendJournal.ofCommand(
+            service.name(), subject, epoch, command, output, requestedBy));
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.core.event;
 
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.OperatorResult;
@@ -259,69 +260,143 @@ public sealed interface SiteCommand {
   /**
    * Appends an entry to the journal.
    *
-   * @param kind the type of event
+   * @param message the explanation, without the values in {@code detail}
    * @param requestedBy the operator who requested it; empty for an automatic action
    * @param durationNanos how long the condition that ends with this entry lasted; otherwise 0
    * @param writeLoss the loss of acknowledged commits; empty if the entry is not about data
    */
   record AppendJournal(
       String service,
-      String kind,
+      JournalKind type,
       String subject,
       String from,
       String to,
       long epoch,
-      String reason,
+      String message,
       String requestedBy,
       long durationNanos,
-      Optional<WriteLoss> writeLoss)
+      Optional<WriteLoss> writeLoss,
+      JournalDetail detail)
       implements SiteCommand {
 
     /** The {@code to} value of an entry that reports a server as writable. */
     public static final String WRITABLE = "WRITABLE";
 
-    /** Creates an entry without a duration or write loss. */
+    /** Creates an entry without a detail. */
     public AppendJournal(
         String service,
-        String kind,
+        JournalKind type,
         String subject,
         String from,
         String to,
         long epoch,
-        String reason,
+        String message,
+        String requestedBy,
+        long durationNanos,
+        Optional<WriteLoss> writeLoss) {
+      this(
+          service,
+          type,
+          subject,
+          from,
+          to,
+          epoch,
+          message,
+          requestedBy,
+          durationNanos,
+          writeLoss,
+          new JournalDetail.None());
+    }
+
+    /** Creates an entry without a duration, write loss or detail. */
+    public AppendJournal(
+        String service,
+        JournalKind type,
+        String subject,
+        String from,
+        String to,
+        long epoch,
+        String message,
         String requestedBy) {
-      this(service, kind, subject, from, to, epoch, reason, requestedBy, 0, Optional.empty());
+      this(service, type, subject, from, to, epoch, message, requestedBy, 0, Optional.empty());
     }
 
     /** Creates an entry for an automatic action. */
     public AppendJournal(
         String service,
-        String kind,
+        JournalKind type,
         String subject,
         String from,
         String to,
         long epoch,
-        String reason) {
-      this(service, kind, subject, from, to, epoch, reason, "");
+        String message) {
+      this(service, type, subject, from, to, epoch, message, "");
     }
 
-    /** Returns a copy with another reason and without a duration or write loss. */
-    public AppendJournal withReason(String newReason) {
-      return new AppendJournal(service, kind, subject, from, to, epoch, newReason, requestedBy);
+    /** Creates the entry for an operator command and its output, which may be empty. */
+    public static AppendJournal ofCommand(
+        String service,
+        String subject,
+        long epoch,
+        JournalDetail.Command command,
+        String output,
+        String requestedBy) {
+      return new AppendJournal(
+              service,
+              JournalKind.OPERATOR,
+              subject,
+              "",
+              command.name(),
+              epoch,
+              output,
+              requestedBy)
+          .withDetail(command);
+    }
+
+    /** Renders the journal's {@code kind} column. Decisions use {@link #type}. */
+    public String kind() {
+      return type.storedName();
+    }
+
+    /** Renders the journal's {@code reason} column from the message and the detail. */
+    public String reason() {
+      return detail.describe(message);
+    }
+
+    /** Returns a copy with another message and without a duration or write loss. */
+    public AppendJournal withMessage(String newMessage) {
+      return new AppendJournal(service, type, subject, from, to, epoch, newMessage, requestedBy)
+          .withDetail(detail);
+    }
+
+    public AppendJournal withDetail(JournalDetail newDetail) {
+      return new AppendJournal(
+          service,
+          type,
+          subject,
+          from,
+          to,
+          epoch,
+          message,
+          requestedBy,
+          durationNanos,
+          writeLoss,
+          newDetail);
     }
 
     public AppendJournal withWriteLoss(WriteLoss loss) {
       return new AppendJournal(
           service,
-          kind,
+          type,
           subject,
           from,
           to,
           epoch,
-          reason,
+          message,
           requestedBy,
           durationNanos,
-          Optional.of(loss));
+          Optional.of(loss),
+          detail);
     }
   }
 

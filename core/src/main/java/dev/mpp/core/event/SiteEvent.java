@@ -5,6 +5,7 @@ import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RouterReport;
@@ -294,6 +295,7 @@ public sealed interface SiteEvent {
    * @param override the properties to set; the others stay unchanged
    * @param durationNanos 0 if the override lasts until it is removed
    * @param untilWallMillis the wall-clock expiry, for display; 0 if there is none
+   * @param holdPurpose present if one of MPP's commands holds the server in a failed state
    */
   record OperatorOverride(
       ServiceName service,
@@ -302,8 +304,29 @@ public sealed interface SiteEvent {
       long durationNanos,
       long untilWallMillis,
       String requestedBy,
-      String reason)
-      implements ServiceRequest {}
+      String reason,
+      Optional<HoldPurpose> holdPurpose)
+      implements ServiceRequest {
+    /** Creates an operator's own override, which has no hold purpose. */
+    public OperatorOverride(
+        ServiceName service,
+        ServerAddress server,
+        ServerOverride override,
+        long durationNanos,
+        long untilWallMillis,
+        String requestedBy,
+        String reason) {
+      this(
+          service,
+          server,
+          override,
+          durationNanos,
+          untilWallMillis,
+          requestedBy,
+          reason,
+          Optional.empty());
+    }
+  }
 
   /** An operator removes all overrides of a server. */
   record OperatorClearOverride(

@@ -45,7 +45,7 @@ public final class InstanceElection {
     PASSIVE("PASSIVE"),
     ACTING("ACTING"),
     /** Makes no decisions or proposals, and keeps the dead-man locks until it is replaced. */
-    HANDING_OVER("HANDING");
+    HANDING_OVER("HANDING_OVER");
 
     private final String externalName;
 

@@ -24,6 +24,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.server.ActivePosition;
@@ -259,7 +260,7 @@ public final class PassivePool implements ServiceHandler {
                     findMirroredServer(server.address())
                         .map(
                             reported ->
-                                toMirroredServer(server, reported, heartbeat.healthFloors()))
+                                toMirroredServer(server, reported, heartbeat.serverDetails()))
                         .orElse(server))
             .toList();
     PoolState next = PoolState.inherited(service.pool(), servers, "");
@@ -297,24 +298,24 @@ public final class PassivePool implements ServiceHandler {
   }
 
   private PoolState.Server toMirroredServer(
-      PoolState.Server server, ServerView reported, List<InstanceHeartbeat.HealthFloor> floors) {
-    HealthLevel floor =
-        floors.stream()
+      PoolState.Server server, ServerView reported, List<InstanceHeartbeat.ServerDetail> details) {
+    Optional<InstanceHeartbeat.ServerDetail> detail =
+        details.stream()
             .filter(
                 entry ->
                     entry.service().equals(service.name())
                         && entry.server().equals(server.address()))
-            .map(InstanceHeartbeat.HealthFloor::floor)
-            .findFirst()
-            .orElse(HealthLevel.OK);
+            .findFirst();
     return PoolState.Server.of(
         server.address(),
         server.type(),
         reported.consecutiveFailures(),
         reported.measured(),
-        floor,
+        detail.map(InstanceHeartbeat.ServerDetail::floor).orElse(HealthLevel.OK),
         reported.state(),
-        reported.message());
+        detail
+            .map(InstanceHeartbeat.ServerDetail::message)
+            .orElse(PoolMessage.of(reported.message())));
   }
 
   /** Resets the copy to the last pool state of this instance's own controller. */
@@ -366,7 +367,7 @@ public final class PassivePool implements ServiceHandler {
         HealthLevel.OK,
         HealthLevel.OK,
         ServerState.ACTIVE,
-        reason);
+        PoolMessage.of(reason));
   }
 
   /** Returns whether recent local polls show this server writable and all others read-only. */

@@ -11,9 +11,14 @@ import java.util.Optional;
  *     answers point; empty while the sites disagree
  * @param requestedBy the operator as reported by the client, or the site whose configuration set
  *     the mode
+ * @param configured whether the service is observed by configuration rather than after a release
  */
 public record ManagementState(
-    Mode mode, Optional<SiteId> writableSite, String requestedBy, String reason) {
+    Mode mode,
+    Optional<SiteId> writableSite,
+    String requestedBy,
+    String reason,
+    boolean configured) {
 
   /** Whether MPP manages the servers or only observes them. */
   public enum Mode {
@@ -58,18 +63,23 @@ public record ManagementState(
     }
   }
 
-  /**
-   * The reason recorded for a service that is observed by configuration rather than after a
-   * release.
-   */
-  public static final String REASON_CONFIGURED = "its configuration";
+  /** Returns the state of a service that the given site's configuration puts into observe mode. */
+  public static ManagementState observedByConfiguration(
+      SiteId site, Optional<SiteId> writableSite) {
+    return new ManagementState(Mode.OBSERVED, writableSite, site.name(), "its configuration", true);
+  }
+
+  public ManagementState(
+      Mode mode, Optional<SiteId> writableSite, String requestedBy, String reason) {
+    this(mode, writableSite, requestedBy, reason, false);
+  }
 
   public ManagementState(Mode mode, String requestedBy, String reason) {
     this(mode, Optional.empty(), requestedBy, reason);
   }
 
   public ManagementState withWritableSite(Optional<SiteId> site) {
-    return new ManagementState(mode, site, requestedBy, reason);
+    return new ManagementState(mode, site, requestedBy, reason, configured);
   }
 
   public String describe() {

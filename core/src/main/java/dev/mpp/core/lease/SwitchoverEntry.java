@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param position what the target must have executed before it becomes writable; empty until the
  *     fenced holder hands over. After that the switchover cannot be cancelled, only superseded by
  *     another site's claim
+ * @param automatic whether MPP started the switchover by itself, without an operator's request
  */
 public record SwitchoverEntry(
     String id,
@@ -21,7 +22,8 @@ public record SwitchoverEntry(
     long catchUpBudgetNanos,
     String requestedBy,
     String reason,
-    Optional<GtidSet> position) {
+    Optional<GtidSet> position,
+    boolean automatic) {
 
   /**
    * The outcome of a switchover.
@@ -37,8 +39,19 @@ public record SwitchoverEntry(
     }
   }
 
+  /** Creates a switchover that an operator requested. */
+  public SwitchoverEntry(
+      String id,
+      SiteId target,
+      long catchUpBudgetNanos,
+      String requestedBy,
+      String reason,
+      Optional<GtidSet> position) {
+    this(id, target, catchUpBudgetNanos, requestedBy, reason, position, false);
+  }
+
   SwitchoverEntry withHandoverPosition(GtidSet finalPosition) {
     return new SwitchoverEntry(
-        id, target, catchUpBudgetNanos, requestedBy, reason, Optional.of(finalPosition));
+        id, target, catchUpBudgetNanos, requestedBy, reason, Optional.of(finalPosition), automatic);
   }
 }

@@ -10,71 +10,70 @@ import java.util.stream.Collectors;
  * {@code rpo: zero}.
  *
  * <pre>
- * risk                detected when                                  cleared by
- * ------------------  ---------------------------------------------  ---------------------------
- * LEAVES_ROWS_OUT     a poll shows a filter or skipped transaction   a poll without it; becomes
- *                                                                    LEFT_ROWS_OUT
- * LEFT_ROWS_OUT       an earlier poll showed that, of this server    mpp recover, or promotion
- *                     or of the replica it replicates from
- * NUMBERS_USED_TWICE  the ACTIVE server has far fewer transactions   mpp recover, or promotion
- *                     than before, commits without logging, or is
- *                     promoted with out-of-order transactions; its
- *                     site reports this until all sites know
- * LATE_ON_PURPOSE     a poll shows a configured replication delay    a poll without it
- * DAMAGED             a poll shows forced InnoDB recovery            mpp recover, or promotion
- * HOLE_IN_LOG         a MariaDB replica applies without logging,     mpp recover, or promotion
- *                     and a third server may replicate from it
- * NOT_STRICT          MariaDB replicates without gtid_strict_mode    mpp recover, or promotion
- * PREPARED_AT_START   XA RECOVER lists transactions after a          the same node seeing them
- *                     MariaDB start                                  end, or mpp recover
- * OLDER_COPY          the server lacks transactions that it had      regaining them, or another
- *                     while ACTIVE                                   server becoming ACTIVE
+ * risk                  detected when                                  cleared by
+ * --------------------  ---------------------------------------------  ---------------------------
+ * FILTERING_CHANGES     a poll shows a filter or skipped transaction   a poll without it; becomes
+ *                                                                      SKIPPED_CHANGES
+ * SKIPPED_CHANGES       an earlier poll showed that, of this server    mpp recover, or promotion
+ *                       or of the replica it replicates from
+ * GTID_REUSE            the ACTIVE server has far fewer transactions   mpp recover, or promotion
+ *                       than before, commits without logging, or is
+ *                       promoted with out-of-order transactions; its
+ *                       site reports this until all sites know
+ * REPLICATION_DELAY     a poll shows a configured replication delay    a poll without it
+ * FORCED_RECOVERY       a poll shows forced InnoDB recovery            mpp recover, or promotion
+ * BINLOG_GAP            a MariaDB replica applies without logging,     mpp recover, or promotion
+ *                       and a third server may replicate from it
+ * GTID_STRICT_MODE_OFF  MariaDB replicates without gtid_strict_mode    mpp recover, or promotion
+ * RECOVERED_XA          XA RECOVER lists transactions after a          the same node seeing them
+ *                       MariaDB start                                  end, or mpp recover
+ * OLDER_COPY            the server lacks transactions that it had      regaining them, or another
+ *                       while ACTIVE                                   server becoming ACTIVE
  * </pre>
  *
  * <p>A new risk needs a row here, code that detects it, and an injected fault in the simulator.
  */
 public enum ConsistencyRisk {
-  LEAVES_ROWS_OUT(
-      "LEAVES_ROWS_OUT",
+  FILTERING_CHANGES(
+      "FILTERING_CHANGES",
       "filters or rewrites replicated transactions (%s), so it is missing writes"
           + " from the ACTIVE server",
       "remove that setting, then reseed the server (mpp rejoin --reseed)"),
-  LEFT_ROWS_OUT(
-      "LEFT_ROWS_OUT",
+  SKIPPED_CHANGES(
+      "SKIPPED_CHANGES",
       "filtered or rewrote replicated transactions (%s), so it is missing writes"
           + " from the ACTIVE server",
       "compare its tables with the ACTIVE server, restore the missing rows, then"
-          + " run mpp recover for it"),
-  NUMBERS_USED_TWICE(
-      "NUMBERS_USED_TWICE",
+          + " run mpp recover %s"),
+  GTID_REUSE(
+      "GTID_REUSE",
       "may have different data than the ACTIVE server under the same GTIDs: %s",
       "reseed the server (mpp rejoin --reseed)"),
-  DAMAGED(
-      "DAMAGED",
+  FORCED_RECOVERY(
+      "FORCED_RECOVERY",
       "was started with %s: its data may be damaged",
       "reseed the server (mpp rejoin --reseed), or check its tables and then run"
-          + " mpp recover for it"),
-  HOLE_IN_LOG(
-      "HOLE_IN_LOG",
+          + " mpp recover %s"),
+  BINLOG_GAP(
+      "BINLOG_GAP",
       "applied writes that are not in its binary log (%s): a lagging replica would"
           + " silently miss them",
       "fix the cause, wait until all other servers are running and have caught up,"
-          + " then run mpp recover for it"),
-  NOT_STRICT(
-      "NOT_STRICT",
+          + " then run mpp recover %s"),
+  GTID_STRICT_MODE_OFF(
+      "GTID_STRICT_MODE_OFF",
       "has replicated with %s: it may have transactions that its source lost in a crash",
       "turn that setting ON, also in my.cnf; if any server crashed while it was"
-          + " off, compare this server's tables with the ACTIVE server; then run mpp"
-          + " recover for it"),
-  PREPARED_AT_START(
-      "PREPARED_AT_START",
+          + " off, compare this server's tables with the ACTIVE server; then run mpp recover %s"),
+  RECOVERED_XA(
+      "RECOVERED_XA",
       "has %s: a crash may have undone their commit or rollback",
       "never commit or roll them back on the standby. If XA RECOVER also lists"
           + " them on the ACTIVE server, they complete through replication (if this"
-          + " warning persists, run mpp recover for it); otherwise reseed the server"
+          + " warning persists, run mpp recover %s); otherwise reseed the server"
           + " (mpp rejoin --reseed)"),
-  LATE_ON_PURPOSE(
-      "LATE_ON_PURPOSE",
+  REPLICATION_DELAY(
+      "REPLICATION_DELAY",
       "has a replication delay of %s s configured, which would delay a failover",
       "set its replication delay to 0"),
   OLDER_COPY(
@@ -89,12 +88,12 @@ public enum ConsistencyRisk {
 
   private final String storedName;
   private final String descriptionFormat;
-  private final String remedy;
+  private final String remedyFormat;
 
-  ConsistencyRisk(String storedName, String descriptionFormat, String remedy) {
+  ConsistencyRisk(String storedName, String descriptionFormat, String remedyFormat) {
     this.storedName = storedName;
     this.descriptionFormat = descriptionFormat;
-    this.remedy = remedy;
+    this.remedyFormat = remedyFormat;
   }
 
   /** Returns the risk with this name, or {@link #OTHER} for a name from a newer version. */
@@ -116,7 +115,7 @@ public enum ConsistencyRisk {
 
   /** Returns whether the risk must be remembered because later polls no longer reveal it. */
   public boolean isPersistent() {
-    return this != LEAVES_ROWS_OUT && this != LATE_ON_PURPOSE && this != OTHER;
+    return this != FILTERING_CHANGES && this != REPLICATION_DELAY && this != OTHER;
   }
 
   /**
@@ -124,24 +123,21 @@ public enum ConsistencyRisk {
    * transactions.
    */
   public boolean affectsOwnWrites() {
-    return this == DAMAGED || this == OLDER_COPY;
+    return this == FORCED_RECOVERY || this == OLDER_COPY;
   }
 
-  /**
-   * Returns the name used on disk and between nodes. It must not change when the constant is
-   * renamed.
-   */
+  /** Returns the name used on disk. It must not change when the constant is renamed. */
   public String storedName() {
     return storedName;
   }
 
   public String remedy() {
-    return remedy;
+    return remedyFormat.formatted("for it");
   }
 
   /** Returns the remedy with the server's address in its {@code mpp recover} command. */
   public String remedyFor(ServerAddress server) {
-    return remedy.replace("mpp recover for it", "mpp recover " + server);
+    return remedyFormat.formatted(server);
   }
 
   /**

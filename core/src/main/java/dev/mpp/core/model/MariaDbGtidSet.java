@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,19 @@ public record MariaDbGtidSet(Map<Stream, Long> lastSequences, List<GtidGap> gaps
    * @param to the last number, not below {@code from}
    */
   public record Range(Stream stream, long from, long to) {
+    private static final String LOWER_BOUND_FORMAT = " (and any from %s on)";
+
+    /** Derived from the format, so that the wording can change. */
+    private static final Pattern LOWER_BOUND =
+        Pattern.compile(Pattern.quote(LOWER_BOUND_FORMAT).formatted("\\E\\d+\\Q"));
+
+    /**
+     * Removes the lower bounds that {@link #toString} gives for long ranges from a list of ranges.
+     */
+    public static String omitLowerBounds(String ranges) {
+      return LOWER_BOUND.matcher(ranges).replaceAll("");
+    }
+
     public boolean contains(Stream other, long sequence) {
       return stream.equals(other) && from <= sequence && sequence <= to;
     }
@@ -48,7 +62,7 @@ public record MariaDbGtidSet(Map<Stream, Long> lastSequences, List<GtidGap> gaps
       String prefix = stream.domain() + "-" + stream.serverId() + "-";
       return to - from <= PROMOTION_JUMP_SIZE
           ? prefix + from + ".." + to
-          : prefix + to + " (and any from " + from + " on)";
+          : prefix + to + LOWER_BOUND_FORMAT.formatted(from);
     }
   }
 

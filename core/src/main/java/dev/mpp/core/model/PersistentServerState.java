@@ -123,14 +123,17 @@ public record PersistentServerState(
       lines.add("harmless " + harmlessGtids);
     }
     if (fencePending) {
-      lines.add("unfenced");
+      lines.add("fence-pending");
     }
     splitBrain.ifPresent(period -> lines.add("split-brain " + period));
-    unnotifiedServers.forEach(server -> lines.add("untold " + server));
+    unnotifiedServers.forEach(server -> lines.add("unnotified " + server));
     lastActivePosition.ifPresent(
         position ->
             lines.add(
-                (positionDurable ? "stored " : "active ") + positionWallMillis + " " + position));
+                (positionDurable ? "durable-position " : "position ")
+                    + positionWallMillis
+                    + " "
+                    + position));
     if (lastActivePosition.orElse(null) instanceof MariaDbGtidSet mariaDbSet) {
       mariaDbSet.gaps().forEach(gap -> lines.add("gap " + gap));
     }
@@ -157,11 +160,11 @@ public record PersistentServerState(
       String rest = line.substring(parts[0].length()).strip();
       switch (parts[0]) {
         case "harmless" -> harmlessGtids = rest;
-        case "unfenced" -> fencePending = true;
+        case "fence-pending" -> fencePending = true;
         case "split-brain" -> splitBrain = Optional.of(rest);
-        case "untold" -> unnotifiedServers.add(ServerAddress.parse(rest));
-        case "active", "stored" -> {
-          durable = parts[0].equals("stored");
+        case "unnotified" -> unnotifiedServers.add(ServerAddress.parse(rest));
+        case "position", "durable-position" -> {
+          durable = parts[0].equals("durable-position");
           atWallMillis = Long.parseLong(parts[1]);
           lastActivePosition = GtidSet.parse(parts.length < 3 ? "" : parts[2]);
         }

@@ -9,23 +9,26 @@ import java.util.stream.Stream;
  * for scripts.
  */
 public enum PollFailure {
-  REFUSED("connection refused: nothing is listening on the port", Liveness.UNKNOWN),
+  REFUSED("connection refused", ": nothing is listening on the port", Liveness.UNKNOWN),
   /** Refusals that are no evidence of a crash (ADR 32). */
   FIREWALLED("a firewall is probably rejecting MPP's connections", Liveness.UNKNOWN),
   UNRESOLVED("the host name cannot be resolved", Liveness.UNKNOWN),
   UNREACHABLE("no route to host", Liveness.UNKNOWN),
   CONNECT_TIMEOUT(
-      "connection timed out: the host is down, or packets are being dropped", Liveness.UNKNOWN),
+      "connection timed out", ": the host is down, or packets are being dropped", Liveness.UNKNOWN),
   NO_GREETING(
-      "handshake timed out: the server is frozen, overloaded or waiting for reverse DNS",
+      "handshake timed out",
+      ": the server is frozen, overloaded or waiting for reverse DNS",
       Liveness.UNKNOWN),
-  NO_ANSWER("query timed out: the server is frozen, overloaded or unreachable", Liveness.UNKNOWN),
+  NO_ANSWER(
+      "query timed out", ": the server is frozen, overloaded or unreachable", Liveness.UNKNOWN),
   /**
    * Reported only for a read-only server that answers other queries. It proves nothing about the
    * server's position.
    */
   APPLIER_BUSY(
-      "the server is running, but its replication status is blocked while it applies a large transaction or long statement",
+      "the server is running",
+      ", but its replication status is blocked while it applies a large transaction or long statement",
       Liveness.UNKNOWN),
   RESET("connection lost", Liveness.UNKNOWN),
   TOO_MANY_CONNECTIONS("too many connections", Liveness.ALIVE),
@@ -34,12 +37,12 @@ public enum PollFailure {
   HOST_DENIED("the server does not accept connections from this host", Liveness.ALIVE),
   TLS("TLS failed", Liveness.ALIVE),
   UNENCRYPTED(
-      "caching_sha2_password requires TLS or the server's RSA public key: enable"
-          + " TLS on the server, or set mysql.server-public-key-file in mpp.yml",
+      "caching_sha2_password requires TLS or the server's RSA public key",
+      ": enable" + " TLS on the server, or set mysql.server-public-key-file in mpp.yml",
       Liveness.ALIVE),
-  UNPROVEN(
-      "the server requested the actual password, but its identity is unverified:"
-          + " it could be an impostor",
+  IDENTITY_UNVERIFIED(
+      "the server requested the actual password",
+      ", but its identity is unverified:" + " it could be an impostor",
       Liveness.ALIVE),
   OFFLINE_MODE("the server is in offline mode", Liveness.ALIVE),
   SHUTTING_DOWN("the server is shutting down", Liveness.STOPPING),
@@ -47,8 +50,10 @@ public enum PollFailure {
   /**
    * Reported only for a writable server, whose remaining state MPP lacks the privileges to read.
    */
-  NO_RIGHT(
-      "MPP lacks the required privileges: run mpp mysql prepare for this server", Liveness.ALIVE),
+  MISSING_PRIVILEGES(
+      "MPP lacks the required privileges",
+      ": run mpp mysql prepare for this server",
+      Liveness.ALIVE),
   QUERY_FAILED("the server returned an error", Liveness.ALIVE),
   UNSUPPORTED("not supported", Liveness.ALIVE),
   INTERNAL("internal error", Liveness.UNKNOWN);
@@ -59,11 +64,18 @@ public enum PollFailure {
     STOPPING
   }
 
+  private final String summary;
   private final String description;
   private final Liveness liveness;
 
-  PollFailure(String description, Liveness liveness) {
-    this.description = description;
+  PollFailure(String summary, Liveness liveness) {
+    this(summary, "", liveness);
+  }
+
+  /** The explanation continues the summary and starts with its own punctuation. */
+  PollFailure(String summary, String explanation, Liveness liveness) {
+    this.summary = summary;
+    this.description = summary + explanation;
     this.liveness = liveness;
   }
 
@@ -100,15 +112,20 @@ public enum PollFailure {
       case HOST_DENIED -> "host-denied";
       case TLS -> "tls";
       case UNENCRYPTED -> "unencrypted";
-      case UNPROVEN -> "unproven";
+      case IDENTITY_UNVERIFIED -> "identity-unverified";
       case OFFLINE_MODE -> "offline-mode";
       case SHUTTING_DOWN -> "shutting-down";
       case KILLED -> "killed";
-      case NO_RIGHT -> "no-right";
+      case MISSING_PRIVILEGES -> "missing-privileges";
       case QUERY_FAILED -> "query-failed";
       case UNSUPPORTED -> "unsupported";
       case INTERNAL -> "internal";
     };
+  }
+
+  /** Returns the failure in a few words, without its explanation or remedy. */
+  public String summary() {
+    return summary;
   }
 
   public String description() {

@@ -243,10 +243,8 @@ public record ServerFacts(
    * @param ioThreadStarted whether the I/O thread was started and not stopped since the server
    *     booted; it may be reconnecting
    * @param ioThreadConnected whether the I/O thread is connected to the source
-   * @param error the last I/O or applier error, or empty. It starts with {@link #DIVERGED} if the
-   *     source lacks a transaction of this server, with {@link #PURGED} if the source has purged
-   *     one that this server needs, and with {@link #NO_GTID} if replication is configured without
-   *     GTIDs
+   * @param errorKind the classification of the error
+   * @param error the last I/O or applier error, or empty
    * @param lagSeconds the replication lag; empty if the server cannot report it
    * @param received all transactions received from the source, applied or not
    */
@@ -255,15 +253,44 @@ public record ServerFacts(
       boolean ioThreadStarted,
       boolean ioThreadConnected,
       boolean applierRunning,
+      ErrorKind errorKind,
       String error,
       OptionalLong lagSeconds,
       GtidSet received) {
-    public static final String DIVERGED = "diverged from its source: ";
-    public static final String PURGED = "its source has purged required binary logs: ";
-    public static final String NO_GTID = "replication does not use GTID";
+    /** The errors that restarting replication cannot fix. */
+    public enum ErrorKind {
+      /** No error, or an error without special handling. */
+      OTHER,
+      /** The source lacks a transaction of this server. */
+      DIVERGED,
+      /** The source has purged a transaction that this server needs. */
+      BINLOG_PURGED,
+      /** Replication is positioned by binary log file and offset. */
+      NO_GTID
+    }
+
+    /** Creates a status whose error, if any, is of the kind {@link ErrorKind#OTHER}. */
+    public ReplicationStatus(
+        String source,
+        boolean ioThreadStarted,
+        boolean ioThreadConnected,
+        boolean applierRunning,
+        String error,
+        OptionalLong lagSeconds,
+        GtidSet received) {
+      this(
+          source,
+          ioThreadStarted,
+          ioThreadConnected,
+          applierRunning,
+          ErrorKind.OTHER,
+          error,
+          lagSeconds,
+          received);
+    }
 
     public boolean hasDiverged() {
-      return error.startsWith(DIVERGED);
+      return errorKind == ErrorKind.DIVERGED;
     }
 
     /**
@@ -271,25 +298,39 @@ public record ServerFacts(
      * reseeded.
      */
     public boolean needsPurgedBinlogs() {
-      return error.startsWith(PURGED);
+      return errorKind == ErrorKind.BINLOG_PURGED;
     }
 
     /**
      * Returns whether replication is positioned by GTID rather than by binary log file and offset.
      */
     public boolean usesGtid() {
-      return !error.startsWith(NO_GTID);
+      return errorKind != ErrorKind.NO_GTID;
     }
 
     ReplicationStatus withAlsoReceived(GtidSet additional) {
       GtidSet all = received.union(additional);
       return new ReplicationStatus(
-          source, ioThreadStarted, ioThreadConnected, applierRunning, error, lagSeconds, all);
+          source,
+          ioThreadStarted,
+          ioThreadConnected,
+          applierRunning,
+          errorKind,
+          error,
+          lagSeconds,
+          all);
     }
 
     ReplicationStatus withLag(OptionalLong seconds) {
       return new ReplicationStatus(
-          source, ioThreadStarted, ioThreadConnected, applierRunning, error, seconds, received);
+          source,
+          ioThreadStarted,
+          ioThreadConnected,
+          applierRunning,
+          errorKind,
+          error,
+          seconds,
+          received);
     }
   }
 
@@ -366,7 +407,7 @@ public record ServerFacts(
    *
    * @param relayLog identifies the relay log that holds the unapplied transactions
    * @param risks the reasons why rows may be missing, each with its cause
-   * @param unloggedCause the settings that keep some commits from reaching replicas; empty if none
+   * @param binlogProblem what keeps commits from reaching replicas, if anything
    * @param nonDurableSettings the settings under which a host crash loses commits; empty if none
    * @param harmlessGtids transactions that the server wrote while read-only and that change no
    *     rows; empty if none
@@ -378,19 +419,13 @@ public record ServerFacts(
   public record ReplicationIntegrity(
       RelayLogId relayLog,
       Map<ConsistencyRisk, String> risks,
-      String unloggedCause,
+      Optional<BinlogProblem> binlogProblem,
       String nonDurableSettings,
       String harmlessGtids,
       List<ServerAddress> unnotifiedServers,
       Map<String, Boolean> namedChannelSources) {
     public static final ReplicationIntegrity INTACT =
-        new ReplicationIntegrity(RelayLogId.UNKNOWN, "", 0, "", "");
-
-    // Values of unloggedCause for a server whose commits reach no replica, in the form "cause:
-    // remedy".
-    public static final String LOG_OFF = "disabled after an error: restart that server";
-    public static final String NO_LOG = "log_bin=OFF: restart that server with log_bin";
-    public static final String NO_GTIDS = "gtid_mode is off: set gtid_mode=ON";
+        new ReplicationIntegrity(RelayLogId.UNKNOWN, "", 0, Optional.empty(), "");
 
     public ReplicationIntegrity {
       risks = Collections.unmodifiableMap(new TreeMap<>(risks));
@@ -409,12 +444,12 @@ public record ServerFacts(
         RelayLogId relayLog,
         String filterCause,
         long delaySeconds,
-        String unloggedCause,
+        Optional<BinlogProblem> binlogProblem,
         String nonDurableSettings) {
       this(
           relayLog,
           risksFromPoll(filterCause, delaySeconds),
-          unloggedCause,
+          binlogProblem,
           nonDurableSettings,
           "",
           List.of(),
@@ -431,10 +466,10 @@ public record ServerFacts(
         String filterCause, long delaySeconds) {
       Map<ConsistencyRisk, String> risks = new TreeMap<>();
       if (!filterCause.isEmpty()) {
-        risks.put(ConsistencyRisk.LEAVES_ROWS_OUT, filterCause);
+        risks.put(ConsistencyRisk.FILTERING_CHANGES, filterCause);
       }
       if (delaySeconds > 0) {
-        risks.put(ConsistencyRisk.LATE_ON_PURPOSE, Long.toString(delaySeconds));
+        risks.put(ConsistencyRisk.REPLICATION_DELAY, Long.toString(delaySeconds));
       }
       return risks;
     }
@@ -460,7 +495,7 @@ public record ServerFacts(
       return new ReplicationIntegrity(
           relayLog,
           newRisks,
-          unloggedCause,
+          binlogProblem,
           nonDurableSettings,
           newHarmlessGtids,
           newUnnotifiedServers,
@@ -471,7 +506,7 @@ public record ServerFacts(
       return new ReplicationIntegrity(
           relayLog,
           risks,
-          unloggedCause,
+          binlogProblem,
           nonDurableSettings,
           harmlessGtids,
           unnotifiedServers,
@@ -480,16 +515,14 @@ public record ServerFacts(
 
     /** Returns whether none of the server's commits can be replicated. */
     public boolean isBinlogOff() {
-      return unloggedCause.equals(LOG_OFF)
-          || unloggedCause.equals(NO_LOG)
-          || unloggedCause.equals(NO_GTIDS);
+      return binlogProblem.filter(BinlogProblem::affectsAllCommits).isPresent();
     }
 
     public ReplicationIntegrity withBinlogOff() {
       return new ReplicationIntegrity(
           relayLog,
           risks,
-          LOG_OFF,
+          Optional.of(BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR)),
           nonDurableSettings,
           harmlessGtids,
           unnotifiedServers,
@@ -502,7 +535,7 @@ public record ServerFacts(
           ? new ReplicationIntegrity(
               relayLog.withServer(server),
               risks,
-              unloggedCause,
+              binlogProblem,
               nonDurableSettings,
               harmlessGtids,
               unnotifiedServers,
@@ -512,10 +545,10 @@ public record ServerFacts(
 
     /** Returns whether this replica may pass on less to its own replicas than it received. */
     public boolean isIncompleteSource() {
-      return !unloggedCause.isEmpty()
-          || risks.containsKey(ConsistencyRisk.HOLE_IN_LOG)
-          || risks.containsKey(ConsistencyRisk.LEAVES_ROWS_OUT)
-          || risks.containsKey(ConsistencyRisk.LEFT_ROWS_OUT);
+      return binlogProblem.isPresent()
+          || risks.containsKey(ConsistencyRisk.BINLOG_GAP)
+          || risks.containsKey(ConsistencyRisk.FILTERING_CHANGES)
+          || risks.containsKey(ConsistencyRisk.SKIPPED_CHANGES);
     }
 
     /** Returns the cause of the risk, or an empty string if the server does not have it. */
@@ -531,9 +564,9 @@ public record ServerFacts(
       return risks.entrySet().stream()
           .filter(
               entry ->
-                  entry.getKey() != ConsistencyRisk.LATE_ON_PURPOSE
+                  entry.getKey() != ConsistencyRisk.REPLICATION_DELAY
                       && entry.getKey() != ConsistencyRisk.OLDER_COPY)
-          .filter(entry -> entry.getKey() != ConsistencyRisk.HOLE_IN_LOG)
+          .filter(entry -> entry.getKey() != ConsistencyRisk.BINLOG_GAP)
           .map(Map.Entry::getValue)
           .collect(Collectors.joining(", "));
     }
@@ -600,6 +633,8 @@ public record ServerFacts(
    * @param login whether this node could open a new session
    * @param unwritableReason why checks on the standby show that it could not accept writes, for
    *     operators; empty if no problem is known
+   * @param offlineMode whether {@code offline_mode} rejects applications, other than as part of a
+   *     fence
    * @param largeWrite describes a session on the writable server whose rollback would delay a fence
    *     by seconds; empty if none
    */
@@ -610,17 +645,33 @@ public record ServerFacts(
       CommitProbe commitProbe,
       LoginProbeResult login,
       String unwritableReason,
+      boolean offlineMode,
       String largeWrite) {
     public static final Vitals NONE = new Vitals(-1, -1, 0, CommitProbe.NONE);
 
     /** Creates vitals with no known login or write problem. */
     public Vitals(int connections, int connectionLimit, long heartbeat, CommitProbe commitProbe) {
-      this(connections, connectionLimit, heartbeat, commitProbe, LoginProbeResult.WORKS, "", "");
+      this(
+          connections,
+          connectionLimit,
+          heartbeat,
+          commitProbe,
+          LoginProbeResult.WORKS,
+          "",
+          false,
+          "");
     }
 
     public Vitals withCommitProbe(CommitProbe other) {
       return new Vitals(
-          connections, connectionLimit, heartbeat, other, login, unwritableReason, largeWrite);
+          connections,
+          connectionLimit,
+          heartbeat,
+          other,
+          login,
+          unwritableReason,
+          offlineMode,
+          largeWrite);
     }
 
     public Vitals withLogin(LoginProbeResult other) {
@@ -631,12 +682,20 @@ public record ServerFacts(
           commitProbe,
           other,
           unwritableReason,
+          offlineMode,
           largeWrite);
     }
 
     public Vitals withUnwritableReason(String reason) {
       return new Vitals(
-          connections, connectionLimit, heartbeat, commitProbe, login, reason, largeWrite);
+          connections,
+          connectionLimit,
+          heartbeat,
+          commitProbe,
+          login,
+          reason,
+          offlineMode,
+          largeWrite);
     }
 
     public Vitals withLargeWrite(String description) {
@@ -647,6 +706,7 @@ public record ServerFacts(
           commitProbe,
           login,
           unwritableReason,
+          offlineMode,
           description);
     }
 
@@ -656,13 +716,10 @@ public record ServerFacts(
      */
     public Vitals withOfflineMode(boolean writable) {
       String reason = PollFailure.OFFLINE_MODE.description();
-      return withUnwritableReason(reason)
-          .withCommitProbe(
-              writable ? new CommitProbe(CommitProbe.Outcome.FAILED, 0, reason) : commitProbe);
-    }
-
-    public boolean isOfflineMode() {
-      return unwritableReason.equals(PollFailure.OFFLINE_MODE.description());
+      CommitProbe probe =
+          writable ? new CommitProbe(CommitProbe.Outcome.FAILED, 0, reason) : commitProbe;
+      return new Vitals(
+          connections, connectionLimit, heartbeat, probe, login, reason, true, largeWrite);
     }
 
     /**

@@ -461,15 +461,24 @@ public record SiteView(
    * @param untilWallMillis the wall-clock expiry, for display; 0 if the override lasts until it is
    *     removed
    * @param requestedBy the operator's name as reported by the client
+   * @param holdPurpose present if one of MPP's commands holds the server in a failed state
    */
   public record OverrideView(
-      ServerOverride settings, long untilWallMillis, String requestedBy, String reason) {
-    /** Returns the purpose if one of MPP's commands holds the server in a failed state. */
-    public Optional<HoldPurpose> holdPurpose() {
-      return settings
-          .state()
-          .filter(ServerState::isFailed)
-          .flatMap(_ -> HoldPurpose.ofReason(reason));
+      ServerOverride settings,
+      long untilWallMillis,
+      String requestedBy,
+      String reason,
+      Optional<HoldPurpose> holdPurpose) {
+    public OverrideView {
+      if (settings.state().filter(ServerState::isFailed).isEmpty()) {
+        holdPurpose = Optional.empty();
+      }
+    }
+
+    /** Creates an operator's own override, which has no hold purpose. */
+    public OverrideView(
+        ServerOverride settings, long untilWallMillis, String requestedBy, String reason) {
+      this(settings, untilWallMillis, requestedBy, reason, Optional.empty());
     }
 
     /** Returns whether the server is held until it has been added or reseeded. */

@@ -2,6 +2,7 @@ package dev.mpp.core.observe;
 
 import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.PoolHealth;
@@ -12,6 +13,7 @@ import dev.mpp.core.event.SiteRanking;
 import dev.mpp.core.event.SiteRanking.Candidate;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.ManagementState;
@@ -32,6 +34,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolState.LastPoll;
 import dev.mpp.core.service.consistency.FirstActiveSelector;
@@ -80,8 +83,6 @@ public final class ObservedService implements RunningService {
 
   /** The time to fence the former site and promote a server, excluding commits between sites. */
   private static final long ESTIMATED_PROMOTION_NANOS = 500_000_000L;
-
-  static final String JOURNAL_KIND = "observe";
 
   private SiteSettings siteSettings;
   private SiteSettings.Service service;
@@ -206,7 +207,7 @@ public final class ObservedService implements RunningService {
   public void start(StepContext step) {
     ObserverContext context = observerContext(step);
     context.journal(
-        JOURNAL_KIND,
+        JournalKind.OBSERVE,
         siteSettings.localSite().name(),
         "",
         "OBSERVING",
@@ -285,7 +286,11 @@ public final class ObservedService implements RunningService {
             persistentStates.overrides.remove(address).orElseThrow().settings().toString();
         context.deleteStoredOverride(address);
         context.journal(
-            "override", address.toString(), previousOverride, "", "the service was released");
+            JournalKind.OVERRIDE,
+            address.toString(),
+            previousOverride,
+            "",
+            "the service was released");
       }
     }
   }
@@ -325,7 +330,8 @@ public final class ObservedService implements RunningService {
                     .formatted(writers.primary().get(), service.name())
                 : "MPP would ask you to choose a primary, because several servers are writable: "
                     + writers.all();
-        context.journal(JOURNAL_KIND, observation.address().toString(), "", "READ-ONLY", message);
+        context.journal(
+            JournalKind.OBSERVE, observation.address().toString(), "", "READ-ONLY", message);
       }
     }
     reportedExtraWriters = extraWriters;
@@ -471,7 +477,10 @@ public final class ObservedService implements RunningService {
       boolean unused = persistentStates.persistIfChanged(serverAtRisk.get(), step);
       observerContext(step)
           .journalOperatorCommand(
-              "recover", serverAtRisk.get().toString(), event.reason(), event.requestedBy());
+              JournalDetail.Command.accepted("recover", event.reason()),
+              serverAtRisk.get().toString(),
+              "",
+              event.requestedBy());
     }
     return serverAtRisk.map(
         server -> OperatorResult.started(ConsistencyRisk.recoverWarning(server)));
@@ -511,7 +520,7 @@ public final class ObservedService implements RunningService {
       local.recordPollFailure(failure.orElse(null));
       String from = before.map(PollFailure::code).orElse("");
       String to = failure.map(PollFailure::code).orElse("answered");
-      context.journal("poll", local.address.toString(), from, to, error);
+      context.journal(JournalKind.POLL, local.address.toString(), from, to, error);
     }
   }
 
@@ -594,10 +603,10 @@ public final class ObservedService implements RunningService {
             status,
             floor,
             state,
-            message,
+            PoolMessage.of(message),
             poll,
             PoolState.Pending.NONE,
-            "",
+            PoolMessage.NONE,
             ServerOverride.NONE);
     if (!updated.equals(before)) {
       List<PoolState.Server> servers = new ArrayList<>(pool.servers());
@@ -608,7 +617,11 @@ public final class ObservedService implements RunningService {
       context.publishSnapshot();
       String journalReason = message.isEmpty() ? reason : message;
       context.journal(
-          "state", before.address().toString(), before.state().name(), state.name(), journalReason);
+          JournalKind.STATE,
+          before.address().toString(),
+          before.state().name(),
+          state.name(),
+          journalReason);
     }
   }
 
@@ -654,7 +667,7 @@ public final class ObservedService implements RunningService {
                           outageEstimate)
                   : "writes moved to this server from " + previousWriter;
       context.journal(
-          JOURNAL_KIND,
+          JournalKind.OBSERVE,
           currentWriter.address().toString(),
           from,
           currentWriter.site().name(),
@@ -734,7 +747,7 @@ public final class ObservedService implements RunningService {
             ? "; MPP would not have helped, because no server was eligible for failover"
             : "; with MPP it would have been about " + outageText;
     context.journal(
-        JOURNAL_KIND,
+        JournalKind.OBSERVE,
         previousWriter.address().toString(),
         previousWriter.site().name(),
         candidate == null ? "nobody" : candidate.site().name(),

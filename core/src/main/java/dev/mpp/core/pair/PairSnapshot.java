@@ -49,8 +49,8 @@ public record PairSnapshot(
     return Optional.ofNullable(claimBlockers.get(service));
   }
 
-  /** Returns "heard", "silent" or "unanswered" for display. */
+  /** Returns "connected", "disconnected" or "not acknowledging" for display. */
   public String statusLabel() {
-    return peerAcknowledging ? "heard" : disconnected ? "silent" : "unanswered";
+    return peerAcknowledging ? "connected" : disconnected ? "disconnected" : "not acknowledging";
   }
 }

@@ -6,6 +6,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
+import dev.mpp.core.pool.PoolMessage.Kind;
 import dev.mpp.core.pool.PoolState.LastPoll;
 import dev.mpp.core.pool.PoolState.Pending;
 import dev.mpp.core.pool.PoolState.Server;
@@ -171,12 +172,12 @@ final class PoolRules {
    * @param action receives the server and the reason recorded when the command was issued
    */
   private void completePendingCommand(
-      ServerAddress address, Pending expected, BiConsumer<MutableServer, String> action) {
+      ServerAddress address, Pending expected, BiConsumer<MutableServer, PoolMessage> action) {
     MutableServer server = findServer(address);
     if (server != null && server.pending == expected) {
-      String reason = server.pendingReason;
+      PoolMessage reason = server.pendingReason;
       server.pending = Pending.NONE;
-      server.pendingReason = "";
+      server.pendingReason = PoolMessage.NONE;
       action.accept(server, reason);
     }
   }
@@ -210,8 +211,7 @@ final class PoolRules {
             onFailedPoll(server, LastPoll.REPLICATION_FAILURE, failure.error(), "");
       }
       if (server.type == ServerType.SECONDARY && !(wasUnknown && result != null)) {
-        promoteIfEligible(
-            server, PoolMessages.withRecoveringPrefix(recovering, PoolMessages.TAKEOVER), false);
+        promoteIfEligible(server, Kind.TAKEOVER.message().withRecovering(recovering), false);
       }
     }
     enforcePin();
@@ -229,7 +229,7 @@ final class PoolRules {
     }
     server.consecutiveFailures = Math.max(server.consecutiveFailures, 0) + 1;
     server.lastPoll = kind;
-    server.message = error;
+    server.message = PoolMessage.of(error);
   }
 
   /**
@@ -266,7 +266,7 @@ final class PoolRules {
     boolean active = server.state == ServerState.ACTIVE && server.pending == Pending.NONE;
     boolean stillServing = active && !servingEvidence.isEmpty();
     if (stillServing && server.consecutiveFailures >= config.failureLimit()) {
-      server.message = error + "; kept ACTIVE: " + servingEvidence;
+      server.message = PoolMessage.of(error + "; kept ACTIVE: " + servingEvidence);
     }
     boolean activeOrPromoting =
         server.state == ServerState.ACTIVE || server.pending == Pending.PROMOTING;
@@ -284,9 +284,12 @@ final class PoolRules {
       return;
     }
     server.floor = HealthLevel.FAIL;
-    transitionTo(server, offline ? ServerState.FAILED_OFFLINE : ServerState.FAILED_ONLINE, error);
+    transitionTo(
+        server,
+        offline ? ServerState.FAILED_OFFLINE : ServerState.FAILED_ONLINE,
+        PoolMessage.of(error));
     if (mayBeWritable) {
-      requestFence(server, error);
+      requestFence(server, PoolMessage.of(error));
     }
   }
 
@@ -297,11 +300,11 @@ final class PoolRules {
    */
   private void onHealthyPoll(MutableServer server, String warning) {
     boolean recovering = server.consecutiveFailures >= 1;
-    String previousMessage = server.message;
+    PoolMessage previousMessage = server.message;
     boolean idle = server.pending == Pending.NONE;
     server.consecutiveFailures = 0;
     server.lastPoll = LastPoll.HEALTHY;
-    server.message = recovering ? PoolMessages.carryOverAfterRecovery(previousMessage) : "";
+    server.message = recovering ? previousMessage.carryOverAfterRecovery() : PoolMessage.NONE;
     server.floor = server.state == ServerState.UNKNOWN && !idle ? server.floor : HealthLevel.OK;
     if (server.hasForcedState()) {
       return;
@@ -309,16 +312,16 @@ final class PoolRules {
     boolean primary = server.type == ServerType.PRIMARY;
     switch (server.state) {
       case UNKNOWN -> {
-        server.message = PoolMessages.withRecoveringPrefix(recovering, previousMessage);
+        server.message = previousMessage.withRecovering(recovering);
         if (idle) {
-          transitionTo(server, ServerState.STANDBY, "healthy poll");
+          transitionTo(server, ServerState.STANDBY, PoolMessage.of("healthy poll"));
         }
       }
       case FAILED_ONLINE, FAILED_OFFLINE -> {
         server.floor = primary ? HealthLevel.OK_WARN : HealthLevel.OK;
         server.message =
-            PoolMessages.withRecoveringPrefix(
-                recovering, PoolMessages.reportingRecovery(server.type, config.autoRecovery()));
+            PoolMessage.reportingRecovery(server.type, config.autoRecovery())
+                .withRecovering(recovering);
       }
       case STANDBY -> {
         if (idle && primary) {
@@ -328,16 +331,14 @@ final class PoolRules {
       case ACTIVE -> {
         if (idle && server.type == ServerType.SECONDARY) {
           evaluateActiveSecondary(
-              server,
-              recovering,
-              PoolMessages.matches(previousMessage, PoolMessages.READY_TO_RELINQUISH));
+              server, recovering, previousMessage.kind() == Kind.READY_TO_RELINQUISH);
         }
       }
     }
     if (!warning.isEmpty()
         && (server.state == ServerState.STANDBY || server.state == ServerState.ACTIVE)) {
       server.floor = server.floor.worse(HealthLevel.OK_WARN);
-      server.message = server.message.isEmpty() ? warning : server.message;
+      server.message = server.message.isEmpty() ? PoolMessage.of(warning) : server.message;
     }
   }
 
@@ -350,8 +351,7 @@ final class PoolRules {
   private void evaluateStandbyPrimary(MutableServer primary, boolean recovering) {
     MutableServer other = findOtherPossibleWriter(primary);
     if (other == null) {
-      promoteIfEligible(
-          primary, PoolMessages.withRecoveringPrefix(recovering, PoolMessages.INSTATED), false);
+      promoteIfEligible(primary, Kind.INSTATED.message().withRecovering(recovering), false);
     } else if (other.state == ServerState.ACTIVE
         && !isProtectedFromFailback(other)
         && canPrimaryFailBack()) {
@@ -359,11 +359,9 @@ final class PoolRules {
       // that command decides.
       if (failback() == Failback.AUTO) {
         primary.floor = HealthLevel.OK_WARN;
-        primary.message =
-            PoolMessages.withRecoveringPrefix(recovering, PoolMessages.WAITING_FOR_SECONDARY);
+        primary.message = Kind.WAITING_FOR_SECONDARY.message().withRecovering(recovering);
       } else if (failback() == Failback.HOSTILE && writesAllowed) {
-        promoteAfterFencing(
-            primary, other, PoolMessages.withRecoveringPrefix(recovering, PoolMessages.HOSTILE));
+        promoteAfterFencing(primary, other, Kind.HOSTILE.message().withRecovering(recovering));
       }
     }
   }
@@ -388,13 +386,12 @@ final class PoolRules {
     if (primary.state == ServerState.STANDBY && failback() == Failback.AUTO) {
       if (!announcedReady) {
         server.consecutiveFailures++;
-        server.message =
-            PoolMessages.withRecoveringPrefix(recovering, PoolMessages.READY_TO_RELINQUISH);
+        server.message = Kind.READY_TO_RELINQUISH.message().withRecovering(recovering);
         return;
       }
       server.floor = HealthLevel.OK_WARN;
     }
-    requestFence(server, PoolMessages.withRecoveringPrefix(recovering, PoolMessages.RELINQUISH));
+    requestFence(server, Kind.RELINQUISH.message().withRecovering(recovering));
   }
 
   private Failback failback() {
@@ -430,7 +427,7 @@ final class PoolRules {
     for (MutableServer server : serversByPriority) {
       server.cancelReservation();
       if (server.mayBeWritable() && server.pending != Pending.FENCING) {
-        requestFence(server, event.reason());
+        requestFence(server, PoolMessage.of(event.reason()));
       }
     }
   }
@@ -468,10 +465,10 @@ final class PoolRules {
     boolean noConflict = findOtherPossibleWriter(null) == null;
     if (server.state == ServerState.STANDBY && !server.hasForcedState() && noConflict) {
       writesAllowed = true;
-      permissionReason = PoolMessages.ADOPTED;
+      permissionReason = Kind.ADOPTED.message().text();
       stickyActive = Set.of(server.address);
-      server.message = PoolMessages.ADOPTED;
-      transitionTo(server, ServerState.ACTIVE, PoolMessages.ADOPTED);
+      server.message = Kind.ADOPTED.message();
+      transitionTo(server, ServerState.ACTIVE, Kind.ADOPTED.message());
     }
   }
 
@@ -481,9 +478,9 @@ final class PoolRules {
    *
    * @param message the reason recorded when the promotion was requested
    */
-  private void onPromoted(MutableServer server, String message) {
-    boolean switched = PoolMessages.matches(message, PoolMessages.SWITCHED);
-    if (!switched && !PoolMessages.matches(message, PoolMessages.REINSTATED)) {
+  private void onPromoted(MutableServer server, PoolMessage message) {
+    boolean switched = message.kind() == Kind.SWITCHED;
+    if (!switched && message.kind() != Kind.REINSTATED) {
       server.consecutiveFailures++;
     }
     server.floor = HealthLevel.OK;
@@ -513,12 +510,11 @@ final class PoolRules {
    *
    * @param message the reason recorded when the fence was requested
    */
-  private void onFenced(MutableServer server, String message) {
-    boolean relinquished = PoolMessages.matches(message, PoolMessages.RELINQUISH);
+  private void onFenced(MutableServer server, PoolMessage message) {
+    boolean relinquished = message.kind() == Kind.RELINQUISH;
     if (server.hasForcedState()) {
       enterForcedState(server);
-    } else if (message.equals(PoolMessages.RECOVERED)
-        || message.equals(PoolMessages.OVERRIDE_LIFTED)) {
+    } else if (message.kind() == Kind.RECOVERED || message.kind() == Kind.OVERRIDE_LIFTED) {
       resetToUnknown(server, message); // The fence was the first step of a re-evaluation.
     } else if (server.state == ServerState.ACTIVE || server.state == ServerState.STANDBY) {
       if (relinquished && server.state == ServerState.ACTIVE) {
@@ -531,7 +527,7 @@ final class PoolRules {
   }
 
   /** Returns the server to UNKNOWN so that it is evaluated from scratch. */
-  private void resetToUnknown(MutableServer server, String message) {
+  private void resetToUnknown(MutableServer server, PoolMessage message) {
     server.consecutiveFailures = 0;
     server.floor = HealthLevel.OK_WARN;
     server.message = message;
@@ -552,7 +548,7 @@ final class PoolRules {
         && server.isLastPollHealthy()
         && !server.hasForcedState()
         && server.pending == Pending.NONE) {
-      resetToUnknown(server, PoolMessages.automaticRecovery(proof));
+      resetToUnknown(server, PoolMessage.automaticRecovery(proof));
     }
   }
 
@@ -566,7 +562,7 @@ final class PoolRules {
       if (server.state == ServerState.STANDBY
           && server.pending == Pending.NONE
           && !server.hasForcedState()) {
-        resetToUnknown(server, PoolMessages.automaticRecovery(proof));
+        resetToUnknown(server, PoolMessage.automaticRecovery(proof));
       }
     }
   }
@@ -589,9 +585,9 @@ final class PoolRules {
           continue;
         }
         boolean primary = server.type == ServerType.PRIMARY;
-        String message = primary ? PoolMessages.INSTATED : PoolMessages.TAKEOVER;
+        PoolMessage message = primary ? Kind.INSTATED.message() : Kind.TAKEOVER.message();
         message = reserved ? server.pendingReason : message;
-        server.pendingReason = "";
+        server.pendingReason = PoolMessage.NONE;
         if (reserved || includePrimary || server.type == ServerType.SECONDARY) {
           promoteIfEligible(server, message, reserved);
         }
@@ -606,7 +602,7 @@ final class PoolRules {
    * @param reserved whether the server was already selected, which bypasses the priority order and
    *     pause restriction
    */
-  private void promoteIfEligible(MutableServer server, String message, boolean reserved) {
+  private void promoteIfEligible(MutableServer server, PoolMessage message, boolean reserved) {
     if (writesAllowed
         && (reserved
             ? server.isHealthyStandby() && !server.isOverriddenToFail()
@@ -646,7 +642,7 @@ final class PoolRules {
     if (server != null && !server.mayBeWritable() && server.respondedToLastPoll()) {
       forceStandby(server);
       if (writesAllowed) {
-        promoteAfterFencing(server, findOtherPossibleWriter(server), PoolMessages.PINNED);
+        promoteAfterFencing(server, findOtherPossibleWriter(server), Kind.PINNED.message());
       }
     }
   }
@@ -656,14 +652,14 @@ final class PoolRules {
    * reservation. Promotes the server immediately if {@code other} is null.
    */
   private void promoteAfterFencing(
-      MutableServer server, @Nullable MutableServer other, String message) {
+      MutableServer server, @Nullable MutableServer other, PoolMessage message) {
     if (other == null) {
       requestPromotion(server, message);
       return;
     }
     boolean isFailback = server.type == ServerType.PRIMARY && !server.override.pinsActive();
     if (other.pending != Pending.FENCING) {
-      requestFence(other, isFailback ? PoolMessages.RELINQUISH : PoolMessages.YIELDED);
+      requestFence(other, isFailback ? Kind.RELINQUISH.message() : Kind.YIELDED.message());
     }
     serversByPriority.forEach(MutableServer::cancelReservation);
     server.pendingReason = message;
@@ -685,9 +681,9 @@ final class PoolRules {
     String priorStatus = server.describeStatus();
     boolean inService = server.state == ServerState.ACTIVE || server.state == ServerState.STANDBY;
     if (inService && server.mayBeWritable()) {
-      requestFence(server, PoolMessages.RECOVERED);
+      requestFence(server, Kind.RECOVERED.message());
     } else {
-      resetToUnknown(server, PoolMessages.RECOVERED);
+      resetToUnknown(server, Kind.RECOVERED.message());
     }
     return OperatorResult.done(
         "Cached level reset from " + priorStatus + " to OK_WARN/0 (UNKNOWN) for " + server.address);
@@ -747,7 +743,7 @@ final class PoolRules {
           unsetOverrideRemedy(server));
     }
     if (!server.isHealthyStandby()) {
-      String message = PoolMessages.stripPrefix(server.message).replaceFirst("\\.$", "");
+      String message = server.message.text().replaceFirst("\\.$", "");
       String statusText = server.describeStatus() + (message.isEmpty() ? "" : " " + message);
       return OperatorResult.refused(
           name + " is not a healthy STANDBY: " + statusText,
@@ -762,7 +758,7 @@ final class PoolRules {
     promoteAfterFencing(
         server,
         findOtherPossibleWriter(server),
-        primary ? PoolMessages.REINSTATED : PoolMessages.SWITCHED);
+        primary ? Kind.REINSTATED.message() : Kind.SWITCHED.message());
     return OperatorResult.started(name + " is being made ACTIVE");
   }
 
@@ -798,15 +794,15 @@ final class PoolRules {
       server.cancelReservation();
     }
     if (server.hasForcedState() && server.mayBeWritable()) {
-      requestFence(server, PoolMessages.HELD_BY_OVERRIDE);
+      requestFence(server, Kind.HELD_BY_OVERRIDE.message());
     } else if (server.hasForcedState()) {
       enterForcedState(server);
     } else if (previous.forcedState().isPresent()
         && (server.pending == Pending.NONE || server.state.isFailed())) {
-      resetToUnknown(server, PoolMessages.OVERRIDE_LIFTED);
+      resetToUnknown(server, Kind.OVERRIDE_LIFTED.message());
     } else if (previous.forcedState().isPresent()) {
       // The server is re-evaluated after its pending fence.
-      server.pendingReason = PoolMessages.OVERRIDE_LIFTED;
+      server.pendingReason = Kind.OVERRIDE_LIFTED.message();
     }
   }
 
@@ -814,20 +810,20 @@ final class PoolRules {
   private void enterForcedState(MutableServer server) {
     ServerState forcedState = server.override.forcedState().orElseThrow();
     server.floor = HealthLevel.OK;
-    server.message = PoolMessages.HELD_BY_OVERRIDE;
-    server.pendingReason = "";
+    server.message = Kind.HELD_BY_OVERRIDE.message();
+    server.pendingReason = PoolMessage.NONE;
     if (server.state.isFailed() && !forcedState.isFailed()) {
-      transitionTo(server, ServerState.UNKNOWN, PoolMessages.HELD_BY_OVERRIDE);
+      transitionTo(server, ServerState.UNKNOWN, Kind.HELD_BY_OVERRIDE.message());
     }
-    transitionTo(server, forcedState, PoolMessages.HELD_BY_OVERRIDE);
+    transitionTo(server, forcedState, Kind.HELD_BY_OVERRIDE.message());
   }
 
   /** Moves a responding pinned server to STANDBY, even from a failed state. */
   private void forceStandby(MutableServer server) {
     if (server.state != ServerState.STANDBY) {
-      transitionTo(server, ServerState.UNKNOWN, PoolMessages.PINNED);
+      transitionTo(server, ServerState.UNKNOWN, Kind.PINNED.message());
       server.floor = HealthLevel.OK;
-      transitionTo(server, ServerState.STANDBY, PoolMessages.PINNED);
+      transitionTo(server, ServerState.STANDBY, Kind.PINNED.message());
     }
   }
 
@@ -874,7 +870,8 @@ final class PoolRules {
       return OperatorResult.refused(
           "%s cannot be made ACTIVE: it did not answer its last poll (%s)"
               .formatted(
-                  server.address, server.message.isEmpty() ? "not polled yet" : server.message));
+                  server.address,
+                  server.message.isEmpty() ? "not polled yet" : server.message.describe()));
     }
     return null;
   }
@@ -981,7 +978,7 @@ final class PoolRules {
   }
 
   /** Changes a server's state. All changes go through here so that they are journaled. */
-  private void transitionTo(MutableServer server, ServerState to, String reason) {
+  private void transitionTo(MutableServer server, ServerState to, PoolMessage reason) {
     ServerState from = server.state;
     server.state = to;
     if (from != to) {
@@ -992,21 +989,21 @@ final class PoolRules {
               to,
               server.status(),
               server.consecutiveFailures,
-              PoolMessages.stripPrefix(reason)));
+              reason.text()));
     }
   }
 
   /** Emits the promotion command. The state and message change only on {@code Promoted}. */
-  private void requestPromotion(MutableServer server, String message) {
+  private void requestPromotion(MutableServer server, PoolMessage message) {
     server.pending = Pending.PROMOTING;
     server.pendingReason = message;
-    commands.add(new PoolCommand.Promote(server.address, PoolMessages.stripPrefix(message)));
+    commands.add(new PoolCommand.Promote(server.address, message.text()));
   }
 
   /** Emits the fence command. If a fence is already pending, only its message is replaced. */
-  private void requestFence(MutableServer server, String message) {
+  private void requestFence(MutableServer server, PoolMessage message) {
     if (server.pending != Pending.FENCING) {
-      commands.add(new PoolCommand.Fence(server.address, PoolMessages.stripPrefix(message)));
+      commands.add(new PoolCommand.Fence(server.address, message.text()));
     }
     server.pending = Pending.FENCING;
     server.pendingReason = message;
@@ -1020,10 +1017,10 @@ final class PoolRules {
     int consecutiveFailures;
     HealthLevel floor;
     ServerState state;
-    String message;
+    PoolMessage message;
     LastPoll lastPoll;
     Pending pending;
-    String pendingReason;
+    PoolMessage pendingReason;
     ServerOverride override;
 
     MutableServer(Server server) {
@@ -1033,7 +1030,7 @@ final class PoolRules {
       consecutiveFailures = server.consecutiveFailures();
       floor = server.floor();
       state = server.state();
-      message = server.message();
+      message = server.statusMessage();
       lastPoll = server.lastPoll();
       pending = server.pending();
       pendingReason = server.pendingReason();
@@ -1042,7 +1039,7 @@ final class PoolRules {
 
     /** Cancels a promotion reserved for this server, if any. */
     void cancelReservation() {
-      pendingReason = pending == Pending.NONE ? "" : pendingReason;
+      pendingReason = pending == Pending.NONE ? PoolMessage.NONE : pendingReason;
     }
 
     /** Returns the health level set by an override, or otherwise the measured level. */
@@ -1132,7 +1129,7 @@ final class PoolRules {
               && state == original.state()
               && lastPoll == original.lastPoll()
               && pending == original.pending()
-              && message.equals(original.message())
+              && message.equals(original.statusMessage())
               && pendingReason.equals(original.pendingReason())
               && override.equals(original.override());
       return unchanged

@@ -118,7 +118,7 @@ public final class PoolScriptRunner {
               "the first line must be a pool: " + EXAMPLE_FIRST_LINE);
         }
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("line " + lineNumber + ": " + e.getMessage(), e);
+        throw new InvalidLineException(lineNumber, String.valueOf(e.getMessage()), e);
       }
     }
     if (runner == null) {
@@ -406,5 +406,24 @@ public final class PoolScriptRunner {
   private void printRow(Object... columns) {
     String line = String.format(Locale.ROOT, "%4s  %-22s %-4s %4s  %-7s  %-14s  %s", columns);
     out.accept(line.stripTrailing());
+  }
+
+  /** Reports a line of a script that cannot be run. */
+  public static final class InvalidLineException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1L;
+
+    private final int lineNumber;
+    private final String problem;
+
+    private InvalidLineException(int lineNumber, String problem, Throwable cause) {
+      super("line " + lineNumber + ": " + problem, cause);
+      this.lineNumber = lineNumber;
+      this.problem = problem;
+    }
+
+    /** Formats the error as {@code FILE:LINE: problem}, like a compiler. */
+    public String describeIn(String fileName) {
+      return fileName + ":" + lineNumber + ": " + problem;
+    }
   }
 }

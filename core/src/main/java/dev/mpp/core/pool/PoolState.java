@@ -208,10 +208,10 @@ public record PoolState(
       HealthLevel measured,
       HealthLevel floor,
       ServerState state,
-      String message,
+      PoolMessage statusMessage,
       LastPoll lastPoll,
       Pending pending,
-      String pendingReason,
+      PoolMessage pendingReason,
       ServerOverride override) {
 
     static Server initial(PoolConfig.Member member) {
@@ -222,7 +222,12 @@ public record PoolState(
           HealthLevel.OK,
           HealthLevel.OK,
           ServerState.UNKNOWN,
-          "");
+          PoolMessage.NONE);
+    }
+
+    /** Returns the status message as operators see it. */
+    public String message() {
+      return statusMessage.describe();
     }
 
     /** Returns whether the server is promoted as soon as another server is fenced. */
@@ -238,7 +243,7 @@ public record PoolState(
         HealthLevel status,
         HealthLevel floor,
         ServerState state,
-        String message) {
+        PoolMessage message) {
       return new Server(
           address,
           type,
@@ -250,18 +255,18 @@ public record PoolState(
           message,
           LastPoll.NONE,
           Pending.NONE,
-          "",
+          PoolMessage.NONE,
           ServerOverride.NONE);
     }
 
     /** Returns the part of the state that is stored on disk. */
     public Server toStored() {
-      return of(address, type, consecutiveFailures, measured, floor, state, message);
+      return of(address, type, consecutiveFailures, measured, floor, state, statusMessage);
     }
 
     private Server afterRestart(ServerType configuredType) {
       return state.isFailed()
-          ? of(address, configuredType, consecutiveFailures, measured, floor, state, message)
+          ? of(address, configuredType, consecutiveFailures, measured, floor, state, statusMessage)
           : of(
               address,
               configuredType,
@@ -269,7 +274,7 @@ public record PoolState(
               HealthLevel.OK,
               HealthLevel.OK,
               ServerState.UNKNOWN,
-              "");
+              PoolMessage.NONE);
     }
 
     /** Returns whether the server is ACTIVE or has a pending promotion or fence. */

@@ -10,6 +10,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
@@ -322,7 +323,7 @@ public final class ServiceController implements RunningService {
       case SiteEvent.ServerStateRestored e -> {}
       case SiteEvent.OverrideRestored _ -> components.operatorCommands.syncOverrides(step);
       case SiteEvent.ServerRepaired e ->
-          components.journal.append(step, "repair", e.server(), "", e.description());
+          components.journal.append(step, JournalKind.REPAIR, e.server(), "", e.description());
       case SiteEvent.SplitBrainDetected e -> components.pairPeer.onSplitBrain(e, step);
     }
   }
@@ -367,7 +368,7 @@ public final class ServiceController implements RunningService {
 
       components.journal.append(
           step,
-          "lease-store",
+          JournalKind.LEASE_STORE,
           command.origin().site(),
           command.journalName(),
           "epoch %d, holder %s, in sync %s%s"

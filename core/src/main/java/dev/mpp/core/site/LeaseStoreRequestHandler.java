@@ -1,5 +1,6 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.RunningService;
 import dev.mpp.core.event.SiteCommand;
@@ -101,7 +102,7 @@ final class LeaseStoreRequestHandler {
     OperatorResult result =
         lease == null ? OperatorResult.refused("unknown service " + name) : handler.apply(lease);
     if (lease != null) {
-      step.emit(journalEntry(request, lease.entry(), commandName, result.toLine()));
+      step.emit(journalEntry(request, lease.entry(), commandName, List.of(result)));
     }
     step.emit(new SiteCommand.ReplyToOperator(result));
   }
@@ -113,39 +114,32 @@ final class LeaseStoreRequestHandler {
       String commandName,
       OperatorResult result,
       StepContext step) {
-    step.emit(journalEntry(request, "", 0, site.name(), commandName, result.toLine()));
+    step.emit(journalEntry(request, "", 0, site.name(), commandName, List.of(result)));
     step.emit(new SiteCommand.ReplyToOperator(result));
   }
 
   private static AppendJournal journalEntry(
-      Attributed request, LeaseEntry entry, String commandName, String outcome) {
+      Attributed request, LeaseEntry entry, String commandName, List<OperatorResult> results) {
     return journalEntry(
         request,
         entry.service().name(),
         entry.epoch(),
         entry.service().name(),
         commandName,
-        outcome);
+        results);
   }
 
   /** Creates the journal entry for an operator command, with its reason and outcome. */
-  static AppendJournal journalEntry(
+  private static AppendJournal journalEntry(
       Attributed request,
       String service,
       long epoch,
       String subject,
       String commandName,
-      String outcome) {
-    String reason = request.reason().isEmpty() ? "" : request.reason() + " — ";
-    return new AppendJournal(
-        service,
-        "operator",
-        subject,
-        "",
-        commandName,
-        epoch,
-        reason + outcome,
-        request.requestedBy());
+      List<OperatorResult> results) {
+    var command = JournalDetail.Command.of(commandName, request.reason(), results);
+    return AppendJournal.ofCommand(
+        service, subject, epoch, command, OperatorResult.toLines(results), request.requestedBy());
   }
 
   /**
@@ -346,11 +340,7 @@ final class LeaseStoreRequestHandler {
                 new LeaseCommand.CompleteUnmanage(origin, command.service(), entry.epoch(), true));
       } // Otherwise a release in progress continues by itself.
       step.emit(
-          journalEntry(
-              command,
-              entry,
-              command.manage() ? "observe end" : "release",
-              OperatorResult.toLines(results)));
+          journalEntry(command, entry, command.manage() ? "observe end" : "release", results));
     }
     step.emit(new SiteCommand.ReplyToOperator(results));
   }

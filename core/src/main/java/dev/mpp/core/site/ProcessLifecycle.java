@@ -1,6 +1,7 @@
 package dev.mpp.core.site;
 
 import dev.mpp.core.event.InstanceHeartbeat;
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.RestartProgress;
 import dev.mpp.core.event.RunningService;
@@ -9,6 +10,7 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.instance.InstanceElection;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
@@ -163,7 +165,7 @@ final class ProcessLifecycle {
     step.emit(
         new AppendJournal(
             "",
-            "instance",
+            JournalKind.INSTANCE,
             instance,
             "",
             instances.role().externalName(),
@@ -261,7 +263,7 @@ final class ProcessLifecycle {
     if (instances == null) {
       return Optional.empty();
     }
-    List<InstanceHeartbeat.HealthFloor> floors = new ArrayList<>();
+    List<InstanceHeartbeat.ServerDetail> details = new ArrayList<>();
     Set<ServiceName> busy = new HashSet<>();
     Set<ServerAddress> unfenced = new HashSet<>();
     for (ServiceController service : services.managed.values()) {
@@ -271,11 +273,13 @@ final class ProcessLifecycle {
           .filter(server -> service.persistentStates().get(server).fencePending())
           .forEach(unfenced::add);
       service.pool().servers().stream()
-          .filter(server -> server.floor() != HealthLevel.OK)
+          .filter(
+              server -> server.floor() != HealthLevel.OK || !server.statusMessage().isPlainText())
           .forEach(
               server ->
-                  floors.add(
-                      new InstanceHeartbeat.HealthFloor(name, server.address(), server.floor())));
+                  details.add(
+                      new InstanceHeartbeat.ServerDetail(
+                          name, server.address(), server.floor(), server.statusMessage())));
       if (!service.processHandover().canHandOver(nowNanos)) {
         busy.add(name);
       }
@@ -292,7 +296,7 @@ final class ProcessLifecycle {
             leaseStore.lastProposalSequence,
             wallMillis,
             busy,
-            floors,
+            details,
             unfenced));
   }
 
@@ -358,8 +362,13 @@ final class ProcessLifecycle {
     String message =
         obstacles.isEmpty() ? "OK" : refused ? result.toLine() : "releasing " + obstacles;
     step.emit(
-        LeaseStoreRequestHandler.journalEntry(
-            request, "", 0, localSite().name(), "restart", message));
+        SiteCommand.AppendJournal.ofCommand(
+            "",
+            localSite().name(),
+            0,
+            new JournalDetail.Command("restart", request.reason(), refused),
+            message,
+            request.requestedBy()));
     step.emit(new SiteCommand.ReplyToOperator(result));
     if (refused) {
       return;
@@ -441,7 +450,7 @@ final class ProcessLifecycle {
       step.emit(
           new AppendJournal(
               service,
-              "left-writable",
+              JournalKind.UNATTENDED_WRITES,
               server,
               "",
               "ENDS",

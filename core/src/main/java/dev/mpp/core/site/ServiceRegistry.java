@@ -557,11 +557,7 @@ final class ServiceRegistry {
         nextProposalAtNanos.put(name, step.nowNanos() + OBSERVE_RETRY_NANOS);
         ManagementState management =
             current == null
-                ? new ManagementState(
-                    Mode.OBSERVED,
-                    localWriterSite,
-                    config.localSite().name(),
-                    ManagementState.REASON_CONFIGURED)
+                ? ManagementState.observedByConfiguration(config.localSite(), localWriterSite)
                 : current.withWritableSite(localWriterSite);
         step.propose(origin -> new LeaseCommand.SetManagementMode(origin, name, management));
       }

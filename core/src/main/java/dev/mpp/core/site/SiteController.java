@@ -13,6 +13,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.instance.InstanceElection;
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
@@ -251,7 +252,7 @@ public final class SiteController {
           String message = "it" + SITE_NOT_CONFIGURED_MESSAGE + ": " + SITE_NOT_CONFIGURED_REMEDY;
           step.emit(
               new SiteCommand.AppendJournal(
-                  "", "guard", rejection.peer().name(), "", "", 0, message));
+                  "", JournalKind.SAFETY_CHECK, rejection.peer().name(), "", "", 0, message));
         }
         return isNew;
       }
@@ -333,7 +334,7 @@ public final class SiteController {
     String reason = "; its data directory is new, or the journal was truncated";
     step.emit(
         new SiteCommand.AppendJournal(
-            "", "guard", view.site().name(), "", "", 0, message + reason));
+            "", JournalKind.SAFETY_CHECK, view.site().name(), "", "", 0, message + reason));
   }
 
   private void reloadSettings(SiteEvent.SettingsChanged change, StepContext step) {

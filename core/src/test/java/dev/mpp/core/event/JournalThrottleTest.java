@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,15 @@ final class JournalThrottleTest {
 
   private void offerEntry(long second, String kind, String to, String reason, String requestedBy) {
     AppendJournal entry =
-        new AppendJournal("orders", kind, "10.1.0.1:3306", "", to, 4, reason, requestedBy);
+        new AppendJournal(
+            "orders",
+            JournalKind.ofStoredName(kind).orElseThrow(),
+            "10.1.0.1:3306",
+            "",
+            to,
+            4,
+            reason,
+            requestedBy);
     if (throttle.admit(entry, second * SECOND)) {
       journal.add(reason);
     }

@@ -197,7 +197,7 @@ final class StandbyInstanceTest {
     var left =
         facts
             .integrity()
-            .withRisks(Map.of(ConsistencyRisk.LEFT_ROWS_OUT, "replicate_do_db=a"), "", List.of());
+            .withRisks(Map.of(ConsistencyRisk.SKIPPED_CHANGES, "replicate_do_db=a"), "", List.of());
     b.dispatch(
         new SiteEvent.PollSucceeded(
             SERVICE, SECOND_SERVER, facts.withIntegrity(left), fixture.nowNanos, 0));
@@ -260,7 +260,7 @@ final class StandbyInstanceTest {
   private void recordMissingRowsAtA() {
     PersistentServerState leftOut =
         PersistentServerState.EMPTY.withRisks(
-            Map.of(ConsistencyRisk.LEFT_ROWS_OUT, "replicate_do_db=a"), "");
+            Map.of(ConsistencyRisk.SKIPPED_CHANGES, "replicate_do_db=a"), "");
     List.of(FIRST_SERVER, SECOND_SERVER)
         .forEach(n -> a.dispatch(new SiteEvent.ServerStateRestored(SERVICE, n, leftOut)));
     fixture.run(3000);
@@ -273,7 +273,7 @@ final class StandbyInstanceTest {
             .anyMatch(
                 f ->
                     f.integrity()
-                        .causeOf(ConsistencyRisk.LEFT_ROWS_OUT)
+                        .causeOf(ConsistencyRisk.SKIPPED_CHANGES)
                         .equals("replicate_do_db=a")));
   }
 

@@ -23,9 +23,9 @@ final class PersistentServerStateTest {
                 Optional.of(GtidSet.parse("")), false, 5),
             new PersistentServerState(
                 Map.of(
-                    ConsistencyRisk.LEFT_ROWS_OUT,
+                    ConsistencyRisk.SKIPPED_CHANGES,
                     "replicate_do_db=a, b; before: x",
-                    ConsistencyRisk.NUMBERS_USED_TWICE,
+                    ConsistencyRisk.GTID_REUSE,
                     "the binary log of ACTIVE 10.0.0.1:3306 was reset"),
                 "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5",
                 List.of(ServerAddress.parse("db2:3306"), ServerAddress.parse("[::1]:3307")),

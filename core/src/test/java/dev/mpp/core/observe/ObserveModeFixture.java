@@ -88,7 +88,7 @@ final class ObserveModeFixture {
               prepared)
           .withIntegrity(
               new ServerFacts.ReplicationIntegrity(
-                  RelayLogId.UNKNOWN, skippedRowsReason, 0, "", ""));
+                  RelayLogId.UNKNOWN, skippedRowsReason, 0, Optional.empty(), ""));
     }
   }
 
@@ -224,7 +224,7 @@ final class ObserveModeFixture {
 
     /** Returns the journal entries that describe what MPP would have done. */
     List<String> predictedActions() {
-      return journal(ObservedService.JOURNAL_KIND);
+      return journal("observe");
     }
 
     List<String> journal(String kind) {

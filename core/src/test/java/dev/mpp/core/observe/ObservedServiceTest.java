@@ -224,7 +224,7 @@ final class ObservedServiceTest {
     assertEquals(Set.of(), fixture.persistedRisks(CHAINED_REPLICA));
     fixture.replica.skippedRowsReason = "replicate_ignore_db=shop";
     fixture.run(2_000);
-    assertEquals(Set.of(ConsistencyRisk.LEFT_ROWS_OUT), fixture.persistedRisks(CHAINED_REPLICA));
+    assertEquals(Set.of(ConsistencyRisk.SKIPPED_CHANGES), fixture.persistedRisks(CHAINED_REPLICA));
     assertOnlyPassiveCommands(fixture);
   }
 
@@ -249,7 +249,7 @@ final class ObservedServiceTest {
     fixture.replica.source = Optional.empty();
     fixture.primary.pollFailure = Optional.of(PollFailure.REFUSED);
     fixture.run(5_000);
-    assertEquals(Set.of(ConsistencyRisk.LEFT_ROWS_OUT), fixture.persistedRisks(REPLICA));
+    assertEquals(Set.of(ConsistencyRisk.SKIPPED_CHANGES), fixture.persistedRisks(REPLICA));
     fixture.primary.pollFailure = Optional.empty();
     fixture.primary.readOnly = true;
     fixture.primary.source = Optional.of(REPLICA);
@@ -296,7 +296,7 @@ final class ObservedServiceTest {
     fixture.replica.source = Optional.empty();
     fixture.primary.readOnly = true;
     fixture.run(5_000);
-    assertEquals(Set.of(ConsistencyRisk.LEFT_ROWS_OUT), fixture.persistedRisks(REPLICA));
+    assertEquals(Set.of(ConsistencyRisk.SKIPPED_CHANGES), fixture.persistedRisks(REPLICA));
   }
 
   /** The risk was recorded while MPP managed the service. Initially no server is writable. */

@@ -39,16 +39,16 @@ class PoolSearchTest {
           "FAILED_OFFLINE>UNKNOWN",
           "FAILED_OFFLINE>FAILED_ONLINE",
           PoolScriptPrinter.NO_LEASE,
-          PoolMessages.INSTATED,
-          PoolMessages.TAKEOVER,
-          PoolMessages.RELINQUISH,
-          PoolMessages.RECOVERED,
-          PoolMessages.REINSTATED,
-          PoolMessages.SWITCHED,
-          PoolMessages.HOSTILE,
-          PoolMessages.PINNED,
-          PoolMessages.YIELDED,
-          PoolMessages.HELD_BY_OVERRIDE);
+          PoolMessage.Kind.INSTATED.message().text(),
+          PoolMessage.Kind.TAKEOVER.message().text(),
+          PoolMessage.Kind.RELINQUISH.message().text(),
+          PoolMessage.Kind.RECOVERED.message().text(),
+          PoolMessage.Kind.REINSTATED.message().text(),
+          PoolMessage.Kind.SWITCHED.message().text(),
+          PoolMessage.Kind.HOSTILE.message().text(),
+          PoolMessage.Kind.PINNED.message().text(),
+          PoolMessage.Kind.YIELDED.message().text(),
+          PoolMessage.Kind.HELD_BY_OVERRIDE.message().text());
   private static final int LENGTH = 90;
 
   @Test

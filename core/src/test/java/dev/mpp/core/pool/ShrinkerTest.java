@@ -79,7 +79,7 @@ class ShrinkerTest {
           n.measured(),
           n.floor(),
           state,
-          n.message(),
+          n.statusMessage(),
           n.lastPoll(),
           n.pending(),
           n.pendingReason(),

@@ -89,9 +89,9 @@ final class ReplicaEvidenceTest extends ControllerFixture {
   @Test
   void staysActiveWhenWritableButPrivilegesAreMissing() {
     peerReachable = false;
-    failPollsFor(PollFailure.NO_RIGHT, 3_000, 200, false);
+    failPollsFor(PollFailure.MISSING_PRIVILEGES, 3_000, 200, false);
     peerReachable = true;
-    failPollsFor(PollFailure.NO_RIGHT, 60_000, 200, false);
+    failPollsFor(PollFailure.MISSING_PRIVILEGES, 60_000, 200, false);
     assertStaysActive();
     assertEndsWith(message(), "kept ACTIVE: it reports that it is writable");
     assertEndsWith(

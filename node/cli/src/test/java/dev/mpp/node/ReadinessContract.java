@@ -211,7 +211,10 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     mpp("ready").assertExit(1).assertOutContains("a failover would NOT work now");
     prepareAll();
     awaitOk();
-    cliAt(standbySite).run("journal --kind guard").assertExit(0).assertOutOmits("found writable");
+    cliAt(standbySite)
+        .run("journal --kind safety-check")
+        .assertExit(0)
+        .assertOutOmits("found writable");
     switchover("").assertExit(0);
   }
 

@@ -5,6 +5,7 @@ import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.CheckpointResult;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
@@ -470,9 +471,9 @@ final class NodeProcess implements AutoCloseable {
             node::nanos,
             node.time()::wallMillis,
             node::journal,
-            store.get("told").orElse(""),
+            store.get("delivered-notifications").orElse(""),
             text -> {
-              var _ = store.put("told", text);
+              var _ = store.put("delivered-notifications", text);
             },
             () -> tls.flatMap(site -> CertificateMonitor.warning(site, node.time())),
             () ->
@@ -563,7 +564,10 @@ final class NodeProcess implements AutoCloseable {
     long wallMillis = node.time().wallMillis();
     String site = config.site().name();
     String text = description + ": the file was changed while MPP was down";
-    var _ = store.append(new JournalEvent(wallMillis, "", "guard", site, "", "", 0, text, ""));
+    var _ =
+        store.append(
+            new JournalEvent(
+                wallMillis, "", JournalKind.SAFETY_CHECK.storedName(), site, "", "", 0, text, ""));
   }
 
   private OperatorServer createOperatorServer(LocalNodeControl control, GrpcTransport transport) {
@@ -698,7 +702,7 @@ final class NodeProcess implements AutoCloseable {
       if (lastProbe.state() == Future.State.SUCCESS
           && nowNanos >= lastProbeNanos + PROBE_INTERVAL_NANOS) {
         lastProbeNanos = nowNanos;
-        lastProbe = store.put("tried", Long.toString(nowNanos));
+        lastProbe = store.put("disk-probe", Long.toString(nowNanos));
       }
       return lastProbe.state() == Future.State.SUCCESS
               || nowNanos < lastProbeNanos + PROBE_INTERVAL_NANOS

@@ -2,6 +2,7 @@ package dev.mpp.node;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -219,7 +220,8 @@ record PeerWiring(
       String text =
           "the Raft voters changed; the leader is " + (leader.isEmpty() ? "unknown" : leader);
       node.journal(
-          new AppendJournal("", "member", "lease-store", ids(before), ids(after), 0, text));
+          new AppendJournal(
+              "", JournalKind.MEMBER, "lease-store", ids(before), ids(after), 0, text));
     }
 
     /** Returns the members' IDs, separated by commas. */

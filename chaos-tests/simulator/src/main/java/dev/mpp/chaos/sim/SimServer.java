@@ -6,6 +6,7 @@ import dev.mpp.chaos.sim.base.SimTransactionLog;
 import dev.mpp.chaos.sim.base.WritePeriod;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLogId;
@@ -15,6 +16,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.model.ServerFacts.ReplicationStatus;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.core.model.ServerFacts.SemiSyncStatus;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import java.util.HashMap;
@@ -1019,14 +1021,10 @@ final class SimServer {
         && world.net.canConnect(s.site, site);
   }
 
-  /**
-   * Returns the text of error 1236 if the source lacks this server's position, or an empty string.
-   */
-  private String divergenceError() {
+  /** Returns whether the source lacks this server's position and answers with error 1236. */
+  private boolean isRejectedAsDiverged() {
     SimServer s = source;
-    return s != null && canReach(s) && !s.canServe(log)
-        ? ReplicationStatus.DIVERGED + "the requested position is not in its binary log"
-        : "";
+    return s != null && canReach(s) && !s.canServe(log);
   }
 
   /** Returns whether the binary log contains the position from which the replica would continue. */
@@ -1271,8 +1269,16 @@ final class SimServer {
     boolean started = ioThreadStarted && !falselyReportsStopped;
     boolean runs = ioThreadConnected && !falselyReportsStopped;
     GtidSet gtids = log.gtids(log.total());
+    boolean diverged = isRejectedAsDiverged();
     return new ReplicationStatus(
-        from, started, runs, sqlThreadRunning, divergenceError(), OptionalLong.of(0), gtids);
+        from,
+        started,
+        runs,
+        sqlThreadRunning,
+        diverged ? ErrorKind.DIVERGED : ErrorKind.OTHER,
+        diverged ? "the requested position is not in its binary log" : "",
+        OptionalLong.of(0),
+        gtids);
   }
 
   private SemiSyncStatus semiSyncStatus() {
@@ -1297,7 +1303,9 @@ final class SimServer {
             relayLog(),
             skippedRowsReason(),
             delaySeconds,
-            binlogDisabled ? ReplicationIntegrity.LOG_OFF : "",
+            binlogDisabled
+                ? Optional.of(BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR))
+                : Optional.empty(),
             "")
         .withRisk(
             damage == null ? ConsistencyRisk.OTHER : damage, visible ? "an injected fault" : "");

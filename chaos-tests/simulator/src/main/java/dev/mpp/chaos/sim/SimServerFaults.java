@@ -24,7 +24,9 @@ final class SimServerFaults {
 
   private static final List<ConsistencyRisk> DAMAGES =
       List.of(
-          ConsistencyRisk.DAMAGED, ConsistencyRisk.NOT_STRICT, ConsistencyRisk.PREPARED_AT_START);
+          ConsistencyRisk.FORCED_RECOVERY,
+          ConsistencyRisk.GTID_STRICT_MODE_OFF,
+          ConsistencyRisk.RECOVERED_XA);
 
   private final SimWorld world;
   private final SimRandom random;
@@ -170,7 +172,7 @@ final class SimServerFaults {
       logFault("a row differs, and polls show " + risk + " at", server);
       server.crashAndCorruptRow(risk);
       // The other risks are settings, whereas this one remains with the data.
-      if (risk != ConsistencyRisk.PREPARED_AT_START) {
+      if (risk != ConsistencyRisk.RECOVERED_XA) {
         endFaultOnceDetected(
             server, "polls no longer show the risk at", () -> server.crashAndCorruptRow(null));
       }

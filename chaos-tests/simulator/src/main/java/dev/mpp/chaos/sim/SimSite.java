@@ -396,7 +396,7 @@ final class SimSite {
       disk.remove(r.server());
     } else {
       disk.put(r.server(), new SiteEvent.ServerStateRestored(r.service(), r.server(), r.state()));
-      if (r.state().risks().containsKey(ConsistencyRisk.LEFT_ROWS_OUT)) {
+      if (r.state().risks().containsKey(ConsistencyRisk.SKIPPED_CHANGES)) {
         world.server(r.server()).propagateDetectedGaps();
       }
     }

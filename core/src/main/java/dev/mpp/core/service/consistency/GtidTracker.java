@@ -3,9 +3,11 @@ package dev.mpp.core.service.consistency;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -252,7 +254,7 @@ public final class GtidTracker {
               : "it " + ConsistencyRisk.describe(consistencyRisks);
       journal.append(
           step,
-          "consistency",
+          JournalKind.CONSISTENCY,
           address,
           consistencyRisks.isEmpty() ? "CONSISTENT" : "MAY LACK ROWS",
           message);
@@ -499,14 +501,14 @@ public final class GtidTracker {
         positionHistory.isEmpty() ? storedActivePosition(active) : positionHistory.getLast();
     String binlogText = "the binary log of ACTIVE " + active.address();
     ReplicationIntegrity integrity = active.requireFacts().integrity();
-    String unlogged = integrity.unloggedCause();
+    Optional<BinlogProblem> problem = integrity.binlogProblem();
     if (last != null
         && last.server().equals(active.address())
         && wasBinlogReset(last.executed(), active.requireFacts().executed())) {
       markReplicasInconsistent(active, binlogText + " was reset, so GTIDs are being reused", step);
-    } else if (integrity.isBinlogOff() || (topology.service().rpoZero() && !unlogged.isEmpty())) {
+    } else if (integrity.isBinlogOff() || (topology.service().rpoZero() && problem.isPresent())) {
       markReplicasInconsistent(
-          active, binlogText + " omitted writes (" + unlogged.split(": ", -1)[0] + ")", step);
+          active, binlogText + " omitted writes (" + problem.orElseThrow().cause() + ")", step);
     } else if (!outOfOrderWrites.isEmpty() && active.site().equals(topology.localSite())) {
       markReplicasInconsistent(
           active, binlogText + " contains out-of-order local writes: " + outOfOrderWrites, step);
@@ -535,11 +537,8 @@ public final class GtidTracker {
    * unless that risk is already recorded.
    */
   private void markGtidsReused(ServerAddress localServer, String cause, StepContext step) {
-    if (!persistentStates
-        .get(localServer)
-        .risks()
-        .containsKey(ConsistencyRisk.NUMBERS_USED_TWICE)) {
-      persistentStates.addRisk(localServer, ConsistencyRisk.NUMBERS_USED_TWICE, cause);
+    if (!persistentStates.get(localServer).risks().containsKey(ConsistencyRisk.GTID_REUSE)) {
+      persistentStates.addRisk(localServer, ConsistencyRisk.GTID_REUSE, cause);
       persistAndJournalRisks(localServer, step);
       persistentStates.refreshFacts(localPool.localServer(localServer));
       directory.invalidateLocalObservations();
@@ -591,11 +590,7 @@ public final class GtidTracker {
    * reports that risk or the server is now ACTIVE and writable.
    */
   private static boolean isRiskKnownAtItsSite(ServerObservation observation) {
-    return observation
-            .requireFacts()
-            .integrity()
-            .risks()
-            .containsKey(ConsistencyRisk.NUMBERS_USED_TWICE)
+    return observation.requireFacts().integrity().risks().containsKey(ConsistencyRisk.GTID_REUSE)
         || (observation.state() == ServerState.ACTIVE && !observation.requireFacts().isReadOnly());
   }
 
@@ -666,7 +661,7 @@ public final class GtidTracker {
         .requireFacts()
         .integrity()
         .withRisk(
-            ConsistencyRisk.NUMBERS_USED_TWICE,
+            ConsistencyRisk.GTID_REUSE,
             unnotifiedServers.contains(observation.address()) && !isRiskKnownAtItsSite(observation)
                 ? UNSENT_WRITES_CAUSE
                 : "")

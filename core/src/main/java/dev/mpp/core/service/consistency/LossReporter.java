@@ -1,6 +1,7 @@
 package dev.mpp.core.service.consistency;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.GtidSet;
@@ -39,8 +40,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Event-loop thread only. See ADR 33.
  */
 public final class LossReporter {
-
-  public static final String JOURNAL_KIND = "at-risk";
 
   /** How a former ACTIVE server was replaced. */
   private enum Replacement {
@@ -188,7 +187,7 @@ public final class LossReporter {
           && former.replacement() != Replacement.NOT_OBSERVED) {
         journal.append(
             step,
-            JOURNAL_KIND,
+            JournalKind.AT_RISK,
             server.address(),
             "none",
             "the former ACTIVE server is back, and all its transactions are present here");
@@ -276,7 +275,12 @@ public final class LossReporter {
     reports.put(report.server(), report);
     if (previous == null || previous.verdict() != report.verdict()) {
       journal.append(
-          step, JOURNAL_KIND, report.server(), report.verdict(), "errant", report.describe());
+          step,
+          JournalKind.AT_RISK,
+          report.server(),
+          report.verdict(),
+          "errant",
+          report.describe());
     }
   }
 

@@ -154,6 +154,7 @@ public final class EligibilityRule {
       blockers.addLazy(
           PromotionBlocker.Kind.PROMOTION_FAILED,
           () -> "its last promotion failed: " + promotionFailures.lastFailure(),
+          // The failure quotes MariaDB's message for ER_GTID_STRICT_OUT_OF_ORDER.
           promotionFailures.lastFailure().contains("out-of-order")
               ? "that server has local writes. Start the former ACTIVE server; if you"
                   + " cannot, run SET GLOBAL gtid_strict_mode=OFF here, and turn it ON again"

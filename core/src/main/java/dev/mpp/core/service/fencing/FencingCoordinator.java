@@ -5,6 +5,7 @@ import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.PollFailure;
@@ -268,7 +269,12 @@ public final class FencingCoordinator {
     LocalServerState server = localPool.localServerOrNull(result.server());
     String detail = (server == null ? "another site's server: " : "") + result.detail();
     journal.append(
-        step, "fence", result.server(), "HOOK", result.verified() ? "FENCED" : "FAILED", detail);
+        step,
+        JournalKind.FENCE,
+        result.server(),
+        "HOOK",
+        result.verified() ? "FENCED" : "FAILED",
+        detail);
     if (server != null
         && server.fence.acceptHookResult(result, step.nowNanos())
         && result.verified()
@@ -287,7 +293,7 @@ public final class FencingCoordinator {
     String reason = server.fence.reason();
     server.fence.markVerified();
 
-    journal.append(step, "fence", server.address, "FENCED", reason + " — " + detail);
+    journal.append(step, JournalKind.FENCE, server.address, "FENCED", reason + " — " + detail);
     // Another site's poll counts only after that site has received the next view.
     step.emit(new SiteCommand.PublishSnapshot());
     localPool.pollWithin(server.address, 0, step);
@@ -319,7 +325,11 @@ public final class FencingCoordinator {
         String reason =
             server.fence.reason() + " — not verified (" + server.fence.lastFailure() + "): ";
         journal.append(
-            step, "fence", server.address, "DEAD-MAN", reason + describeUnverifiedFence(server));
+            step,
+            JournalKind.FENCE,
+            server.address,
+            "DEAD-MAN",
+            reason + describeUnverifiedFence(server));
         promotionCoordinator.endPromotionAfterFence(server, step);
         poolDriver.applyPoolEvent(
             new PoolEvent.Fenced(server.address, "by its dead-man switch"), step);
@@ -365,7 +375,7 @@ public final class FencingCoordinator {
   private boolean isDeclaredDownByOperator(LocalServerState server) {
     return server.pollFailure() != null
         // This failure shows that the server is writable.
-        && server.pollFailure() != PollFailure.NO_RIGHT
+        && server.pollFailure() != PollFailure.MISSING_PRIVILEGES
         && localPool
             .pool()
             .findServer(server.address)
@@ -426,6 +436,6 @@ public final class FencingCoordinator {
         new SiteCommand.RunFenceHooks(
             topology.name(), site, result.server(), id, epoch, failed, result.outcome()));
     String reason = "running the fence hooks: " + result.outcome().code() + ": " + result.detail();
-    journal.append(step, "fence", result.server(), "HOOK", reason);
+    journal.append(step, JournalKind.FENCE, result.server(), "HOOK", reason);
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.core.service.health;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -156,7 +157,7 @@ public final class CrashDetector {
     if (repeatedAtFailureCount == 0) {
       journal.append(
           step,
-          "poll",
+          JournalKind.POLL,
           active.address(),
           "CRASH SUSPECTED",
           "its replicas have lost their connections too; polling again without delay");

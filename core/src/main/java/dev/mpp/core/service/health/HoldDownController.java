@@ -2,6 +2,7 @@ package dev.mpp.core.service.health;
 
 import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerFacts;
@@ -116,7 +117,7 @@ public final class HoldDownController {
           recoveryRequested
               ? "the operator returned the pool to service"
               : "the pool has been healthy for " + seconds(step.nowNanos() - healthySinceNanos);
-      journal.append(step, "pool", topology.service().pool().name(), "FAIL", "OK", proof);
+      journal.append(step, JournalKind.POOL, topology.service().pool().name(), "FAIL", "OK", proof);
       poolDriver.applyPoolEvent(new PoolEvent.PoolRecovered(proof), step);
       return currentHealth;
     }

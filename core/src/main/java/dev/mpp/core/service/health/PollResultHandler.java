@@ -3,10 +3,12 @@ package dev.mpp.core.service.health;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -200,7 +202,7 @@ public final class PollResultHandler {
         && !ownership.mustUnmanageServers()
         && !continuity.isExemptFromFence(server)) {
       String reason = "found writable without being ACTIVE";
-      journal.append(step, "guard", event.server(), "", reason);
+      journal.append(step, JournalKind.SAFETY_CHECK, event.server(), "", reason);
       server.fence.request(reason, step);
     }
     if (active && !event.facts().isReadOnly()) {
@@ -375,10 +377,7 @@ public final class PollResultHandler {
   private void journalErrantTransactions(
       LocalServerState server, Optional<ServerObservation> activeServer, StepContext step) {
     // Ignore the lower bound, which moves as the ACTIVE server commits.
-    String gtids =
-        server.errantGtids().isEmpty()
-            ? ""
-            : server.errantGtids().replaceAll(" \\(and any from \\d+ on\\)", "");
+    String gtids = MariaDbGtidSet.Range.omitLowerBounds(server.errantGtids());
     if (gtids.isEmpty() || gtids.equals(server.journaledErrantGtids()) || activeServer.isEmpty()) {
       return;
     }
@@ -388,7 +387,7 @@ public final class PollResultHandler {
             + activeServer.get()
             + ": "
             + server.errantGtids();
-    journal.append(step, "errant", server.address, "", message);
+    journal.append(step, JournalKind.ERRANT, server.address, "", message);
   }
 
   /**
@@ -401,7 +400,8 @@ public final class PollResultHandler {
     if (failure != before) {
       server.recordPollFailure(failure);
       String to = failure == null ? "answered" : failure.code();
-      journal.append(step, "poll", server.address, before == null ? "" : before.code(), to, error);
+      journal.append(
+          step, JournalKind.POLL, server.address, before == null ? "" : before.code(), to, error);
     }
   }
 
@@ -612,7 +612,7 @@ public final class PollResultHandler {
         || !lease.canActAsHolder(step.nowNanos())) {
       return "";
     }
-    if (poll.failure() == PollFailure.NO_RIGHT) {
+    if (poll.failure() == PollFailure.MISSING_PRIVILEGES) {
       // A REVOKE is replicated, so the replicas may be unobservable too.
       return "it reports that it is writable";
     }

@@ -65,7 +65,7 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
     WriteLoss errant = server.errantDetector.compare(facts, active.get(), nowNanos);
     server.recordComparison(errant);
     if (server.isErrant()) {
-      String gtidReuseCause = facts.integrity().causeOf(ConsistencyRisk.NUMBERS_USED_TWICE);
+      String gtidReuseCause = facts.integrity().causeOf(ConsistencyRisk.GTID_REUSE);
       if (!gtidReuseCause.isEmpty()) {
         return rejoinRequired("it must be reseeded, because " + gtidReuseCause);
       }
@@ -92,7 +92,7 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
       ServerObservation active) {
     server.resetReplicationGrace();
     server.clearSourceErrors();
-    String configuredDelay = facts.integrity().causeOf(ConsistencyRisk.LATE_ON_PURPOSE);
+    String configuredDelay = facts.integrity().causeOf(ConsistencyRisk.REPLICATION_DELAY);
     if (status.lagSeconds().isPresent() && status.lagSeconds().getAsLong() > lagLimitSeconds) {
       return new PollResult.ReplicationFailure(
           "replication lag is %d s, above the limit of %d s%s"

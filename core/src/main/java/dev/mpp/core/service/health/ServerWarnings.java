@@ -64,9 +64,9 @@ public record ServerWarnings(boolean failOnCommitStall, boolean rpoZero) {
    * non-durable settings. Returns an empty string if neither applies.
    */
   private String integrityWarning(ServerFacts.ReplicationIntegrity integrity) {
-    if (!integrity.unloggedCause().isEmpty()) {
+    if (integrity.binlogProblem().isPresent()) {
       return "its binary log omits writes ("
-          + integrity.unloggedCause()
+          + integrity.binlogProblem().get().describe()
           + "), so they are not replicated";
     }
     return rpoZero && !integrity.nonDurableSettings().isEmpty()

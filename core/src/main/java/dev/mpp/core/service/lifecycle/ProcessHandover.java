@@ -4,6 +4,7 @@ import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
@@ -273,7 +274,11 @@ public final class ProcessHandover {
       ownership.markServing(nowNanos);
       recordDeadManGrace(activeServers(), predecessor.mayBeWritableUntilNanos());
       journal.append(
-          step, "restart", topology.localSite(), "RESUMED", "resumed without changing its servers");
+          step,
+          JournalKind.RESTART,
+          topology.localSite(),
+          "RESUMED",
+          "resumed without changing its servers");
     }
   }
 
@@ -622,6 +627,11 @@ public final class ProcessHandover {
   private void journal(String outcome, String reason, StepContext step) {
     step.emit(
         journal.journalEntry(
-            "restart", topology.localSite(), "", outcome, reason, restartRequest.requestedBy()));
+            JournalKind.RESTART,
+            topology.localSite(),
+            "",
+            outcome,
+            reason,
+            restartRequest.requestedBy()));
   }
 }

@@ -4,6 +4,7 @@ import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ServerAddress;
@@ -139,6 +140,10 @@ public final class UnmanageController {
       nextAttemptAtNanos = step.nowNanos();
     }
     journal.append(
-        step, "release", result.server(), result.ok() ? "DISARMED" : "FAILED", result.detail());
+        step,
+        JournalKind.RELEASE,
+        result.server(),
+        result.ok() ? "DISARMED" : "FAILED",
+        result.detail());
   }
 }

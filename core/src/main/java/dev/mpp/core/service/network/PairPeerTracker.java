@@ -2,6 +2,7 @@ package dev.mpp.core.service.network;
 
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.pair.PairSnapshot;
@@ -77,7 +78,7 @@ public final class PairPeerTracker {
     if (!before.equals(after)) {
       String message =
           after.map(reason -> "cannot take over: " + reason).orElse("can take over if needed");
-      journal.append(step, "pair", topology.localSite(), "", message);
+      journal.append(step, JournalKind.PAIR, topology.localSite(), "", message);
     }
   }
 
@@ -127,7 +128,12 @@ public final class PairPeerTracker {
                 + " with mpp errant")
             .formatted(cause, event.window());
     journal.append(
-        step, "overlap", topology.localSite(), event.ownEpoch(), event.peerEpoch(), message);
+        step,
+        JournalKind.SPLIT_BRAIN,
+        topology.localSite(),
+        event.ownEpoch(),
+        event.peerEpoch(),
+        message);
     splitBrain.record(event.window(), localPool.pool(), step);
   }
 

@@ -4,6 +4,7 @@ import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
@@ -100,7 +101,11 @@ public final class ServiceRequestHandler {
         if (!dryRun && !OperatorResult.noneAccepted(results)) {
           OverrideView view =
               new OverrideView(
-                  merged, command.untilWallMillis(), command.requestedBy(), command.reason());
+                  merged,
+                  command.untilWallMillis(),
+                  command.requestedBy(),
+                  command.reason(),
+                  command.holdPurpose());
           overrides.put(command.server(), view, command.durationNanos(), step.nowNanos());
           step.emit(
               new SiteCommand.PersistOverride(
@@ -320,7 +325,7 @@ public final class ServiceRequestHandler {
       String message =
           "the override expired; it was set by %s: %s — %s"
               .formatted(expired.requestedBy(), expired.reason(), lifted);
-      journal.append(step, "override", address, expired.settings(), "", message);
+      journal.append(step, JournalKind.OVERRIDE, address, expired.settings(), "", message);
     }
     for (PoolState.Server target : localPool.pool().servers()) {
       Optional<OverrideView> wanted = overrides.find(target.address());

@@ -4,6 +4,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ServerAddress;
@@ -138,12 +139,12 @@ public final class AdoptionCoordinator {
       String reason =
           "adopted as ACTIVE because it was already writable; from now on it fences"
               + " itself if it loses contact with MPP";
-      journal.append(step, "adoption", result.server(), AppendJournal.WRITABLE, reason);
+      journal.append(step, JournalKind.ADOPTION, result.server(), AppendJournal.WRITABLE, reason);
       server.markPossiblyWritable();
       strictMode.onAdopted(step.nowNanos());
       promotionCoordinator.markActive(server, new PoolEvent.Adopted(result.server()), step);
     } else {
-      journal.append(step, "adoption", result.server(), "FAILED", result.detail());
+      journal.append(step, JournalKind.ADOPTION, result.server(), "FAILED", result.detail());
       // The first time, an abandoned session of this process may hold the lock.
       boolean previousLockConflict = promotionFailures.wasLockConflict();
       promotionFailures.recordFailedAdoption(result, step.nowNanos());
@@ -179,7 +180,7 @@ public final class AdoptionCoordinator {
         long id = replication.beginReplicationCommand(server, step);
         step.emit(new SiteCommand.SetReadOnly(topology.name(), server.address, id));
         String reason = "making a writable replica read-only";
-        journal.append(step, "guard", server.address, "", reason);
+        journal.append(step, JournalKind.SAFETY_CHECK, server.address, "", reason);
       }
     }
   }

@@ -1,6 +1,8 @@
 package dev.mpp.core.service.promotion;
 
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolEvent;
@@ -80,10 +82,18 @@ public final class PoolDriver {
       if (transition.from() == ServerState.ACTIVE && transition.to() != ServerState.ACTIVE) {
         strictMode.onActiveSteppedDown();
       }
-      String reason =
-          transition.reason() + ", " + transition.status() + "/" + transition.consecutiveFailures();
-      journal.append(
-          step, "state", transition.server(), transition.from(), transition.to(), reason);
+      var health =
+          new JournalDetail.ServerHealth(transition.status(), transition.consecutiveFailures());
+      step.emit(
+          journal
+              .journalEntry(
+                  JournalKind.STATE,
+                  transition.server(),
+                  transition.from(),
+                  transition.to(),
+                  transition.reason(),
+                  "")
+              .withDetail(health));
     }
     for (PoolState.Server previous : before.servers()) {
       PoolState.Server current =
@@ -95,7 +105,7 @@ public final class PoolDriver {
             localPool.pool().writesAllowed()
                 ? current.message()
                 : localPool.pool().permissionReason();
-        journal.append(step, "switchover", current.address(), "ROLL BACK", reason);
+        journal.append(step, JournalKind.SWITCHOVER, current.address(), "ROLL BACK", reason);
       }
     }
     for (PoolCommand command : poolStep.commands()) {

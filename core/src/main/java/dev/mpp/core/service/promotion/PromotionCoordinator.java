@@ -4,6 +4,7 @@ import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -238,7 +239,7 @@ public final class PromotionCoordinator {
                 + " has all its transactions";
         journal.append(
             step,
-            "in-sync",
+            JournalKind.IN_SYNC,
             topology.localSite(),
             lease.entry().inSyncSites(),
             Set.of(site),
@@ -296,10 +297,12 @@ public final class PromotionCoordinator {
       if (!result.ok()) {
         String reason =
             "it was the last ACTIVE server and needs no transactions received since then: ";
-        journal.append(step, "promotion", result.server(), "CONTINUING", reason + result.detail());
+        journal.append(
+            step, JournalKind.PROMOTION, result.server(), "CONTINUING", reason + result.detail());
       }
     } else if (!waitJournaled && !current.applierWork().isEmpty()) {
-      journal.append(step, "promotion", result.server(), "WAITING", "it " + current.applierWork());
+      journal.append(
+          step, JournalKind.PROMOTION, result.server(), "WAITING", "it " + current.applierWork());
     }
   }
 
@@ -337,7 +340,7 @@ public final class PromotionCoordinator {
     riskRecorder.onPromoted(current, step.nowNanos());
     journal.append(
         step,
-        "promotion",
+        JournalKind.PROMOTION,
         server.address,
         current.stage() == Promotion.Stage.READ_ONLY ? "READ-ONLY" : AppendJournal.WRITABLE,
         "%s (%.0f ms, executed %s, at risk: %s%s)"
@@ -381,7 +384,7 @@ public final class PromotionCoordinator {
     if (current.stage() == Promotion.Stage.FAILED) {
       promotionFailures.recordFailedPromotion(current.failure(), step.nowNanos());
       failedPromotion = current;
-      journal.append(step, "promotion", server.address, "FAILED", current.failure());
+      journal.append(step, JournalKind.PROMOTION, server.address, "FAILED", current.failure());
       poolDriver.applyPoolEvent(
           new PoolEvent.PromotionFailed(server.address, current.failure()), step);
       finishPromotion(step);
@@ -394,7 +397,7 @@ public final class PromotionCoordinator {
   private void journalKilledClients(ServerAddress address, String clients, StepContext step) {
     if (!clients.isEmpty()) {
       String reason = "their locks blocked the promotion: " + clients;
-      journal.append(step, "promotion", address, "SESSIONS KILLED", reason);
+      journal.append(step, JournalKind.PROMOTION, address, "SESSIONS KILLED", reason);
     }
   }
 }

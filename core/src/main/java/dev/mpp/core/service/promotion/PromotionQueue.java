@@ -1,6 +1,7 @@
 package dev.mpp.core.service.promotion;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
@@ -102,7 +103,11 @@ public final class PromotionQueue {
                 ? "promoted instead of %s, which would be unable to accept writes"
                 : "promoted instead of %s, which is missing transactions";
         journal.append(
-            step, "position", request.server(), "", reason.formatted(poolServer.address()));
+            step,
+            JournalKind.POSITION,
+            request.server(),
+            "",
+            reason.formatted(poolServer.address()));
       }
     }
   }

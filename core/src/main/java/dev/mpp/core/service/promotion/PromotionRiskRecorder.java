@@ -1,6 +1,7 @@
 package dev.mpp.core.service.promotion;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
@@ -104,7 +105,7 @@ public final class PromotionRiskRecorder {
     step.emit(
         journal
             .journalEntry(
-                LossReporter.JOURNAL_KIND,
+                JournalKind.AT_RISK,
                 promotion.address(),
                 from,
                 summary(promotion, exact),

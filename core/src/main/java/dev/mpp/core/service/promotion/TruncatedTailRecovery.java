@@ -1,6 +1,7 @@
 package dev.mpp.core.service.promotion;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -186,7 +187,7 @@ public final class TruncatedTailRecovery {
     replication.fetchFrom(candidate, donor.address(), position, budgetNanos, step);
     journal.append(
         step,
-        "replication",
+        JournalKind.REPLICATION,
         candidate.address,
         "",
         donor.address(),

@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -359,7 +360,7 @@ public final class InSyncSetController {
       if (commandId == 0) {
         journal.append(
             step,
-            "in-sync",
+            JournalKind.IN_SYNC,
             active.address,
             "",
             "commits no longer wait for semi-sync ACKs: " + reason);
@@ -630,7 +631,7 @@ public final class InSyncSetController {
   private void dropAssignedReplica(SemiSyncProblem reason, StepContext step) {
     journal.append(
         step,
-        "in-sync",
+        JournalKind.IN_SYNC,
         replicaSelector.currentAssignment().orElseThrow().server(),
         "DROPPED",
         reason.message().strip());
@@ -673,7 +674,7 @@ public final class InSyncSetController {
     } else if (hasCandidate
         && !assignmentPending
         && commandId == 0
-        && facts.integrity().unloggedCause().isEmpty()) {
+        && facts.integrity().binlogProblem().isEmpty()) {
       ServerObservation candidate =
           replicaSelector.selectNext(address, facts, noReplicaSinceNanos, step).orElse(null);
       if (candidate != null && ackSessionsKilled) {
@@ -682,7 +683,7 @@ public final class InSyncSetController {
         String meanwhile = semiSyncOn ? "; commits wait for it" : "";
         journal.append(
             step,
-            "in-sync",
+            JournalKind.IN_SYNC,
             candidate.address(),
             "ASSIGNED",
             "it is now the semi-sync replica" + meanwhile);
@@ -757,11 +758,11 @@ public final class InSyncSetController {
       return Kind.SETTINGS_CHANGED.withMessage(
           "semi-sync settings were changed outside MPP (" + semiSync.unsafeSettings() + ")");
     }
-    String unlogged = facts.integrity().unloggedCause();
+    var unlogged = facts.integrity().binlogProblem();
     return unlogged.isEmpty()
         ? SemiSyncProblem.NONE
         : Kind.BINARY_LOG_INCOMPLETE.withMessage(
-            "the ACTIVE server's binary log omits writes (" + unlogged + ")");
+            "the ACTIVE server's binary log omits writes (" + unlogged.get().describe() + ")");
   }
 
   /**
@@ -954,7 +955,8 @@ public final class InSyncSetController {
       Set<SiteId> sites, RelayLogId replicaRelayLog, String reason, StepContext step) {
     if (!reason.equals(lastJournaledReason)) {
       lastJournaledReason = reason;
-      journal.append(step, "in-sync", localSite, lease.entry().inSyncSites(), sites, reason);
+      journal.append(
+          step, JournalKind.IN_SYNC, localSite, lease.entry().inSyncSites(), sites, reason);
     }
     long epoch = lease.entry().epoch();
     return step.propose(
@@ -1020,7 +1022,7 @@ public final class InSyncSetController {
         && !(topology.hasMoreThanTwoServers() && replicaFacts.semiSync().replicaEnabled())
         && replicaFacts.isReplicating()
         && isNearlyCaughtUp(replica, active)
-        && active.integrity().unloggedCause().isEmpty()
+        && active.integrity().binlogProblem().isEmpty()
         && gtidTracker.consistencyRisks(replica).isEmpty();
   }
 

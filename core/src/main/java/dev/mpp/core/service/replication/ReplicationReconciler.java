@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.SemiSyncAckMode;
@@ -167,7 +168,7 @@ public final class ReplicationReconciler {
           new SiteCommand.StopIoThread(
               topology.name(), server.address, beginReplicationCommand(server, step)));
       String reason = "the ACTIVE server is unreachable and must not acknowledge further commits";
-      journal.append(step, "replication", server.address, "STOPPED", reason);
+      journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
     }
   }
 
@@ -391,7 +392,7 @@ public final class ReplicationReconciler {
             >= ReplicationRepairRule.DISCONNECT_GRACE_NANOS;
     if (pastGrace && !reason.equals(server.replicationRetry.waitReason())) {
       server.replicationRetry.setWaitReason(reason);
-      journal.append(step, "replication", server.address, "WAITING", reason);
+      journal.append(step, JournalKind.REPLICATION, server.address, "WAITING", reason);
     }
   }
 
@@ -443,7 +444,7 @@ public final class ReplicationReconciler {
       server.endReplicationCommand(
           step.nowNanos()); // Polls from before this result must not trigger another command.
       if (!result.ok()) {
-        journal.append(step, "replication", result.server(), "FAILED", result.detail());
+        journal.append(step, JournalKind.REPLICATION, result.server(), "FAILED", result.detail());
       }
       localPool.pollWithin(result.server(), 0, step);
     }
@@ -470,7 +471,7 @@ public final class ReplicationReconciler {
             ackMode,
             activePosition(server, step),
             budgetNanos > 0 ? budgetNanos : START_BUDGET_NANOS));
-    journal.append(step, "replication", server.address, "", reason);
+    journal.append(step, JournalKind.REPLICATION, server.address, "", reason);
   }
 
   /**
@@ -502,7 +503,7 @@ public final class ReplicationReconciler {
             .flatMap(ServerFacts::replication)
             .map(ServerFacts.ReplicationStatus::source)
             .orElse("");
-    journal.append(step, "replication", server.address, formerSource, source, reason);
+    journal.append(step, JournalKind.REPLICATION, server.address, formerSource, source, reason);
   }
 
   /**
@@ -548,7 +549,7 @@ public final class ReplicationReconciler {
       step.emit(
           new SiteCommand.StopReplication(
               topology.name(), server.address, beginReplicationCommand(server, step)));
-      journal.append(step, "replication", server.address, "STOPPED", reason);
+      journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
     }
   }
 
@@ -564,7 +565,7 @@ public final class ReplicationReconciler {
       step.emit(
           new SiteCommand.StopIoThread(
               topology.name(), server.address, beginReplicationCommand(server, step)));
-      journal.append(step, "replication", server.address, "STOPPED", reason);
+      journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
     }
   }
 

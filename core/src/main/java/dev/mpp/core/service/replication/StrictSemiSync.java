@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
@@ -141,7 +142,7 @@ public final class StrictSemiSync {
       asyncAllowed = false;
       journal.append(
           step,
-          "strict",
+          JournalKind.STRICT,
           topology.name(),
           "ENFORCED",
           "mpp allow-async has ended: "
@@ -218,7 +219,7 @@ public final class StrictSemiSync {
     localPool.pollWithin(server.address, 0, step);
     journal.append(
         step,
-        "strict",
+        JournalKind.STRICT,
         server.address,
         AppendJournal.WRITABLE,
         isEnforced()

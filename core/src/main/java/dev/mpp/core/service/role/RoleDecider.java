@@ -6,6 +6,7 @@ import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteRanking;
 import dev.mpp.core.event.SiteRanking.Candidate;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
@@ -230,7 +231,7 @@ public final class RoleDecider {
             origin -> new LeaseCommand.Claim(origin, service, entry.epoch(), entry.renewalCount()));
         if (!claimPending) {
           claimPending = true;
-          journal.append(step, "claim", topology.localSite(), "", claim.reason());
+          journal.append(step, JournalKind.CLAIM, topology.localSite(), "", claim.reason());
         }
       }
       case LeaseRequest.Confirm confirm -> {
@@ -245,7 +246,7 @@ public final class RoleDecider {
             step.nowNanos() + PROPOSAL_RETRY_NANOS);
         if (journaledReleaseEpoch != entry.epoch()) {
           journaledReleaseEpoch = entry.epoch();
-          journal.append(step, "release", topology.localSite(), "", release.reason());
+          journal.append(step, JournalKind.RELEASE, topology.localSite(), "", release.reason());
         }
         // Wait for remote hooks. No promotion starts meanwhile, so no new hook does either.
         if (!fencing.isRemoteHookRunning()) {

@@ -406,7 +406,7 @@ public final class LocalServerState {
     if (failure.indicatesServerDown()) {
       lastSeenDownAtNanos = nowNanos;
     }
-    if (failure == PollFailure.NO_RIGHT) {
+    if (failure == PollFailure.MISSING_PRIVILEGES) {
       deadManHidden = true;
       // This failure shows that the server is writable.
       writableAfterDeadMan = fence.hasDeadManTimeoutPassed(nowNanos - MAX_POLL_AGE_NANOS);

@@ -85,18 +85,18 @@ public final class PersistentServerStates {
     }
     Map<ConsistencyRisk, String> persistentRisks =
         replica ? mergePersistentRisks(previous.risks(), poll) : previous.risks();
-    if (polled.risks().containsKey(ConsistencyRisk.PREPARED_AT_START)) {
+    if (polled.risks().containsKey(ConsistencyRisk.RECOVERED_XA)) {
       serversWithPreparedXa.add(server);
     } else if (replica && serversWithPreparedXa.remove(server)) {
-      persistentRisks.remove(ConsistencyRisk.PREPARED_AT_START);
+      persistentRisks.remove(ConsistencyRisk.RECOVERED_XA);
     }
     String harmless = mergeHarmlessGtids(previous.harmlessGtids(), poll);
     states.put(server, previous.withRisks(persistentRisks, harmless));
     Map<ConsistencyRisk, String> risks = new TreeMap<>(polled.risks());
     if (replica) {
       persistentRisks.forEach(risks::putIfAbsent);
-      if (risks.containsKey(ConsistencyRisk.LEAVES_ROWS_OUT)) {
-        risks.remove(ConsistencyRisk.LEFT_ROWS_OUT); // The cause is still active.
+      if (risks.containsKey(ConsistencyRisk.FILTERING_CHANGES)) {
+        risks.remove(ConsistencyRisk.SKIPPED_CHANGES); // The cause is still active.
       }
     }
     return poll.withIntegrity(polled.withRisks(risks, harmless, previous.unnotifiedServers()));
@@ -114,7 +114,9 @@ public final class PersistentServerStates {
         .forEach(
             (risk, cause) -> {
               ConsistencyRisk persistentForm =
-                  risk == ConsistencyRisk.LEAVES_ROWS_OUT ? ConsistencyRisk.LEFT_ROWS_OUT : risk;
+                  risk == ConsistencyRisk.FILTERING_CHANGES
+                      ? ConsistencyRisk.SKIPPED_CHANGES
+                      : risk;
               if (persistentForm.isPersistent()) {
                 next.merge(persistentForm, cause, PersistentServerStates::combineCauses);
               }
@@ -209,7 +211,8 @@ public final class PersistentServerStates {
       ServerAddress source, LocalServerState server, long sinceNanos) {
     boolean received = server.hasReceivedFrom(source, sinceNanos);
     if (received) {
-      addRisk(server.address, ConsistencyRisk.LEFT_ROWS_OUT, "inherited from its source " + source);
+      addRisk(
+          server.address, ConsistencyRisk.SKIPPED_CHANGES, "inherited from its source " + source);
     }
     return received;
   }
@@ -224,8 +227,8 @@ public final class PersistentServerStates {
   public void onOperatorRecover(LocalServerState server, boolean reseeded, StepContext step) {
     Set<ConsistencyRisk> risks = get(server.address).risks().keySet();
     boolean reportedByPolls =
-        risks.contains(ConsistencyRisk.LEFT_ROWS_OUT)
-            || risks.contains(ConsistencyRisk.PREPARED_AT_START);
+        risks.contains(ConsistencyRisk.SKIPPED_CHANGES)
+            || risks.contains(ConsistencyRisk.RECOVERED_XA);
     if ((reportedByPolls || reseeded) && server.pollFailure() == null) {
       step.emit(new SiteCommand.MarkRepaired(service, server.address));
     }

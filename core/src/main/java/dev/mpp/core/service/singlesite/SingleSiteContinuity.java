@@ -4,6 +4,7 @@ import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
@@ -278,7 +279,11 @@ public final class SingleSiteContinuity {
     if (!done.detail().equals(lastJournaledDetail)) {
       lastJournaledDetail = done.detail();
       journal.append(
-          step, "left-writable", done.server(), done.ok() ? "ALLOWED" : "FAILED", done.detail());
+          step,
+          JournalKind.UNATTENDED_WRITES,
+          done.server(),
+          done.ok() ? "ALLOWED" : "FAILED",
+          done.detail());
     }
   }
 
@@ -303,7 +308,11 @@ public final class SingleSiteContinuity {
     }
     if (!unattendedWriterNotice.isEmpty() && !unattendedWriterNotice.equals(previousNotice)) {
       journal.append(
-          step, "left-writable", topology.localSite(), "WAITING", unattendedWriterNotice);
+          step,
+          JournalKind.UNATTENDED_WRITES,
+          topology.localSite(),
+          "WAITING",
+          unattendedWriterNotice);
     }
   }
 
@@ -579,7 +588,7 @@ public final class SingleSiteContinuity {
     if (problem.isEmpty()) {
       return true;
     }
-    journal.append(step, "left-writable", topology.localSite(), "FENCED", problem);
+    journal.append(step, JournalKind.UNATTENDED_WRITES, topology.localSite(), "FENCED", problem);
     endDiscovery();
     return false;
   }
@@ -609,7 +618,7 @@ public final class SingleSiteContinuity {
     if (discoveredWriter == null && isComparisonComplete(writer)) {
       discoveredWriter = writer;
       String reason = "it stayed writable while MPP was down and remains ACTIVE";
-      journal.append(step, "left-writable", writer.address, "FOUND", reason);
+      journal.append(step, JournalKind.UNATTENDED_WRITES, writer.address, "FOUND", reason);
     }
     return discoveredWriter == null && elapsedNanos > COMPARE_TIMEOUT_NANOS
         ? "the GTIDs of %s could not be compared with the other servers".formatted(writer.address)

@@ -1,6 +1,7 @@
 package dev.mpp.core.service.state;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.service.server.LocalServerState;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,7 @@ public final class LossAcceptance {
     lossAcceptedUntilNanos = LeaseClock.NEVER;
     journal.append(
         step,
-        "operator",
+        JournalKind.OPERATOR,
         topology.name(),
         FORCE_COMMAND,
         "",

@@ -1,7 +1,9 @@
 package dev.mpp.core.service.state;
 
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
 import java.util.List;
@@ -24,7 +26,7 @@ public final class ServiceJournal {
    *
    * @param to the subject's new state or the outcome
    */
-  public void append(StepContext step, String kind, Object subject, String to, String reason) {
+  public void append(StepContext step, JournalKind kind, Object subject, String to, String reason) {
     append(step, kind, subject, "", to, reason);
   }
 
@@ -35,7 +37,7 @@ public final class ServiceJournal {
    * @param to the subject's new state or the outcome
    */
   public void append(
-      StepContext step, String kind, Object subject, Object from, Object to, String reason) {
+      StepContext step, JournalKind kind, Object subject, Object from, Object to, String reason) {
     step.emit(journalEntry(kind, subject, from, to, reason, ""));
   }
 
@@ -47,7 +49,7 @@ public final class ServiceJournal {
    * @param requestedBy the operator; empty for MPP's own decisions
    */
   public AppendJournal journalEntry(
-      String kind, Object subject, Object from, Object to, String reason, String requestedBy) {
+      JournalKind kind, Object subject, Object from, Object to, String reason, String requestedBy) {
     return new AppendJournal(
         topology.name().name(),
         kind,
@@ -72,8 +74,15 @@ public final class ServiceJournal {
       boolean dryRun,
       StepContext step) {
     if (!dryRun) {
-      String message = (reason.isEmpty() ? "" : reason + " — ") + OperatorResult.toLines(results);
-      step.emit(journalEntry("operator", subject, "", commandName, message, requestedBy));
+      var command = JournalDetail.Command.of(commandName, reason, results);
+      step.emit(
+          AppendJournal.ofCommand(
+              topology.name().name(),
+              subject.toString(),
+              lease.entry().epoch(),
+              command,
+              OperatorResult.toLines(results),
+              requestedBy));
     }
     return results;
   }

@@ -1,6 +1,7 @@
 package dev.mpp.core.service.switchover;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -128,7 +129,11 @@ public final class LocalSwitchoverController {
   private void beginDrain(ServerAddress address, StepContext step) {
     target = address;
     journal.append(
-        step, "switchover", address, SwitchoverPhase.DRAIN_TRAFFIC.name(), drain.begin(step));
+        step,
+        JournalKind.SWITCHOVER,
+        address,
+        SwitchoverPhase.DRAIN_TRAFFIC.name(),
+        drain.begin(step));
   }
 
   /** Returns whether a switchover within this site is waiting for routers. */
@@ -166,7 +171,7 @@ public final class LocalSwitchoverController {
   public void cancel(String reason, StepContext step) {
     if (target != null) {
       journal.append(
-          step, "switchover", target, SwitchoverPhase.DRAIN_TRAFFIC, "ROLL BACK", reason);
+          step, JournalKind.SWITCHOVER, target, SwitchoverPhase.DRAIN_TRAFFIC, "ROLL BACK", reason);
       target = null;
       nextFailbackAtNanos = step.nowNanos() + FAILBACK_RETRY_NANOS;
       drain.cancel(step);

@@ -3,6 +3,7 @@ package dev.mpp.core.service.switchover;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
@@ -347,7 +348,7 @@ public final class SwitchoverController {
       isolationAttemptId = switchoverId;
       nextIsolationAttemptNanos = step.nowNanos() + AUTOMATIC_RETRY_NANOS;
     }
-    if (!switchover.requestedBy().equals(AUTOMATIC_REQUESTER)) {
+    if (!switchover.automatic()) {
       replicaSelector.clearPenalties();
     }
     enterPhase(
@@ -360,7 +361,7 @@ public final class SwitchoverController {
   private void enterPhase(
       SwitchoverPhase phase, SwitchoverEntry switchover, String reason, StepContext step) {
     ownership.enterSwitchoverPhase(phase);
-    journal.append(step, "switchover", switchover.target(), phase.name(), reason);
+    journal.append(step, JournalKind.SWITCHOVER, switchover.target(), phase.name(), reason);
   }
 
   private void advanceAtSource(SwitchoverEntry switchover, StepContext step) {
@@ -596,7 +597,7 @@ public final class SwitchoverController {
     if (ownership.switchoverPhase() == SwitchoverPhase.HANDOVER
         && sequence == handoverSequence
         && outcome instanceof LeaseCommandResult.Refused refused) {
-      journal.append(step, "switchover", "", "HANDOVER", "REFUSED", refused.reason());
+      journal.append(step, JournalKind.SWITCHOVER, "", "HANDOVER", "REFUSED", refused.reason());
       finish(step);
     }
   }
@@ -611,7 +612,7 @@ public final class SwitchoverController {
       nextProposalAtNanos = LeaseClock.NEVER;
       journal.append(
           step,
-          "switchover",
+          JournalKind.SWITCHOVER,
           switchover.target(),
           ownership.switchoverPhase(),
           "ROLL BACK",
@@ -809,9 +810,9 @@ public final class SwitchoverController {
             .formatted(topology.localSite(), topology.config().incarnation(), ++automaticCount);
     SwitchoverEntry switchover =
         new SwitchoverEntry(
-            id, target, CATCH_UP_BUDGET_NANOS, AUTOMATIC_REQUESTER, reason, Optional.empty());
+            id, target, CATCH_UP_BUDGET_NANOS, AUTOMATIC_REQUESTER, reason, Optional.empty(), true);
     long epoch = lease.entry().epoch();
-    journal.append(step, "switchover", target.name(), "REQUESTED", reason);
+    journal.append(step, JournalKind.SWITCHOVER, target.name(), "REQUESTED", reason);
     step.propose(
         origin -> new LeaseCommand.StartSwitchover(origin, topology.name(), epoch, switchover));
   }

@@ -4,6 +4,7 @@ import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.TrafficHold;
@@ -130,14 +131,14 @@ public final class TrafficDrain {
         .allMatch(report -> report.hasDrained(current.id()))) {
       journal.append(
           step,
-          "traffic",
+          JournalKind.TRAFFIC,
           topology.localSite(),
           "DRAINED",
           "all reachable routers drained in %d ms".formatted(elapsedNanos / 1_000_000));
     } else if (elapsedNanos >= current.drainRemainingNanos()) {
       journal.append(
           step,
-          "traffic",
+          JournalKind.TRAFFIC,
           topology.localSite(),
           "TIMED OUT",
           ("no acknowledgement within switchover-drain from %s; the fence will abort"
@@ -194,7 +195,7 @@ public final class TrafficDrain {
       hold = null;
       journal.append(
           step,
-          "traffic",
+          JournalKind.TRAFFIC,
           topology.localSite(),
           "RELEASED",
           "after %d ms: %s".formatted((step.nowNanos() - startedAtNanos) / 1_000_000, reason));

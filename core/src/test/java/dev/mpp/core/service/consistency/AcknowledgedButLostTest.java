@@ -56,7 +56,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   private static final RelayLogId RESET_RELAY_LOG = RelayLogId.parse("1700000000/7/8");
   private static final String FILTER = "replicate_ignore_table=a.b";
   private static final PersistentServerState MISSING_ROWS_STATE =
-      PersistentServerState.EMPTY.withRisks(Map.of(ConsistencyRisk.LEFT_ROWS_OUT, FILTER), "");
+      PersistentServerState.EMPTY.withRisks(Map.of(ConsistencyRisk.SKIPPED_CHANGES, FILTER), "");
   private static final PersistentServerState FORMER_ACTIVE_STATE =
       PersistentServerState.EMPTY.withLastActivePosition(
           Optional.of(GtidSet.parse("0-1-50000")), false, 1);
@@ -298,7 +298,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void clearsPreparedTransactionRiskAutomaticallyOnlyInSameProcess(boolean restarted) {
-    becomeStandby(inSyncReplica().withRisk(ConsistencyRisk.PREPARED_AT_START));
+    becomeStandby(inSyncReplica().withRisk(ConsistencyRisk.RECOVERED_XA));
     if (restarted) {
       PersistentServerState persisted = takeLast(PersistServerState.class).state();
       start(FIRST_SERVER);
@@ -321,7 +321,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     becomeStandby(inSyncReplica());
     makeActive(nextOriginOfB());
     refusePolls(FIRST_SERVER, 4);
-    repeat(12, () -> poll(inSyncReplica().withRisk(ConsistencyRisk.NUMBERS_USED_TWICE)));
+    repeat(12, () -> poll(inSyncReplica().withRisk(ConsistencyRisk.GTID_REUSE)));
     assertTrue(state().isFailed());
     assertEquals(Fault.FaultType.LACKS_ROWS, Fault.ofPool(A, view(), false).getFirst().type());
   }
@@ -598,11 +598,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     makeActive(nextOriginOfB());
     FactsBuilder healthy = writable("0-1-10");
     for (FactsBuilder facts :
-        List.of(
-            healthy,
-            writable("0-1-10").withBinlogGap(ServerFacts.ReplicationIntegrity.LOG_OFF),
-            healthy,
-            healthy)) {
+        List.of(healthy, writable("0-1-10").withBinlogOff(), healthy, healthy)) {
       nowNanos += 1000 * MS;
       receiveViewOfB(true, ServerState.ACTIVE, facts);
       poll(inSyncReplica());
@@ -617,7 +613,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     makeActive(nextOriginOfB());
     for (String filter : List.of("binlog_ignore_db=a", "", "")) {
       nowNanos += 1000 * MS;
-      receiveViewOfB(true, ServerState.ACTIVE, writable("0-1-10").withBinlogGap(filter));
+      receiveViewOfB(true, ServerState.ACTIVE, writable("0-1-10").withBinlogFilter(filter));
       poll(inSyncReplica());
     }
     assertContains(serverMessage(), "omitted writes (binlog_ignore_db=a)");
@@ -627,10 +623,10 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   void flagsReplicaOfStandbyWithBinlogFilter() {
     start(draft -> draft.rpoZero = true, FIRST_SERVER, SECOND_SERVER);
     poll(SECOND_SERVER, replica().from(FIRST_SERVER));
-    poll(replica().withBinlogGap("binlog_ignore_db=a"));
+    poll(replica().withBinlogFilter("binlog_ignore_db=a"));
     PersistServerState persisted = takeFirst(PersistServerState.class);
     assertEquals(SECOND_SERVER, persisted.server());
-    assertEquals(Set.of(ConsistencyRisk.LEFT_ROWS_OUT), persisted.state().risks().keySet());
+    assertEquals(Set.of(ConsistencyRisk.SKIPPED_CHANGES), persisted.state().risks().keySet());
   }
 
   /** In this three-site chain, the witness stands in for the ACTIVE site. */
@@ -651,7 +647,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
         false, ServerState.STANDBY, replica().from(THIRD_SERVER).withReplicationFilter(FILTER));
     poll(replica().from(REMOTE_SERVER));
     assertEquals(
-        Set.of(ConsistencyRisk.LEFT_ROWS_OUT),
+        Set.of(ConsistencyRisk.SKIPPED_CHANGES),
         takeFirst(PersistServerState.class).state().risks().keySet());
   }
 
@@ -660,7 +656,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   void activeSiteRetainsRiskUntilStandbyReportsIt() {
     becomeActiveWithStandbyInSync();
     nowNanos += 300 * MS;
-    poll(activeFacts("0-1-10").withBinlogGap(ServerFacts.ReplicationIntegrity.LOG_OFF));
+    poll(activeFacts("0-1-10").withBinlogOff());
     commit();
     assertInSync(A);
     assertEquals(
@@ -668,7 +664,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
         take(PersistServerState.class).getLast().state().unnotifiedServers());
     assertInSyncSetStays(Set.of(A), 40, inSyncReplica());
 
-    FactsBuilder atRisk = inSyncReplica().withRisk(ConsistencyRisk.NUMBERS_USED_TWICE);
+    FactsBuilder atRisk = inSyncReplica().withRisk(ConsistencyRisk.GTID_REUSE);
     runRounds(1, "0-1-10", atRisk);
     assertEquals(List.of(), take(PersistServerState.class).getLast().state().unnotifiedServers());
     runRounds(40, "0-1-10", inSyncReplica()); // The standby has been reseeded.
@@ -679,13 +675,13 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   @Test
   void retainsRiskThatPeerForgotOnRestart() {
     becomeActiveWithStandbyInSync();
-    runRounds(3, "0-1-10", inSyncReplica().withRisk(ConsistencyRisk.LEFT_ROWS_OUT));
+    runRounds(3, "0-1-10", inSyncReplica().withRisk(ConsistencyRisk.SKIPPED_CHANGES));
     incarnationOfB++;
     assertInSyncSetStays(Set.of(A), 40, inSyncReplica());
     assertEquals(
         List.of(REMOTE_SERVER),
         take(PersistServerState.class).getLast().state().unnotifiedServers());
-    runRounds(1, "0-1-10", inSyncReplica().withRisk(ConsistencyRisk.NUMBERS_USED_TWICE));
+    runRounds(1, "0-1-10", inSyncReplica().withRisk(ConsistencyRisk.GTID_REUSE));
     runRounds(40, "0-1-10", inSyncReplica()); // An operator ran mpp recover.
     assertInSync(A, B);
     incarnationOfB++;
@@ -717,10 +713,10 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     }
     var shown = view().servers().getFirst().facts().orElseThrow().integrity().risks();
     assertEquals(
-        Set.of(ConsistencyRisk.NUMBERS_USED_TWICE), shown.keySet(), "to the site's other instance");
+        Set.of(ConsistencyRisk.GTID_REUSE), shown.keySet(), "to the site's other instance");
     poll(inSyncReplica());
     PersistentServerState lacks = takeFirst(PersistServerState.class).state();
-    assertTrue(lacks.risks().containsKey(ConsistencyRisk.NUMBERS_USED_TWICE), lacks::toString);
+    assertTrue(lacks.risks().containsKey(ConsistencyRisk.GTID_REUSE), lacks::toString);
   }
 
   @Test
@@ -852,7 +848,8 @@ final class AcknowledgedButLostTest extends ControllerFixture {
           commit();
         });
     dispatch(
-        new SiteEvent.PollFailed(SERVICE, FIRST_SERVER, PollFailure.NO_RIGHT, "no procedure", 0));
+        new SiteEvent.PollFailed(
+            SERVICE, FIRST_SERVER, PollFailure.MISSING_PRIVILEGES, "no procedure", 0));
     timeOutPollsUntilLeaseReleased();
     assertEquals(Optional.of(A), leaseEntry().holder(), this::lastDecision);
     assertContains(blocker(PromotionBlocker.Kind.FENCE_FAILED).remedy(), "--state FAILED_OFFLINE");
@@ -863,12 +860,14 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     becomeActive();
     ServerOverride off = ServerOverride.parse("state", "FAILED_OFFLINE");
     dispatch(
-        new SiteEvent.PollFailed(SERVICE, FIRST_SERVER, PollFailure.NO_RIGHT, "no procedure", 0));
+        new SiteEvent.PollFailed(
+            SERVICE, FIRST_SERVER, PollFailure.MISSING_PRIVILEGES, "no procedure", 0));
     dispatch(new SiteEvent.OperatorOverride(SERVICE, FIRST_SERVER, off, 0, 0, "ann", ""));
     for (int i = 0; i < 100; i++) {
       nowNanos += 200 * MS;
       dispatch(
-          new SiteEvent.PollFailed(SERVICE, FIRST_SERVER, PollFailure.NO_RIGHT, "no procedure", 0));
+          new SiteEvent.PollFailed(
+              SERVICE, FIRST_SERVER, PollFailure.MISSING_PRIVILEGES, "no procedure", 0));
       completePendingFences(false);
       commit();
     }
@@ -879,7 +878,8 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   void distrustsDeadManSwitchAfterSchemaLoss() {
     becomeActive();
     dispatch(
-        new SiteEvent.PollFailed(SERVICE, FIRST_SERVER, PollFailure.NO_RIGHT, "no procedure", 0));
+        new SiteEvent.PollFailed(
+            SERVICE, FIRST_SERVER, PollFailure.MISSING_PRIVILEGES, "no procedure", 0));
     dispatch(
         new SiteEvent.PollFailed(SERVICE, FIRST_SERVER, PollFailure.QUERY_FAILED, "any error", 0));
     timeOutPollsUntilLeaseReleased();

@@ -57,7 +57,8 @@ final class UnfenceableServerTest extends ControllerFixture {
   @Test
   void promotesNoOtherServerWhenPrivilegesAreMissing() {
     SiteEvent denied =
-        new SiteEvent.PollFailed(SERVICE, SECOND_SERVER, PollFailure.NO_RIGHT, "EXECUTE denied", 0);
+        new SiteEvent.PollFailed(
+            SERVICE, SECOND_SERVER, PollFailure.MISSING_PRIVILEGES, "EXECUTE denied", 0);
     assertNoOtherServerPromoted(() -> dispatch(denied));
   }
 

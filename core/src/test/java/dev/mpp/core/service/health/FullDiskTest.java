@@ -12,7 +12,6 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.lease.LeaseCommand;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.core.model.ServerState;
@@ -30,7 +29,7 @@ final class FullDiskTest extends ControllerFixture {
   @Test
   void reportsDisabledBinlogBeforeReplicaReseeds() {
     becomeActive();
-    poll(writable("0-1-10").withBinlogGap(ServerFacts.ReplicationIntegrity.LOG_OFF));
+    poll(writable("0-1-10").withBinlogOff());
     assertEquals(Fault.FaultType.BINLOG_UNUSABLE, fault().type());
     assertContains(fault().remedy(), "restart that server");
   }

@@ -12,7 +12,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
-import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.core.model.ServerState;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ final class PurgedReplicaTest extends ControllerFixture {
   private int countReplicationStarts(int minutes) {
     int starts = 0;
     for (int i = 0; i < minutes * 60; i++) {
-      pollBoth(stopped().error(ServerFacts.ReplicationStatus.PURGED + "error 1236"));
+      pollBoth(stopped().error(ErrorKind.BINLOG_PURGED, "error 1236"));
       for (StartReplication s : take(StartReplication.class)) {
         starts++;
         complete(s, false, "error 1236");

@@ -19,10 +19,11 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
-import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.pool.PollResult;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
@@ -37,8 +38,7 @@ import org.junit.jupiter.api.Test;
  */
 final class ReplicaHealthEvaluatorTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final String REFUSED =
-      ServerFacts.ReplicationStatus.DIVERGED + "error 1236: it never had 0-1-105";
+
   private static final String GAP = "0-1000101>1-99";
 
   private final ReplicaHealthEvaluator evaluator = new ReplicaHealthEvaluator(60);
@@ -62,15 +62,19 @@ final class ReplicaHealthEvaluatorTest {
     return assertInstanceOf(PollResult.ReplicationFailure.class, evaluateAt(seconds, facts));
   }
 
+  private static FactsBuilder diverged() {
+    return withIoThreadStopped("").error(ErrorKind.DIVERGED, "error 1236: it never had 0-1-105");
+  }
+
   private static FactsBuilder withIoThreadStopped(String error) {
     return stopped("0-1-105").threads(false, false, true).error(error);
   }
 
   @Test
   void reportsDivergenceAfterGraceAndDuringRetry() {
-    assertHealthyAt(10, withIoThreadStopped(REFUSED));
+    assertHealthyAt(10, diverged());
     assertFalse(server.isErrant(), "the error may be of an earlier role");
-    PollResult.ReplicationFailure failure = assertFailsAt(13, withIoThreadStopped(REFUSED));
+    PollResult.ReplicationFailure failure = assertFailsAt(13, diverged());
     assertContains(
         failure.error(), "has diverged from ACTIVE " + REMOTE_SERVER, "it never had 0-1-105");
     assertTrue(server.isErrant(), "it is not promoted even if no server is ACTIVE");
@@ -80,7 +84,7 @@ final class ReplicaHealthEvaluatorTest {
 
   @Test
   void forgetsOldErrorOnceReplicationRuns() {
-    assertHealthyAt(10, withIoThreadStopped(REFUSED));
+    assertHealthyAt(10, diverged());
     assertHealthyAt(12, replica("0-1-105"));
     assertHealthyAt(20, withIoThreadStopped(""));
     assertEquals(
@@ -93,7 +97,7 @@ final class ReplicaHealthEvaluatorTest {
   @Test
   void remedyMatchesCause() {
     String rejoin = "mpp rejoin " + FIRST_SERVER + " --admin root";
-    assertEquals(rejoin, remedy(REFUSED));
+    assertEquals(rejoin, remedy(diverged()));
     assertEquals(rejoin, remedy("SSL is required, but the server has none"));
     assertStartsWith(remedy("the disk is full"), "fix the reported error, then run mpp recover");
     assertStartsWith(
@@ -123,9 +127,13 @@ final class ReplicaHealthEvaluatorTest {
   }
 
   private String remedy(String error) {
+    return remedy(withIoThreadStopped(error));
+  }
+
+  private String remedy(FactsBuilder facts) {
     assertHealthyAt(10, replica("0-1-105"));
-    assertHealthyAt(11, withIoThreadStopped(error));
-    return remedy(evaluateAt(15, withIoThreadStopped(error)));
+    assertHealthyAt(11, facts);
+    return remedy(evaluateAt(15, facts));
   }
 
   @Test
@@ -155,7 +163,7 @@ final class ReplicaHealthEvaluatorTest {
             HealthLevel.FAIL,
             HealthLevel.FAIL,
             state,
-            "any words");
+            PoolMessage.of("any words"));
     return Fault.remedyForServer(A, server.toView(failed, 0, Optional.empty()));
   }
 

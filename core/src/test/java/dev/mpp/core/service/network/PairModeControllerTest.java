@@ -185,7 +185,7 @@ final class PairModeControllerTest extends ControllerFixture {
     dispatch(
         new SiteEvent.SplitBrainDetected(
             SERVICE, 4, 7, "12:00:00 to 12:00:09", "alice: b burnt down"));
-    AppendJournal entry = journal("overlap").getFirst();
+    AppendJournal entry = journal("split-brain").getFirst();
     assertEquals("4", entry.from());
     assertEquals("7", entry.to());
     assertContains(entry.reason(), "forced by alice: b burnt down", "12:00:00 to 12:00:09");

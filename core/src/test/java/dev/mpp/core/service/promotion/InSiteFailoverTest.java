@@ -54,7 +54,7 @@ final class InSiteFailoverTest extends ControllerFixture {
     nowNanos += MS;
     completePendingFences(true);
     dispatch(new SiteEvent.PollSucceeded(SERVICE, FIRST_SERVER, writable().build(), before, 0));
-    assertEquals(List.of(), journal("guard"));
+    assertEquals(List.of(), journal("safety-check"));
   }
 
   /**

@@ -129,7 +129,7 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
     startActiveWithReplica(true);
     addBToInSyncSet();
     loseActiveServer();
-    reportSemiSyncReplica(stopped("0-1-13").withBinlogGap("binlog_do_db=a"));
+    reportSemiSyncReplica(stopped("0-1-13").withBinlogFilter("binlog_do_db=a"));
     assertEquals(List.of(), promotionsAfterPoll("0-1-12"));
     assertNo(ChangeSource.class);
     reportSemiSyncReplicaAt("0-1-13");

@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.core.service.replication.ReplicationRepairRule.Action;
 import dev.mpp.core.service.replication.ReplicationRepairRule.ChangeSource;
 import dev.mpp.core.service.replication.ReplicationRepairRule.NoAction;
@@ -190,9 +190,8 @@ final class ReplicationRepairRuleTest {
 
   @Test
   void switchesFilePositionReplicaToGtid() {
-    assertInstanceOf(Stop.class, step(replica().error(ServerFacts.ReplicationStatus.NO_GTID)));
-    assertInstanceOf(
-        ChangeSource.class, step(stopped().error(ServerFacts.ReplicationStatus.NO_GTID)));
+    assertInstanceOf(Stop.class, step(replica().error(ErrorKind.NO_GTID, "any wording")));
+    assertInstanceOf(ChangeSource.class, step(stopped().error(ErrorKind.NO_GTID, "any wording")));
   }
 
   @Test

@@ -112,13 +112,13 @@ public record DrillReport(
   private static Map<String, Object> reportToJson(DrillReport report) {
     Map<String, Object> toJson = new LinkedHashMap<>();
     toJson.put("service", report.service());
-    toJson.put("home", report.home());
-    toJson.put("by", report.by());
+    toJson.put("initial_site", report.home());
+    toJson.put("requested_by", report.by());
     toJson.put("reason", report.reason());
-    toJson.put("began_wall_ms", report.beganWallMs());
+    toJson.put("started_wall_ms", report.beganWallMs());
     toJson.put("took_ms", report.tookMs());
     toJson.put("steps", report.steps().stream().map(DrillReport::stepToJson).toList());
-    toJson.put("wrote", report.wrote());
+    toJson.put("write_workload", report.wrote());
     toJson.put("writes", report.writes().map(DrillReport::writesToJson));
     toJson.put("restored", report.restored());
     return toJson;

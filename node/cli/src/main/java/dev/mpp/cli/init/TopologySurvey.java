@@ -239,7 +239,9 @@ public record TopologySurvey(
         entry.put("version", m.details.map(DiscoveredServer::version).orElse(""));
         entry.put("primary", m.equals(topology.primary())).put("writable", m.isWritable());
         SurveyedServer source = topology.sources().get(m);
-        entry.put("wrote", m.committedWrites).put("source", source == null ? "" : source.name());
+        entry
+            .put("committed_writes", m.committedWrites)
+            .put("source", source == null ? "" : source.name());
         entry.put("problem", m.problem);
       }
     }

@@ -201,7 +201,9 @@ final class PoolChange {
             .setServer(address.toString())
             .setPool(service.name().name())
             .setBeforeAdding(true);
-    set.getOverrideBuilder().setState(ViewCodec.encode(ServerState.FAILED_ONLINE));
+    set.getOverrideBuilder()
+        .setState(ViewCodec.encode(ServerState.FAILED_ONLINE))
+        .setHoldPurpose(ViewCodec.encode(HoldPurpose.ADD));
     execute(
         siteClient(),
         OperatorRequest.newBuilder().setSetServer(set),

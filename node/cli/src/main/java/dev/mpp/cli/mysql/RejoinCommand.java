@@ -3,7 +3,6 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.model.ServerFacts.ReplicationStatus;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogReader;
@@ -203,7 +202,7 @@ public final class RejoinCommand extends ReplicaCommand {
     if (replicaStatus.needsPurgedBinlogs()
         && replicaStatus.replicatesFrom(divergence.active().address())) {
       printAndFlush(
-          "the server must be reseeded, because " + ReplicationStatus.PURGED.replace(": ", ""));
+          "the server must be reseeded, because its source has purged required binary logs");
       if (yes) {
         return refuse("refused: with --yes, replacing the server's data requires --reseed");
       }
@@ -328,6 +327,7 @@ public final class RejoinCommand extends ReplicaCommand {
             ReseedSupport.holdAsFailed(
                 cli(),
                 divergence.address(),
+                Optional.empty(),
                 "rows differ from the ACTIVE server: mpp rejoin --reseed, or mpp server unset");
           } catch (CliFailure notHeld) {
             status =

@@ -239,12 +239,12 @@ final class ReseedSupport {
     List<String> chunks = joinIntoChunks(errantGtids.rangeStrings());
     String reason = purpose.toReason("donor " + donorAddress);
     if (chunks.isEmpty()) {
-      holdForCopy(cli, adminSession.address(), reason);
+      holdForCopy(cli, adminSession.address(), purpose, reason);
     }
     for (int i = 0; i < chunks.size(); i++) {
       String chunk =
           (chunks.size() == 1 ? "" : "(" + (i + 1) + "/" + chunks.size() + ") ") + chunks.get(i);
-      holdForCopy(cli, adminSession.address(), reason + ", discards " + chunk);
+      holdForCopy(cli, adminSession.address(), purpose, reason + ", discards " + chunk);
     }
     PrintWriter out = cli.terminal().out();
     out.printf(
@@ -269,28 +269,32 @@ final class ReseedSupport {
    * Sets an override that keeps the server failed during a reseed, and remembers the reason
    * submitted with it.
    */
-  private void holdForCopy(Cli cli, ServerAddress server, String reason) {
+  private void holdForCopy(Cli cli, ServerAddress server, HoldPurpose purpose, String reason) {
     // Stay below the node's length limit, so that the node stores the reason unchanged.
     String bounded = PlainText.sanitizeLine(reason, MAX_REASON_LENGTH - 1);
     submittedReasons.add(bounded);
-    holdAsFailed(cli, server, bounded);
+    holdAsFailed(cli, server, Optional.of(purpose), bounded);
   }
 
   /** Returns the author and reason of the server's override, unless this command submitted it. */
   Optional<String> describeOperatorOverride(Cli cli, ServerAddress server) {
     return findServerView(cli.quietClient().status(), server)
         .flatMap(ServerView::override)
-        .filter(o -> !submittedReasons.contains(o.reason()))
+        .filter(o -> o.holdPurpose().isEmpty() || !submittedReasons.contains(o.reason()))
         .map(o -> o.requestedBy() + ": " + o.reason());
   }
 
   /**
    * Forces the server to FAILED_ONLINE. Its site has journaled the reason when this method returns.
+   *
+   * @param purpose empty if no command is meant to resume from the override
    */
-  static void holdAsFailed(Cli cli, ServerAddress server, String reason) {
+  static void holdAsFailed(
+      Cli cli, ServerAddress server, Optional<HoldPurpose> purpose, String reason) {
     var failed =
         dev.mpp.proto.v1.ServerOverride.newBuilder()
             .setState(ServerState.SERVER_STATE_FAILED_ONLINE);
+    purpose.map(ViewCodec::encode).ifPresent(failed::setHoldPurpose);
     var setServer =
         OperatorRequest.SetServer.newBuilder().setServer(server.toString()).setOverride(failed);
     cli.executeRequest(OperatorRequest.newBuilder().setSetServer(setServer), reason);
@@ -310,7 +314,7 @@ final class ReseedSupport {
     dev.mpp.proto.v1.ServerOverride retained =
         current.getState() == ServerState.SERVER_STATE_STANDBY
             ? current
-            : current.toBuilder().clearState().build();
+            : current.toBuilder().clearState().clearHoldPurpose().build();
     long untilWallMillis = retained.getUntilWallMillis();
     long remainingSeconds =
         untilWallMillis == 0

@@ -192,7 +192,11 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
       requireNotActive(server.address());
       printAndFlush("taking " + server.address() + " out of service");
       if (!member.get().isForcedFailed()) {
-        ReseedSupport.holdAsFailed(cli(), server.address(), HoldPurpose.REMOVE.toReason(reason));
+        ReseedSupport.holdAsFailed(
+            cli(),
+            server.address(),
+            Optional.of(HoldPurpose.REMOVE),
+            HoldPurpose.REMOVE.toReason(reason));
       }
       drain(server, change);
     }

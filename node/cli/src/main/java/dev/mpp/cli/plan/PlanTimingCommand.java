@@ -122,7 +122,7 @@ public final class PlanTimingCommand extends Subcommand.WithOutput {
   }
 
   private ObjectNode toJson(String siteName, List<TimingPlan> plans) {
-    ObjectNode root = Json.object().put("site", siteName).put("node_asked", measured.isPresent());
+    ObjectNode root = Json.object().put("site", siteName).put("node_queried", measured.isPresent());
     ArrayNode plansJson = root.putArray("plans");
     for (TimingPlan plan : plans) {
       ArrayNode terms =

@@ -140,9 +140,10 @@ public final class SimulatePoolCommand extends Subcommand {
       error = formatReadError(name, Objects.requireNonNullElse(e.getCause(), e));
     } catch (IOException e) {
       error = formatReadError(name, e);
-    } catch (IllegalArgumentException e) { // Report as FILE:LINE: message, like a compiler.
-      String message = String.valueOf(e.getMessage());
-      error = name + (": " + message).replaceFirst("^: line ([0-9]+): ", ":$1: ");
+    } catch (PoolScriptRunner.InvalidLineException e) {
+      error = e.describeIn(name);
+    } catch (IllegalArgumentException e) {
+      error = name + ": " + e.getMessage();
     }
     err().println(PlainText.sanitizeLine(error, 2_000));
     return CliFailure.USAGE;

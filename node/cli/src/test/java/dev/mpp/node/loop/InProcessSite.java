@@ -41,7 +41,12 @@ import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.PeerConfigTracker;
 import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServiceWiring;
+import dev.mpp.proto.v1.OperatorGrpc;
+import dev.mpp.proto.v1.OperatorReply;
+import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.tls.PeerAuthorizer;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -275,6 +280,19 @@ public final class InProcessSite implements AutoCloseable {
             time::nanos,
             time::wallMillis);
     api.start();
+  }
+
+  /** Sends a request that no CLI option can express. */
+  public OperatorReply execute(OperatorRequest request) {
+    var channel =
+        Grpc.newChannelBuilderForAddress(
+                "127.0.0.1", api.port(), InsecureChannelCredentials.create())
+            .build();
+    try {
+      return OperatorGrpc.newBlockingStub(channel).execute(request);
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   /** Runs a CLI command against this site. */

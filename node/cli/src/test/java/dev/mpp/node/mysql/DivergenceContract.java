@@ -228,7 +228,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
             .map(
                 f ->
                     f.withIntegrity(
-                        f.integrity().withRisk(ConsistencyRisk.LEFT_ROWS_OUT, "a filter")));
+                        f.integrity().withRisk(ConsistencyRisk.SKIPPED_CHANGES, "a filter")));
     var atRisk = with(held, "override", Optional.empty(), "facts", filtered);
     control.snapshot = SnapshotFixtures.snapshot(List.of(atRisk), false);
     mpp.run(reseedArgs)

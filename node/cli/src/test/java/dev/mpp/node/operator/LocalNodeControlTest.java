@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -17,9 +18,12 @@ import dev.mpp.node.loop.InProcessSite;
 import dev.mpp.node.store.JournalEntry;
 import dev.mpp.node.store.OverrideRecord;
 import dev.mpp.node.store.ServerRecord;
+import dev.mpp.node.wire.ViewCodec;
+import dev.mpp.proto.v1.OperatorRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -196,6 +200,30 @@ class LocalNodeControlTest {
     assertEquals(List.of("weight=5"), storedOverrides());
   }
 
+  /** With the purpose ADD_COPY, {@code mpp server add} deletes the server's data without asking. */
+  @Test
+  void holdPurposeSurvivesARestartAndIgnoresTheReason() throws Exception {
+    site.awaitServer(ServerState.STANDBY, SECONDARY);
+    var request = OperatorRequest.newBuilder().setUser("ann").setReason("any words");
+    request
+        .getSetServerBuilder()
+        .setServer(SECONDARY.toString())
+        .getOverrideBuilder()
+        .setState(ViewCodec.encode(ServerState.FAILED_ONLINE))
+        .setHoldPurpose(ViewCodec.encode(HoldPurpose.ADD_COPY));
+    site.execute(request.build());
+    site.awaitServer("held", ServerView::isForcedFailed, SECONDARY);
+    restart();
+    assertEquals(
+        Optional.of(HoldPurpose.ADD_COPY),
+        site.awaitServer("held", ServerView::isForcedFailed, SECONDARY).holdPurpose());
+
+    String imitation = HoldPurpose.ADD_COPY.toReason("");
+    runSuccessfully("server set %s --state FAILED_OFFLINE --reason %s", SECONDARY, imitation);
+    assertEquals(
+        Optional.empty(), site.awaitServer(ServerState.FAILED_OFFLINE, SECONDARY).holdPurpose());
+  }
+
   @Test
   void overrideExpires() throws Exception {
     site.awaitServer(ServerState.STANDBY, SECONDARY);
@@ -212,8 +240,12 @@ class LocalNodeControlTest {
   @Test
   void dropsExpiredAndInvalidOverridesOnRestart() throws Exception {
     var service = site.config.services().getFirst().name();
-    site.store.save(new OverrideRecord(service, SECONDARY, "weight=0", 1_000, "ann", "long ago"));
-    site.store.save(new OverrideRecord(service, PRIMARY, "mood=bad", 0, "ann", "from the future"));
+    site.store.save(
+        new OverrideRecord(
+            service, SECONDARY, "weight=0", 1_000, "ann", "long ago", Optional.empty()));
+    site.store.save(
+        new OverrideRecord(
+            service, PRIMARY, "mood=bad", 0, "ann", "from the future", Optional.empty()));
     site.store.flush();
     restart();
     site.awaitServer(ServerState.STANDBY, SECONDARY);
@@ -242,7 +274,8 @@ class LocalNodeControlTest {
             ServerState.FAILED_OFFLINE,
             "",
             1));
-    site.store.save(new OverrideRecord(service, old, "weight=0", 0, "ann", "slow"));
+    site.store.save(
+        new OverrideRecord(service, old, "weight=0", 0, "ann", "slow", Optional.empty()));
     site.store.flush();
     runSuccessfully("list").assertOutContains("not in mpp.yml any more: mpp forget closed");
     site.mpp("forget eraser").assertExit(1).assertErrContains("take it out of mpp.yml first");

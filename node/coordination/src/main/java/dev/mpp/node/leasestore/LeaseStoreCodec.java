@@ -481,6 +481,7 @@ public final class LeaseStoreCodec {
   private static ManagementRecord encodeManagement(ManagementState management) {
     var builder =
         ManagementRecord.newBuilder()
+            .setConfigured(management.configured())
             .setMode(management.mode().externalName())
             .setPrimary(siteNameOrEmpty(management.writableSite()));
     return builder.setRequestedBy(management.requestedBy()).setReason(management.reason()).build();
@@ -491,7 +492,8 @@ public final class LeaseStoreCodec {
         ManagementState.Mode.fromExternalName(management.getMode()),
         parseOptionalSite(management.getPrimary()),
         management.getRequestedBy(),
-        management.getReason());
+        management.getReason(),
+        management.getConfigured());
   }
 
   private static SwitchoverRecord encodeSwitchover(SwitchoverEntry switchover) {
@@ -502,6 +504,7 @@ public final class LeaseStoreCodec {
         .setTimeoutNanos(switchover.catchUpBudgetNanos())
         .setRequestedBy(switchover.requestedBy())
         .setReason(switchover.reason())
+        .setAutomatic(switchover.automatic())
         .build();
   }
 
@@ -515,7 +518,8 @@ public final class LeaseStoreCodec {
         switchover.getTimeoutNanos(),
         switchover.getRequestedBy(),
         switchover.getReason(),
-        position);
+        position,
+        switchover.getAutomatic());
   }
 
   private static SiteMaintenanceRecord encodeMaintenance(SiteId site, SiteMaintenance maintenance) {

@@ -4,12 +4,20 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.proto.v1.ServerHealthFloor;
+import dev.mpp.core.pool.PoolMessage;
+import dev.mpp.proto.v1.PoolMessageKind;
+import dev.mpp.proto.v1.ServerDetail;
 import java.util.stream.Collectors;
 
 /** Serializes the {@link InstanceHeartbeat} messages that the instances of a site exchange. */
 public final class InstanceHeartbeatCodec {
   static final int FORMAT = 1;
+
+  private static final WireEnum<PoolMessage.Kind, PoolMessageKind> MESSAGE_KIND =
+      new WireEnum<>(
+          PoolMessage.Kind.OTHER,
+          PoolMessageKind.POOL_MESSAGE_KIND_UNSPECIFIED,
+          ProtoEnums::encodePoolMessageKind);
 
   private InstanceHeartbeatCodec() {}
 
@@ -27,13 +35,16 @@ public final class InstanceHeartbeatCodec {
             .setSentWallMillis(heartbeat.sentWallMillis());
     heartbeat.busyServices().stream().sorted().forEach(n -> builder.addBusyServices(n.name()));
     heartbeat.unfencedServers().forEach(n -> builder.addUnfencedServers(n.toString()));
-    for (InstanceHeartbeat.HealthFloor floor : heartbeat.healthFloors()) {
+    for (InstanceHeartbeat.ServerDetail detail : heartbeat.serverDetails()) {
       builder
-          .addHealthFloorsBuilder()
-          .setService(floor.service().name())
-          .setHost(floor.server().host())
-          .setPort(floor.server().port())
-          .setFloor(ViewCodec.encode(floor.floor()));
+          .addServerDetailsBuilder()
+          .setMessageKind(MESSAGE_KIND.encode(detail.message().kind()))
+          .setMessageText(detail.message().text())
+          .setRecovering(detail.message().recovering())
+          .setService(detail.service().name())
+          .setHost(detail.server().host())
+          .setPort(detail.server().port())
+          .setFloor(ViewCodec.encode(detail.floor()));
     }
     return builder.build().toByteArray();
   }
@@ -65,16 +76,24 @@ public final class InstanceHeartbeatCodec {
         heartbeat.getSequence(),
         heartbeat.getSentWallMillis(),
         heartbeat.getBusyServicesList().stream().map(ServiceName::new).collect(Collectors.toSet()),
-        heartbeat.getHealthFloorsList().stream().map(InstanceHeartbeatCodec::decodeFloor).toList(),
+        heartbeat.getServerDetailsList().stream()
+            .map(InstanceHeartbeatCodec::decodeDetail)
+            .toList(),
         heartbeat.getUnfencedServersList().stream()
             .map(ServerAddress::parse)
             .collect(Collectors.toSet()));
   }
 
-  private static InstanceHeartbeat.HealthFloor decodeFloor(ServerHealthFloor floor) {
-    ServiceName service = new ServiceName(floor.getService());
-    ServerAddress server = new ServerAddress(floor.getHost(), floor.getPort());
-    return new InstanceHeartbeat.HealthFloor(
-        service, server, ViewCodec.HEALTH.decode(floor.getFloor()));
+  private static InstanceHeartbeat.ServerDetail decodeDetail(ServerDetail detail) {
+    ServiceName service = new ServiceName(detail.getService());
+    ServerAddress server = new ServerAddress(detail.getHost(), detail.getPort());
+    return new InstanceHeartbeat.ServerDetail(
+        service,
+        server,
+        ViewCodec.HEALTH.decode(detail.getFloor()),
+        new PoolMessage(
+            MESSAGE_KIND.decode(detail.getMessageKind()),
+            detail.getMessageText(),
+            detail.getRecovering()));
   }
 }

@@ -2,20 +2,29 @@ package dev.mpp.node.wire;
 
 import dev.mpp.core.check.CheckResult;
 import dev.mpp.core.check.Severity;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
+import dev.mpp.core.pool.PoolMessage;
+import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
+import dev.mpp.proto.v1.ConsistencyRiskKind;
 import dev.mpp.proto.v1.LossVerdict;
 import dev.mpp.proto.v1.NetworkAlertKind;
+import dev.mpp.proto.v1.PoolMessageKind;
 import dev.mpp.proto.v1.PromotionBlockerKind;
+import dev.mpp.proto.v1.ReplicationErrorKind;
 
 /**
  * Maps domain enums to protobuf enums. The switches are exhaustive, so a new constant does not
@@ -167,6 +176,70 @@ final class ProtoEnums {
       case UNACKNOWLEDGED -> LossVerdict.LOSS_VERDICT_UNACKNOWLEDGED;
       case UNKNOWN -> LossVerdict.LOSS_VERDICT_UNKNOWN;
       case UNPROTECTED -> LossVerdict.LOSS_VERDICT_UNPROTECTED;
+    };
+  }
+
+  static BinlogProblemKind encodeBinlogProblemKind(BinlogProblem.Kind value) {
+    return switch (value) {
+      case OTHER -> BinlogProblemKind.BINLOG_PROBLEM_KIND_UNSPECIFIED;
+      case DISABLED_AFTER_ERROR -> BinlogProblemKind.BINLOG_PROBLEM_KIND_DISABLED_AFTER_ERROR;
+      case LOG_BIN_OFF -> BinlogProblemKind.BINLOG_PROBLEM_KIND_LOG_BIN_OFF;
+      case GTID_MODE_OFF -> BinlogProblemKind.BINLOG_PROBLEM_KIND_GTID_MODE_OFF;
+      case FILTERED -> BinlogProblemKind.BINLOG_PROBLEM_KIND_FILTERED;
+      case STATEMENT_FORMAT -> BinlogProblemKind.BINLOG_PROBLEM_KIND_STATEMENT_FORMAT;
+    };
+  }
+
+  static ConsistencyRiskKind encodeConsistencyRiskKind(ConsistencyRisk value) {
+    return switch (value) {
+      case OTHER -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNSPECIFIED;
+      case FILTERING_CHANGES -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_FILTERING_CHANGES;
+      case SKIPPED_CHANGES -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_SKIPPED_CHANGES;
+      case GTID_REUSE -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_GTID_REUSE;
+      case FORCED_RECOVERY -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_FORCED_RECOVERY;
+      case BINLOG_GAP -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_BINLOG_GAP;
+      case GTID_STRICT_MODE_OFF -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_GTID_STRICT_MODE_OFF;
+      case RECOVERED_XA -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_RECOVERED_XA;
+      case REPLICATION_DELAY -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_REPLICATION_DELAY;
+      case OLDER_COPY -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_OLDER_COPY;
+    };
+  }
+
+  static ReplicationErrorKind encodeReplicationErrorKind(ReplicationStatus.ErrorKind value) {
+    return switch (value) {
+      case OTHER -> ReplicationErrorKind.REPLICATION_ERROR_KIND_UNSPECIFIED;
+      case DIVERGED -> ReplicationErrorKind.REPLICATION_ERROR_KIND_DIVERGED;
+      case BINLOG_PURGED -> ReplicationErrorKind.REPLICATION_ERROR_KIND_BINLOG_PURGED;
+      case NO_GTID -> ReplicationErrorKind.REPLICATION_ERROR_KIND_NO_GTID;
+    };
+  }
+
+  static dev.mpp.proto.v1.HoldPurpose encodeHoldPurpose(HoldPurpose value) {
+    return switch (value) {
+      case ADD -> dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_ADD;
+      case ADD_COPY -> dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_ADD_COPY;
+      case RESEED -> dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_RESEED;
+      case REMOVE -> dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_REMOVE;
+    };
+  }
+
+  static PoolMessageKind encodePoolMessageKind(PoolMessage.Kind value) {
+    return switch (value) {
+      case OTHER -> PoolMessageKind.POOL_MESSAGE_KIND_UNSPECIFIED;
+      case INSTATED -> PoolMessageKind.POOL_MESSAGE_KIND_INSTATED;
+      case TAKEOVER -> PoolMessageKind.POOL_MESSAGE_KIND_TAKEOVER;
+      case READY_TO_RELINQUISH -> PoolMessageKind.POOL_MESSAGE_KIND_READY_TO_RELINQUISH;
+      case RELINQUISH -> PoolMessageKind.POOL_MESSAGE_KIND_RELINQUISH;
+      case WAITING_FOR_SECONDARY -> PoolMessageKind.POOL_MESSAGE_KIND_WAITING_FOR_SECONDARY;
+      case RECOVERED -> PoolMessageKind.POOL_MESSAGE_KIND_RECOVERED;
+      case REINSTATED -> PoolMessageKind.POOL_MESSAGE_KIND_REINSTATED;
+      case HOSTILE -> PoolMessageKind.POOL_MESSAGE_KIND_HOSTILE;
+      case ADOPTED -> PoolMessageKind.POOL_MESSAGE_KIND_ADOPTED;
+      case PINNED -> PoolMessageKind.POOL_MESSAGE_KIND_PINNED;
+      case SWITCHED -> PoolMessageKind.POOL_MESSAGE_KIND_SWITCHED;
+      case YIELDED -> PoolMessageKind.POOL_MESSAGE_KIND_YIELDED;
+      case HELD_BY_OVERRIDE -> PoolMessageKind.POOL_MESSAGE_KIND_HELD_BY_OVERRIDE;
+      case OVERRIDE_LIFTED -> PoolMessageKind.POOL_MESSAGE_KIND_OVERRIDE_LIFTED;
     };
   }
 }

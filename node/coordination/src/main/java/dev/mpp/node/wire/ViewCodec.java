@@ -4,6 +4,7 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -12,6 +13,7 @@ import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -43,10 +45,13 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
+import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
+import dev.mpp.proto.v1.ConsistencyRiskKind;
 import dev.mpp.proto.v1.LossVerdict;
 import dev.mpp.proto.v1.NetworkAlertKind;
 import dev.mpp.proto.v1.PromotionBlockerKind;
+import dev.mpp.proto.v1.ReplicationErrorKind;
 import dev.mpp.proto.v1.ServerProfileSection;
 import java.util.EnumMap;
 import java.util.Map;
@@ -115,6 +120,27 @@ public final class ViewCodec {
           LossReport.Verdict.UNKNOWN,
           LossVerdict.LOSS_VERDICT_UNSPECIFIED,
           ProtoEnums::encodeLossVerdict);
+  private static final WireEnum<HoldPurpose, dev.mpp.proto.v1.HoldPurpose> HOLD_PURPOSE =
+      new WireEnum<>(
+          HoldPurpose.ADD,
+          dev.mpp.proto.v1.HoldPurpose.HOLD_PURPOSE_UNSPECIFIED,
+          ProtoEnums::encodeHoldPurpose);
+  private static final WireEnum<ReplicationStatus.ErrorKind, ReplicationErrorKind>
+      REPLICATION_ERROR =
+          new WireEnum<>(
+              ReplicationStatus.ErrorKind.OTHER,
+              ReplicationErrorKind.REPLICATION_ERROR_KIND_UNSPECIFIED,
+              ProtoEnums::encodeReplicationErrorKind);
+  private static final WireEnum<ConsistencyRisk, ConsistencyRiskKind> RISK =
+      new WireEnum<>(
+          ConsistencyRisk.OTHER,
+          ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNSPECIFIED,
+          ProtoEnums::encodeConsistencyRiskKind);
+  private static final WireEnum<BinlogProblem.Kind, BinlogProblemKind> BINLOG_PROBLEM =
+      new WireEnum<>(
+          BinlogProblem.Kind.OTHER,
+          BinlogProblemKind.BINLOG_PROBLEM_KIND_UNSPECIFIED,
+          ProtoEnums::encodeBinlogProblemKind);
 
   private ViewCodec() {}
 
@@ -428,6 +454,7 @@ public final class ViewCodec {
     o.settings().status().ifPresent(s -> builder.setStatus(encode(s)));
     o.settings().type().ifPresent(t -> builder.setType(TYPE.encode(t)));
     o.settings().weight().ifPresent(builder::setWeight);
+    o.holdPurpose().map(ViewCodec::encode).ifPresent(builder::setHoldPurpose);
     return builder.setUntilWallMillis(o.untilWallMillis()).build();
   }
 
@@ -443,7 +470,12 @@ public final class ViewCodec {
             HEALTH.decodeIfSpecified(o.getStatus()),
             TYPE.decodeIfKnown(o.getType()),
             o.hasWeight() ? OptionalInt.of(o.getWeight()) : OptionalInt.empty());
-    return new OverrideView(override, o.getUntilWallMillis(), o.getRequestedBy(), o.getReason());
+    return new OverrideView(
+        override,
+        o.getUntilWallMillis(),
+        o.getRequestedBy(),
+        o.getReason(),
+        HOLD_PURPOSE.decodeIfKnown(o.getHoldPurpose()));
   }
 
   private static dev.mpp.proto.v1.ServerFacts encode(ServerFacts facts) {
@@ -481,6 +513,7 @@ public final class ViewCodec {
           .setCommitDetail(vitals.commitProbe().detail())
           .setDiskFull(vitals.commitProbe().diskFull())
           .setWriteBlocker(vitals.unwritableReason())
+          .setOfflineMode(vitals.offlineMode())
           .setLargeWrite(vitals.largeWrite())
           .setLoginRefused(vitals.login().refused())
           .setLoginProblem(vitals.login().problem());
@@ -492,8 +525,8 @@ public final class ViewCodec {
               .getIntegrityBuilder()
               .setRelayLogId(source.relayLog().toString())
               .putAllNamedChannels(source.namedChannelSources());
+      source.binlogProblem().map(ViewCodec::encode).ifPresent(integrity::setBinlogProblem);
       integrity
-          .setBinlogGapSettings(source.unloggedCause())
           .setNonDurableSettings(source.nonDurableSettings())
           .setHarmlessGtids(source.harmlessGtids());
       source
@@ -505,7 +538,7 @@ public final class ViewCodec {
               (risk, cause) ->
                   integrity
                       .addConsistencyRisksBuilder()
-                      .setKind(risk.storedName())
+                      .setKind(RISK.encode(risk))
                       .setCause(cause));
     }
     ReplicationStatus r = facts.replication().orElse(null);
@@ -516,6 +549,7 @@ public final class ViewCodec {
           .setIoThreadStarted(r.ioThreadStarted())
           .setIoThreadRunning(r.ioThreadConnected())
           .setSqlThreadRunning(r.applierRunning())
+          .setErrorKind(REPLICATION_ERROR.encode(r.errorKind()))
           .setError(r.error())
           .setReceivedGtids(r.received().toString());
 
@@ -551,18 +585,31 @@ public final class ViewCodec {
     Map<ConsistencyRisk, String> risks = new TreeMap<>();
     integrity
         .getConsistencyRisksList()
-        .forEach(d -> risks.put(ConsistencyRisk.of(d.getKind()), d.getCause()));
+        .forEach(d -> risks.put(RISK.decode(d.getKind()), d.getCause()));
     RelayLogId log = RelayLogId.parse(integrity.getRelayLogId());
     var unnotifiedReplicas =
         integrity.getUnnotifiedReplicasList().stream().map(ServerAddress::parse).toList();
     return new ReplicationIntegrity(
         log,
         risks,
-        integrity.getBinlogGapSettings(),
+        integrity.hasBinlogProblem()
+            ? Optional.of(decode(integrity.getBinlogProblem()))
+            : Optional.empty(),
         integrity.getNonDurableSettings(),
         integrity.getHarmlessGtids(),
         unnotifiedReplicas,
         integrity.getNamedChannelsMap());
+  }
+
+  private static dev.mpp.proto.v1.BinlogProblem encode(BinlogProblem problem) {
+    return dev.mpp.proto.v1.BinlogProblem.newBuilder()
+        .setKind(BINLOG_PROBLEM.encode(problem.kind()))
+        .setSettings(problem.settings())
+        .build();
+  }
+
+  private static BinlogProblem decode(dev.mpp.proto.v1.BinlogProblem problem) {
+    return new BinlogProblem(BINLOG_PROBLEM.decode(problem.getKind()), problem.getSettings());
   }
 
   private static Vitals decode(dev.mpp.proto.v1.ServerVitals vitals) {
@@ -581,6 +628,7 @@ public final class ViewCodec {
         commits,
         login,
         vitals.getWriteBlocker(),
+        vitals.getOfflineMode(),
         vitals.getLargeWrite());
   }
 
@@ -590,6 +638,7 @@ public final class ViewCodec {
         r.getIoThreadStarted(),
         r.getIoThreadRunning(),
         r.getSqlThreadRunning(),
+        REPLICATION_ERROR.decode(r.getErrorKind()),
         r.getError(),
         r.hasLagSeconds() ? OptionalLong.of(r.getLagSeconds()) : OptionalLong.empty(),
         GtidSet.parse(r.getReceivedGtids()));
@@ -680,5 +729,9 @@ public final class ViewCodec {
 
   public static dev.mpp.proto.v1.ServerState encode(ServerState state) {
     return STATE.encode(state);
+  }
+
+  public static dev.mpp.proto.v1.HoldPurpose encode(HoldPurpose purpose) {
+    return HOLD_PURPOSE.encode(purpose);
   }
 }

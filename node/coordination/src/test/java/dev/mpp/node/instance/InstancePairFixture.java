@@ -9,6 +9,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.wire.SiteViews;
 import dev.mpp.tls.MutualTls;
@@ -66,8 +67,11 @@ final class InstancePairFixture {
         123,
         Set.of(SERVICE),
         List.of(
-            new InstanceHeartbeat.HealthFloor(
-                SERVICE, ServerAddress.parse("10.0.0.1:3306"), HealthLevel.OK_WARN)),
+            new InstanceHeartbeat.ServerDetail(
+                SERVICE,
+                ServerAddress.parse("10.0.0.1:3306"),
+                HealthLevel.OK_WARN,
+                new PoolMessage(PoolMessage.Kind.READY_TO_RELINQUISH, "any words", true))),
         Set.of(ServerAddress.parse("[::1]:3306")));
   }
 

@@ -35,14 +35,14 @@ public class LeaseStoreCodecTest {
   static final SiteId C = new SiteId("c");
   static final CommandOrigin ORIGIN = new CommandOrigin(A, "run-7", 42);
   static final SwitchoverEntry SWITCHOVER =
-      new SwitchoverEntry("m1", B, 30_000_000_000L, "ann", "drill", Optional.empty());
+      new SwitchoverEntry("m1", B, 30_000_000_000L, "ann", "drill", Optional.empty(), true);
   static final SiteMaintenance DRAIN =
       new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", "racks");
 
   static final ManagementState RELEASING =
       new ManagementState(ManagementState.Mode.RELEASING, "ann", "away");
   static final ManagementState OBSERVED =
-      new ManagementState(ManagementState.Mode.OBSERVED, Optional.of(B), "ann", "first");
+      ManagementState.observedByConfiguration(B, Optional.of(B));
 
   static final RestartGrace RESTART = new RestartGrace(15_000_000_000L, 9, "ann", "upgrade");
 

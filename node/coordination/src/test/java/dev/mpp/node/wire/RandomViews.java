@@ -1,6 +1,7 @@
 package dev.mpp.node.wire;
 
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.CommitAudit;
@@ -11,6 +12,7 @@ import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -22,6 +24,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -164,7 +167,8 @@ final class RandomViews {
             random.nextBoolean() ? OptionalInt.of(random.nextInt(1001)) : OptionalInt.empty()),
         random.nextLong(),
         text(),
-        text());
+        text(),
+        randomOptional(() -> randomElement(HoldPurpose.values())));
   }
 
   private ServerFacts facts() {
@@ -181,6 +185,7 @@ final class RandomViews {
                     random.nextBoolean(),
                     random.nextBoolean(),
                     random.nextBoolean(),
+                    randomElement(ErrorKind.values()),
                     text(),
                     random.nextBoolean()
                         ? OptionalLong.of(random.nextLong())
@@ -205,10 +210,12 @@ final class RandomViews {
                     random.nextBoolean() ? RelayLogId.UNKNOWN : relayLog(),
                     text(),
                     random.nextLong(),
-                    text(),
+                    randomOptional(
+                        () ->
+                            new BinlogProblem(randomElement(BinlogProblem.Kind.values()), text())),
                     text())
                 .withRisks(
-                    Map.of(ConsistencyRisk.DAMAGED, text()),
+                    Map.of(randomElement(ConsistencyRisk.values()), text()),
                     text(),
                     List.of(ServerAddress.parse("db7:3306")))
                 .withNamedChannelSources(Map.of(text(), random.nextBoolean())),
@@ -240,6 +247,7 @@ final class RandomViews {
             random.nextBoolean()),
         new ServerFacts.LoginProbeResult(random.nextBoolean(), text()),
         text(),
+        random.nextBoolean(),
         text());
   }
 

@@ -13,6 +13,7 @@ import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -424,14 +425,15 @@ final class OperatorRequestHandler {
       var pool = targets.resolvePool(arguments.getPool());
       ServerAddress address = ServerAddress.parse(arguments.getServer());
       if (pool.servers().stream().noneMatch(server -> server.address().equals(address))) {
-        ServerOverride settings = ViewCodec.decode(arguments.getOverride()).settings();
+        OverrideView requested = ViewCodec.decode(arguments.getOverride());
+        ServerOverride settings = requested.settings();
         refuseIf(
             settings.forcedState().isEmpty(),
             address + " is not in the pool yet, so its override must keep it out of service");
         if (!dryRun) {
           control.storeOverride(
               new SiteEvent.OperatorOverride(
-                  pool.service(), address, settings, 0, 0, user, reason));
+                  pool.service(), address, settings, 0, 0, user, reason, requested.holdPurpose()));
         }
         return List.of(OperatorResult.started(address + " will join the pool with " + settings));
       }
@@ -440,7 +442,8 @@ final class OperatorRequestHandler {
   }
 
   private SiteEvent toOverrideEvent(OperatorRequest.SetServer arguments) {
-    ServerOverride overrideValues = ViewCodec.decode(arguments.getOverride()).settings();
+    OverrideView requested = ViewCodec.decode(arguments.getOverride());
+    ServerOverride overrideValues = requested.settings();
     refuseIf(overrideValues.isNone(), "nothing is set: give --state, --status, --type or --weight");
     long seconds = arguments.getDurationSeconds();
     refuseIf(
@@ -459,7 +462,8 @@ final class OperatorRequestHandler {
         durationNanos,
         untilWallMillis,
         user,
-        reason);
+        reason,
+        requested.holdPurpose());
   }
 
   /**

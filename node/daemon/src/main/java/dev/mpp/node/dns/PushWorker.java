@@ -1,6 +1,7 @@
 package dev.mpp.node.dns;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.node.http.MetricSamples;
 import dev.mpp.node.reconcile.Reconciler;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -96,7 +97,13 @@ final class PushWorker extends Reconciler<PushPlan.Desired> {
   protected void writeJournal(PushPlan.Desired desired, String version, String text) {
     journal.accept(
         new AppendJournal(
-            rule.service().name(), "dns-push", server(), "", version, desired.epoch(), text));
+            rule.service().name(),
+            JournalKind.DNS_PUSH,
+            server(),
+            "",
+            version,
+            desired.epoch(),
+            text));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mpp.node.hook;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.ServerAddress;
@@ -392,7 +393,7 @@ public final class RoleHooks extends PeriodicWorker {
     }
     String result = ok ? "DONE" : "FAILED";
     journal.accept(
-        new SiteCommand.AppendJournal(service.name(), "hook", when, "", result, 0, text));
+        new SiteCommand.AppendJournal(service.name(), JournalKind.HOOK, when, "", result, 0, text));
     return ok ? Optional.empty() : Optional.of(text);
   }
 

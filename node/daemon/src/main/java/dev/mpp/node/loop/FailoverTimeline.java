@@ -1,6 +1,7 @@
 package dev.mpp.node.loop;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.snapshot.OutageHistory.ActiveLocation;
@@ -71,7 +72,7 @@ public record FailoverTimeline(
     String text = "%s took %d ms: %s".formatted(kind.code(), toMillis(totalNanos()), phases);
     return new SiteCommand.AppendJournal(
         service.name(),
-        "timing",
+        JournalKind.TIMING,
         to.site().name(),
         from.toString(),
         to.toString(),

@@ -205,7 +205,8 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
             journalCommand.durationNanos() == 0
                 ? 0
                 : wallMillis - journalCommand.durationNanos() / 1_000_000,
-            journalCommand.writeLoss().map(WriteLoss::describe).orElse(""));
+            journalCommand.writeLoss().map(WriteLoss::describe).orElse(""),
+            journalCommand.detail().summarize(journalCommand.message()).orElse(""));
     NodeStore.PendingAppend appended = store.append(event);
     String change = formatTransition(journalCommand.from(), journalCommand.to());
     JOURNAL.info(
@@ -325,7 +326,9 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
             .setSinceWallMillis(event.sinceMillis())
             .setNotable(OutageHistory.isNotable(event.kind(), event.requestedBy()))
             .setDataLoss(event.dataLoss());
-    event.describeCommand().ifPresent(entry::setCommand);
+    if (!event.summary().isEmpty()) {
+      entry.setSummary(event.summary());
+    }
     return entry.build();
   }
 

@@ -2,6 +2,7 @@ package dev.mpp.node.loop;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
@@ -66,7 +67,8 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
         parts,
         override.untilWallMillis(),
         override.requestedBy(),
-        override.reason());
+        override.reason(),
+        override.holdPurpose());
   }
 
   /** Never blocks. */
@@ -164,7 +166,11 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
             : Math.min(override.untilWallMillis() - wallMillis, MAX_OVERRIDE_MILLIS);
     OverrideView view =
         new OverrideView(
-            parsed, override.untilWallMillis(), override.requestedBy(), override.reason());
+            parsed,
+            override.untilWallMillis(),
+            override.requestedBy(),
+            override.reason(),
+            override.holdPurpose());
     return new SiteEvent.OverrideRestored(
         override.service(),
         override.server(),
@@ -182,7 +188,15 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
     var _ =
         store.append(
             new JournalEvent(
-                wallMillis, service, "override", server, override.overrideText(), "", 0, text, ""));
+                wallMillis,
+                service,
+                JournalKind.OVERRIDE.storedName(),
+                server,
+                override.overrideText(),
+                "",
+                0,
+                text,
+                ""));
   }
 
   /** Returns whether the override's server is in a pool of this site. */
@@ -233,7 +247,7 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
 
   /** Returns the storage key for the service's servers that may stay writable without MPP. */
   private static String unmanagedWritesKey(ServiceName service) {
-    return "left-open " + service;
+    return "unattended-writes " + service;
   }
 
   private static String serverStateKey(ServiceName service, ServerAddress server) {

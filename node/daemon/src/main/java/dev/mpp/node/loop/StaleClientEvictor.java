@@ -228,7 +228,7 @@ public final class StaleClientEvictor extends PeriodicWorker {
     private void setMayHaveClients(boolean value) {
       if (mayHaveClients != value) {
         mayHaveClients = value;
-        var unused = store.put(key, value ? "has" : "");
+        var unused = store.put(key, value ? "true" : "");
       }
     }
 

@@ -97,12 +97,13 @@ final class ViewChangeDetector {
     return a == b
         || a.access() == b.access()
             && a.deadManWorking() == b.deadManWorking()
-            && a.integrity().unloggedCause().equals(b.integrity().unloggedCause())
+            && a.integrity().binlogProblem().equals(b.integrity().binlogProblem())
             && a.loginBlock().equals(b.loginBlock())
             && a.galera().equals(b.galera())
             && a.commitProbe().outcome() == b.commitProbe().outcome()
             && a.vitals().login().equals(b.vitals().login())
             && a.vitals().unwritableReason().equals(b.vitals().unwritableReason())
+            && a.vitals().offlineMode() == b.vitals().offlineMode()
             && sameSemiSync(a.semiSync(), b.semiSync())
             && equivalent(a.replication(), b.replication(), ViewChangeDetector::sameReplication);
   }
@@ -126,6 +127,7 @@ final class ViewChangeDetector {
         && a.ioThreadConnected() == b.ioThreadConnected()
         && a.applierRunning() == b.applierRunning()
         && a.source().equals(b.source())
+        && a.errorKind() == b.errorKind()
         && a.error().equals(b.error());
   }
 

@@ -78,7 +78,7 @@ record Notification(
   /** How an event affects its subject. The constant names appear in notifications. */
   enum Phase {
     /** A one-time event without a duration. */
-    NEWS("NEWS"),
+    OCCURS("OCCURS"),
     /** A problem has started. */
     BEGINS("BEGINS"),
     /** The problem is resolved. */
@@ -153,7 +153,7 @@ record Notification(
     return new Notification(
         topic,
         number,
-        Phase.NEWS,
+        Phase.OCCURS,
         headline,
         details,
         outage.endedAtNanos(),
@@ -234,7 +234,7 @@ record Notification(
    */
   private static Notification oneOff(Topic topic, String headline, String reason, long wallMillis) {
     Details details = Details.ofReason(Optional.of(reason));
-    return new Notification(topic, wallMillis, Phase.NEWS, headline, details, 0, wallMillis, 1);
+    return new Notification(topic, wallMillis, Phase.OCCURS, headline, details, 0, wallMillis, 1);
   }
 
   String subject() {
@@ -280,6 +280,6 @@ record Notification(
    * can differ between partitioned sites.
    */
   String incidentId(String deployment) {
-    return phase == Phase.NEWS ? id(deployment) : deployment + "/" + subject();
+    return phase == Phase.OCCURS ? id(deployment) : deployment + "/" + subject();
   }
 }

@@ -116,7 +116,7 @@ record NotificationMessage(String deployment, String site, List<Notification> no
     json.put("writes_at_risk", notification.details().writesAtRisk());
     json.put("diagnostic_command", notification.topic().diagnosticCommand());
     json.put("since_at_ms", notification.wallMillis());
-    json.put("times", notification.eventCount());
+    json.put("event_count", notification.eventCount());
     return json;
   }
 

@@ -270,7 +270,7 @@ final class NotificationPlanner {
       long ageNanos = nowNanos - notification.sinceNanos();
       return sender.equals(self)
           ? ageNanos >= RANK_DELAY_NANOS * rank
-          : notification.phase() == Notification.Phase.NEWS
+          : notification.phase() == Notification.Phase.OCCURS
               && ageNanos > FALLBACK_DELAY_NANOS * (1 + rank);
     }
   }
@@ -453,7 +453,7 @@ final class NotificationPlanner {
                 Event.SPLIT_BRAIN,
                 Optional.of(name),
                 senderSites,
-                "mpp journal --kind overlap"),
+                "mpp journal --kind split-brain"),
             headline(name, faults, Fault.FaultType.SPLIT_BRAIN),
             name + ": the split brain is resolved at " + site));
     // The incident stays open during the hold-down, so a flapping uplink is reported once.

@@ -1,6 +1,7 @@
 package dev.mpp.node.notify;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -341,7 +342,7 @@ public final class Notifier extends PeriodicWorker {
     if (diskProblem.isPresent() != before.isPresent()) {
       String text = diskProblem.orElse("the data directory's disk problem is resolved");
       LOG.warn("{}", text);
-      journal("disk", self.name(), diskProblem.isPresent() ? "TROUBLE" : "OK", text);
+      journal(JournalKind.DISK, self.name(), diskProblem.isPresent() ? "FAULT" : "OK", text);
     }
   }
 
@@ -367,10 +368,10 @@ public final class Notifier extends PeriodicWorker {
   }
 
   private void journal(Target target, String outcome, String text) {
-    journal("notify", target.name(), outcome, text);
+    journal(JournalKind.NOTIFY, target.name(), outcome, text);
   }
 
-  private void journal(String kind, String subject, String outcome, String text) {
+  private void journal(JournalKind kind, String subject, String outcome, String text) {
     dependencies
         .journal()
         .accept(new SiteCommand.AppendJournal("", kind, subject, "", outcome, 0, text));

@@ -132,6 +132,6 @@ public final class InheritedLeaseStorage {
         HealthLevel.OK,
         HealthLevel.OK,
         state,
-        server.message());
+        server.statusMessage());
   }
 }

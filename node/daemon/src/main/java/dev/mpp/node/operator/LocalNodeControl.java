@@ -1,9 +1,11 @@
 package dev.mpp.node.operator;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.KnownJournalHead;
 import dev.mpp.core.model.HostName;
@@ -90,7 +92,9 @@ public record LocalNodeControl(
           shutdown.dryRun(dryRun.request()).orElseGet(() -> node.submitRequest(dryRun));
       case SiteEvent.OperatorRestart restart -> shutdown.requestRestart(restart);
       case SiteEvent.ShutdownRequested(String detail) -> {
-        output.journal(new AppendJournal("", "operator", "", "", "node stop", 0, detail));
+        output.journal(
+            AppendJournal.ofCommand(
+                "", "", 0, JournalDetail.Command.accepted("node stop", ""), detail, ""));
         yield shutdown.stop();
       }
       case SiteEvent.OperatorOverride set ->
@@ -202,19 +206,13 @@ public record LocalNodeControl(
       if (!stored.getOverride().isEmpty()) {
         var unused = store.deleteOverride(service, address);
       }
-      String detail =
-          (reason.isEmpty() ? "" : reason + " — ")
-              + "deleted the stored state of pool "
-              + stored.getPool();
       output.journal(
-          new AppendJournal(
+          AppendJournal.ofCommand(
               stored.getService(),
-              "operator",
               stored.getServer(),
-              "",
-              "pool delete",
               0,
-              detail,
+              JournalDetail.Command.accepted("pool delete", reason),
+              "deleted the stored state of pool " + stored.getPool(),
               user));
     }
     requireFlushed();
@@ -226,16 +224,20 @@ public record LocalNodeControl(
     var _ =
         store.save(
             new OverrideRecord(
-                set.service(), set.server(), settings, 0, set.requestedBy(), set.reason()));
+                set.service(),
+                set.server(),
+                settings,
+                0,
+                set.requestedBy(),
+                set.reason(),
+                set.holdPurpose()));
     output.journal(
-        new AppendJournal(
+        AppendJournal.ofCommand(
             set.service().name(),
-            "operator",
             set.server().toString(),
-            "",
-            "set " + settings,
             0,
-            set.reason(),
+            JournalDetail.Command.accepted("set " + settings, set.reason()),
+            "",
             set.requestedBy()));
     requireFlushed();
   }
@@ -305,7 +307,8 @@ public record LocalNodeControl(
 
   @Override
   public void announceDrill(ServiceName service, String headline, String reason, String user) {
-    output.journal(new AppendJournal(service.name(), "drill", "", "", headline, 0, reason, user));
+    output.journal(
+        new AppendJournal(service.name(), JournalKind.DRILL, "", "", headline, 0, reason, user));
     notifier.announceDrill(service, headline, "requested by " + user + ": " + reason);
   }
 

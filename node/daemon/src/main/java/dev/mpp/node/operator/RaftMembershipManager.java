@@ -1,6 +1,7 @@
 package dev.mpp.node.operator;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.control.NodeControl;
@@ -224,7 +225,14 @@ public record RaftMembershipManager(
     String reason = (request.reason().isEmpty() ? "" : request.reason() + " — ") + summary;
     journal.accept(
         new SiteCommand.AppendJournal(
-            "", "member", request.site().name(), "", "", 0, reason, request.requestedBy()));
+            "",
+            JournalKind.MEMBER,
+            request.site().name(),
+            "",
+            "",
+            0,
+            reason,
+            request.requestedBy()));
     return OperatorResult.done(summary);
   }
 

@@ -2,6 +2,7 @@ package dev.mpp.node.publish;
 
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.PublishConfig;
 import dev.mpp.node.http.MetricSamples;
@@ -274,7 +275,13 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
     node.journal()
         .accept(
             new AppendJournal(
-                config.service().name(), "publish", config.name(), "", version, epoch, text));
+                config.service().name(),
+                JournalKind.PUBLISH,
+                config.name(),
+                "",
+                version,
+                epoch,
+                text));
   }
 
   void collectMetrics(MetricSamples samples) {

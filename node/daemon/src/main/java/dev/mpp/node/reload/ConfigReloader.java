@@ -1,8 +1,10 @@
 package dev.mpp.node.reload;
 
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.dns.DnsResponder;
@@ -135,11 +137,13 @@ public final class ConfigReloader implements ConfigControl {
     ReloadReply result = reply.setConfigHash(node.settings().configHash()).build();
     if (!dryRun) {
       components.hooks().configure(node.config().messages().hooks());
-      String text = (reason.isEmpty() ? "" : reason + " — ") + report(result);
+      String text = report(result);
+      var command = new JournalDetail.Command("reload", reason, result.getProblemsCount() > 0);
       String site = node.config().site().name();
       node.journal(
           new SiteCommand.AppendJournal(
-              "", "configuration", site, "", "", 0, text, request.getUser()));
+                  "", JournalKind.CONFIGURATION, site, "", "", 0, text, request.getUser())
+              .withDetail(command));
     }
     return result;
   }

@@ -2,6 +2,7 @@ package dev.mpp.node.resolve;
 
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.node.http.MetricSamples;
 import dev.mpp.node.resolve.DnsServerOptions.Server;
@@ -162,7 +163,8 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
         (subject, text) -> {
           if (!reportedWarnings.contains(subject)) {
             LOG.warn("{}", text);
-            journal.accept(new SiteCommand.AppendJournal("", "dnssec", zone, "", "", 0, text));
+            journal.accept(
+                new SiteCommand.AppendJournal("", JournalKind.DNSSEC, zone, "", "", 0, text));
           }
         });
     reportedWarnings = Set.copyOf(current.keySet());

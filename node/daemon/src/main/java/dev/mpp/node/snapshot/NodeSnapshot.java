@@ -146,10 +146,7 @@ public record NodeSnapshot(
         sites().stream().flatMap(site -> lastKnownServers(site, service.name()));
     Optional<ManagementState> management = service.entry().settings().management();
     return management
-        .filter(
-            m ->
-                m.mode() == ManagementState.Mode.OBSERVED
-                    && !m.reason().equals(ManagementState.REASON_CONFIGURED))
+        .filter(m -> m.mode() == ManagementState.Mode.OBSERVED && !m.configured())
         .filter(m -> all.noneMatch(n -> n.facts().isPresent() && n.consecutiveFailures() == 0));
   }
 

@@ -1,7 +1,9 @@
 package dev.mpp.node.snapshot;
 
 import dev.mpp.core.diagnosis.Fault;
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -46,30 +48,25 @@ import org.jspecify.annotations.Nullable;
  * <p>Each site measures outages with its own clock and the views that it received, so the figures
  * differ between sites and each description names the observing site. A site that had no quorum
  * when another site ended the outage reports no duration.
- *
- * <p>The public constants are the kinds of the summary entries that this class writes to the
- * journal.
  */
 public final class OutageHistory {
-  /** Journal kind for an unplanned change of the ACTIVE site or server. */
-  public static final String FAILOVER = "failover";
+  /** The kinds of the entries that this class writes to the journal. */
+  private static final Set<JournalKind> SUMMARY_KINDS =
+      Set.of(
+          JournalKind.DATA_LOSS,
+          JournalKind.FAILOVER,
+          JournalKind.SWITCHOVER_COMPLETED,
+          JournalKind.WRITE_OUTAGE,
+          JournalKind.FAULT);
 
-  /** Journal kind for a planned change of the ACTIVE site or server. */
-  public static final String SWITCHOVER = "moved";
-
-  /** Journal kind for an outage after which the same server is writable again. */
-  public static final String INTERRUPTED = "interrupted";
-
-  /** Journal kind for the start or the end of a fault. */
-  public static final String FAULT = "trouble";
-
-  /** Later evidence shows that a failover may have lost acknowledged commits. */
-  public static final String DATA_LOSS = "data-loss";
-
-  private static final Set<String> SUMMARY_KINDS =
-      Set.of(DATA_LOSS, FAILOVER, SWITCHOVER, INTERRUPTED, FAULT);
-  private static final Set<String> OTHER_NOTABLE_KINDS =
-      Set.of("configuration", "disk", "certificate", "drill", "overlap", "rejoin");
+  private static final Set<JournalKind> OTHER_NOTABLE_KINDS =
+      Set.of(
+          JournalKind.CONFIGURATION,
+          JournalKind.DISK,
+          JournalKind.CERTIFICATE,
+          JournalKind.DRILL,
+          JournalKind.SPLIT_BRAIN,
+          JournalKind.REJOIN);
 
   private static final int MAX_OUTAGES_PER_SERVICE = 100;
 
@@ -176,7 +173,9 @@ public final class OutageHistory {
     private AppendJournal toJournalEntry() {
       return new AppendJournal(
           service.name(),
-          !hasServerChanged() ? INTERRUPTED : isPlanned() ? SWITCHOVER : FAILOVER,
+          !hasServerChanged()
+              ? JournalKind.WRITE_OUTAGE
+              : isPlanned() ? JournalKind.SWITCHOVER_COMPLETED : JournalKind.FAILOVER,
           to.site().name(),
           hasServerChanged() ? from.toString() : "",
           hasServerChanged() ? to.toString() : "",
@@ -277,8 +276,8 @@ public final class OutageHistory {
    * @param requestedBy the operator named in the entry, or an empty string
    */
   public static boolean isNotable(String kind, String requestedBy) {
-    return SUMMARY_KINDS.contains(kind)
-        || OTHER_NOTABLE_KINDS.contains(kind)
+    return isSummaryKind(kind)
+        || JournalKind.ofStoredName(kind).filter(OTHER_NOTABLE_KINDS::contains).isPresent()
         || !requestedBy.isEmpty();
   }
 
@@ -286,7 +285,7 @@ public final class OutageHistory {
    * Returns whether entries of this kind have a reason that describes the whole event by itself.
    */
   public static boolean isSummaryKind(String kind) {
-    return SUMMARY_KINDS.contains(kind);
+    return JournalKind.ofStoredName(kind).filter(SUMMARY_KINDS::contains).isPresent();
   }
 
   /** Extracts failover causes and loss assessments. Called for every entry of the local journal. */
@@ -295,13 +294,12 @@ public final class OutageHistory {
       return;
     }
     ServiceHistory history = historyOf(new ServiceName(entry.service()));
-    if (entry.kind().equals("at-risk") && entry.writeLoss().isPresent()) {
+    if (entry.type() == JournalKind.AT_RISK && entry.writeLoss().isPresent()) {
       history.writeLoss = entry.writeLoss();
-    } else if (entry.kind().equals("state")
+    } else if (entry.type() == JournalKind.STATE
         && entry.from().equals(ServerState.ACTIVE.name())
         && history.cause.isEmpty()) {
-      // Strip the trailing health level and failure count.
-      history.cause = entry.reason().replaceFirst(", [A-Z_]+/-?\\d+$", "");
+      history.cause = entry.message();
     }
   }
 
@@ -396,12 +394,8 @@ public final class OutageHistory {
         if (!journaled && shouldJournal(fault) && nowNanos - since >= MIN_JOURNALED_FAULT_NANOS) {
           journaled = true;
           entries.add(
-              createFaultEntry(
-                  service,
-                  fault,
-                  "BEGINS",
-                  fault.code().appendTo(fault.describe(OptionalLong.empty())),
-                  0));
+              createFaultEntry(service, fault, "BEGINS", fault.describe(OptionalLong.empty()), 0)
+                  .withDetail(new JournalDetail.Runbook(fault.code().reference())));
         }
         long changedAtNanos =
             before == null
@@ -492,7 +486,16 @@ public final class OutageHistory {
     String subject = fault.server().map(Object::toString).orElse(fault.site().name());
     long epoch = service.entry().epoch();
     return new AppendJournal(
-        name, FAULT, subject, "", phase, epoch, text, "", durationNanos, Optional.empty());
+        name,
+        JournalKind.FAULT,
+        subject,
+        "",
+        phase,
+        epoch,
+        text,
+        "",
+        durationNanos,
+        Optional.empty());
   }
 
   private static boolean shouldJournal(Fault fault) {
@@ -803,7 +806,7 @@ public final class OutageHistory {
         entries.add(
             new AppendJournal(
                     service.name().name(),
-                    DATA_LOSS,
+                    JournalKind.DATA_LOSS,
                     report.server().toString(),
                     "",
                     "",

@@ -459,8 +459,9 @@ public record ServiceVerdict(
         boolean fenceFails =
             findBlocker(siteAddress.site(), PromotionBlocker.Kind.FENCE_FAILED).isPresent();
         for (ServerView server : servers(siteAddress.site()).toList()) {
-          // A poll reports NO_RIGHT only after it has read read_only=0.
-          boolean reportsWritable = server.pollFailure().equals(Optional.of(PollFailure.NO_RIGHT));
+          // A poll reports MISSING_PRIVILEGES only after it has read read_only=0.
+          boolean reportsWritable =
+              server.pollFailure().equals(Optional.of(PollFailure.MISSING_PRIVILEGES));
           boolean lastSeenWritable =
               server.pollFailure().stream().allMatch(PollFailure::provesServerAlive)
                   && server.facts().filter(f -> f.access() == WriteAccess.ALL).isPresent();

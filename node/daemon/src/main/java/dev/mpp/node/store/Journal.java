@@ -9,7 +9,6 @@ import dev.mpp.core.journal.JournalQuery;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,17 +18,16 @@ import java.util.Optional;
  * Accesses the {@code journal} and {@code journal_chain} tables. Entries form a hash chain, so
  * modifying or deleting an entry is detectable.
  *
- * <p>An entry's hash is the SHA-256 of eleven netstrings (length in bytes, colon, bytes, comma):
- * the previous hash and the first ten columns in table order, with integers in decimal and text in
- * UTF-8. If {@code since_millis} or {@code lost} is set, both are appended as two more netstrings.
- * docs/how-to/verify-journal.md specifies this for third parties.
+ * <p>An entry's hash is the SHA-256 of fourteen netstrings (length in bytes, colon, bytes, comma):
+ * the previous hash and all columns except {@code hash} in table order, with integers in decimal
+ * and text in UTF-8. docs/how-to/verify-journal.md specifies this for third parties.
  *
  * <p>Mutating methods must be called inside a transaction.
  */
 record Journal(SqliteDatabase database) {
   private static final String COLUMNS =
       "sequence, wall_millis, service, kind, subject, from_state, to_state, epoch, reason,"
-          + " operator, hash, since_millis, lost";
+          + " operator, since_millis, data_loss, summary, hash";
 
   /**
    * Both ends of the hash chain, updated in the same transaction as the entries.
@@ -138,9 +136,10 @@ record Journal(SqliteDatabase database) {
             row.getLong(8),
             stringOrEmpty(row, 9),
             stringOrEmpty(row, 10),
-            row.getLong(12),
+            row.getLong(11),
+            stringOrEmpty(row, 12),
             stringOrEmpty(row, 13));
-    return new JournalEntry(row.getLong(1), event, stringOrEmpty(row, 11));
+    return new JournalEntry(row.getLong(1), event, stringOrEmpty(row, 14));
   }
 
   /** Records the bounds of the empty chain in a new file and returns its head. */
@@ -155,11 +154,11 @@ record Journal(SqliteDatabase database) {
     List<List<?>> rows = new ArrayList<>();
     for (JournalEntry entry : entries) {
       head = new JournalHead(entry.sequence(), hash(head.hash(), entry));
-      List<Object> row = new ArrayList<>(alwaysHashedColumns(entry));
-      Collections.addAll(row, head.hash(), entry.event().sinceMillis(), entry.event().dataLoss());
+      List<Object> row = new ArrayList<>(hashedColumns(entry));
+      row.add(head.hash());
       rows.add(row);
     }
-    String sql = "INSERT INTO journal (" + COLUMNS + ") VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)";
+    String sql = "INSERT INTO journal (" + COLUMNS + ") VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?,?)";
     database.executeBatch(sql, rows);
     writeChainBound("head", head);
     return head;
@@ -179,8 +178,8 @@ record Journal(SqliteDatabase database) {
     database.execute(sql, name, position.sequence(), position.hash());
   }
 
-  /** The columns that are always hashed, in the order of the table. */
-  private static List<Object> alwaysHashedColumns(JournalEntry entry) {
+  /** The columns that are hashed, in the order of the table. */
+  private static List<Object> hashedColumns(JournalEntry entry) {
     JournalEvent e = entry.event();
     return List.of(
         entry.sequence(),
@@ -192,17 +191,17 @@ record Journal(SqliteDatabase database) {
         e.to(),
         e.epoch(),
         e.reason(),
-        e.requestedBy());
+        e.requestedBy(),
+        e.sinceMillis(),
+        e.dataLoss(),
+        e.summary());
   }
 
   /** Returns the hexadecimal SHA-256 hash of the entry's content and its predecessor's hash. */
   static String hash(String previousHash, JournalEntry entry) {
-    List<Object> parts = new ArrayList<>(alwaysHashedColumns(entry));
+    List<Object> parts = new ArrayList<>(hashedColumns(entry));
     parts.addFirst(previousHash);
-    JournalEvent e = entry.event();
-    if (e.sinceMillis() != 0 || !e.dataLoss().isEmpty()) {
-      Collections.addAll(parts, e.sinceMillis(), e.dataLoss());
-    }
+
     StringBuilder netstrings = new StringBuilder();
     parts.forEach(p -> netstrings.append(p.toString().getBytes(UTF_8).length + ":" + p + ","));
     return AccessToken.hashSecret(netstrings.toString());

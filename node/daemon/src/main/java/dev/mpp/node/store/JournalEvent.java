@@ -1,14 +1,13 @@
 package dev.mpp.node.store;
 
 import dev.mpp.core.text.PlainText;
-import java.util.Optional;
 
 /**
  * A state transition or decision to be recorded in the journal.
  *
  * @param wallMillis Unix time, for display only
  * @param service empty if the event concerns the whole process
- * @param kind a keyword such as {@code transition}, {@code lease} or {@code operator}
+ * @param kind the stored name of a {@code JournalKind}
  * @param subject the server address, site or key that changed
  * @param from the previous state, or empty
  * @param to the new state, or empty
@@ -18,6 +17,7 @@ import java.util.Optional;
  * @param sinceMillis if the event ends a condition, the Unix time at which the condition began;
  *     otherwise 0
  * @param dataLoss a clause describing the loss of acknowledged commits; empty if not applicable
+ * @param summary a shorter text for event lists; empty if they show the reason
  */
 public record JournalEvent(
     long wallMillis,
@@ -30,9 +30,10 @@ public record JournalEvent(
     String reason,
     String requestedBy,
     long sinceMillis,
-    String dataLoss) {
+    String dataLoss,
+    String summary) {
 
-  /** Creates an event without a start time or data-loss information. */
+  /** Creates an event without a start time, data-loss information or summary. */
   public JournalEvent(
       long wallMillis,
       String service,
@@ -43,22 +44,7 @@ public record JournalEvent(
       long epoch,
       String reason,
       String requestedBy) {
-    this(wallMillis, service, kind, subject, from, to, epoch, reason, requestedBy, 0, "");
-  }
-
-  /**
-   * Returns an operator command's name and reason for display, or empty for other events. The
-   * {@link #reason} of a command is stored as "reason — output", or as the output alone.
-   */
-  public Optional<String> describeCommand() {
-    boolean isReload = kind.equals("configuration") && !requestedBy.isEmpty();
-    if (!isReload && (!kind.equals("operator") || to.isEmpty())) {
-      return Optional.empty();
-    }
-    int separator = reason.indexOf(" — ");
-    boolean refused = reason.substring(separator + 1).contains("ERROR: ");
-    String command = (isReload ? "reload" : to) + (refused ? " (refused)" : "");
-    return Optional.of(separator < 0 ? command : command + ": " + reason.substring(0, separator));
+    this(wallMillis, service, kind, subject, from, to, epoch, reason, requestedBy, 0, "", "");
   }
 
   /**
@@ -77,6 +63,7 @@ public record JournalEvent(
         PlainText.sanitizeLine(reason),
         PlainText.sanitizeLine(requestedBy),
         sinceMillis,
-        PlainText.sanitizeLine(dataLoss));
+        PlainText.sanitizeLine(dataLoss),
+        PlainText.sanitizeLine(summary));
   }
 }

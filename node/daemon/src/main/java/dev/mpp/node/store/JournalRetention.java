@@ -1,6 +1,7 @@
 package dev.mpp.node.store;
 
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.journal.JournalReport.Fault;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,14 +23,12 @@ import java.util.Optional;
  * @param maxBytes the size limit of the file, excluding free pages
  */
 public record JournalRetention(Duration maxAge, long maxBytes) {
-  static final String EVENT_KIND = "retention";
+  static final String EVENT_KIND = JournalKind.RETENTION.storedName();
 
   static final int MIN_RETAINED_ENTRIES = 1_000;
 
   /** Bounds the time for which pruning occupies the writer thread. */
   static final int MAX_PRUNE_BATCH = 50_000;
-
-  private static final String NEW_BASE_MARKER = "; the chain begins behind ";
 
   /**
    * A journal prefix to delete.
@@ -44,7 +43,7 @@ public record JournalRetention(Duration maxAge, long maxBytes) {
    * Returns whether the event is the retention entry that made {@code base} the base of the chain.
    */
   static boolean recordsNewBase(JournalEvent event, JournalHead base) {
-    return event.kind().equals(EVENT_KIND) && event.reason().endsWith(NEW_BASE_MARKER + base);
+    return event.kind().equals(EVENT_KIND) && event.to().equals(base.toString());
   }
 
   /**
@@ -78,7 +77,7 @@ public record JournalRetention(Duration maxAge, long maxBytes) {
     JournalHead last = Journal.sanitizedHead(entry.sequence(), entry.hash());
     Optional<Fault> fault = JournalVerifier.verifyPrefix(journal, base, last.sequence());
     String text =
-        "entries #%d to #%d, up to %s, were pruned (%s); they were %s%s"
+        "is the new base of the chain: entries #%d to #%d, up to %s, were pruned (%s); they were %s"
             .formatted(
                 base.sequence() + 1,
                 last.sequence(),
@@ -86,10 +85,9 @@ public record JournalRetention(Duration maxAge, long maxBytes) {
                 throughBySize > throughByAge
                     ? "more than %,d MB".formatted(maxBytes >> 20)
                     : "older than " + maxAge.toDays() + " days",
-                fault.map(f -> "NOT intact: " + f.text()).orElse("verified intact"),
-                NEW_BASE_MARKER + last);
+                fault.map(f -> "NOT intact: " + f.text()).orElse("verified intact"));
     JournalEvent retentionEvent =
-        new JournalEvent(wallMillis, "", EVENT_KIND, "journal", "", "", 0, text, "");
+        new JournalEvent(wallMillis, "", EVENT_KIND, "journal", "", last.toString(), 0, text, "");
     return Optional.of(new PrunePlan(last, retentionEvent, through < targetSequence));
   }
 

@@ -1,7 +1,9 @@
 package dev.mpp.node.store;
 
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import java.util.Optional;
 
 /**
  * An operator's override of a server, persisted across restarts.
@@ -9,6 +11,7 @@ import dev.mpp.core.model.ServiceName;
  * @param overrideText the text form of a {@code ServerOverride}, such as {@code state=STANDBY
  *     weight=0}
  * @param untilWallMillis Unix time of expiry; 0 if the override lasts until it is cleared
+ * @param holdPurpose present if one of MPP's commands holds the server in a failed state
  */
 public record OverrideRecord(
     ServiceName service,
@@ -16,7 +19,8 @@ public record OverrideRecord(
     String overrideText,
     long untilWallMillis,
     String requestedBy,
-    String reason) {
+    String reason,
+    Optional<HoldPurpose> holdPurpose) {
 
   static final String KEY_PREFIX = "override\t";
 
@@ -33,19 +37,22 @@ public record OverrideRecord(
         + "\t"
         + requestedBy.replace('\t', ' ')
         + "\t"
+        + holdPurpose.map(HoldPurpose::storedName).orElse("")
+        + "\t"
         + reason;
   }
 
   /** Decodes an override from its tab-separated storage key and value. */
   static OverrideRecord parse(String key, String text) {
     String[] keyParts = key.split("\t", -1);
-    String[] fields = text.split("\t", 4);
+    String[] fields = text.split("\t", 5);
     return new OverrideRecord(
         new ServiceName(keyParts[1]),
         ServerAddress.parse(keyParts[2]),
         fields[1],
         Long.parseLong(fields[0]),
         fields[2],
-        fields[3]);
+        fields[4],
+        HoldPurpose.ofStoredName(fields[3]));
   }
 }

@@ -22,7 +22,7 @@ public record ServerRecord(
     String message,
     long lastWallMillis) {
 
-  static final String KEY_PREFIX = "node\t";
+  static final String KEY_PREFIX = "pool-server\t";
 
   /** Returns the storage key of a server's state. */
   static String key(ServiceName service, String pool, ServerAddress address) {

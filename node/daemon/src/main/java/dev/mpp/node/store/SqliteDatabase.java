@@ -27,7 +27,7 @@ final class SqliteDatabase implements AutoCloseable {
   private static final int APPLICATION_ID = 0x4d505031;
 
   /** The schema version of the first release. Files with any other version are rejected. */
-  private static final int SCHEMA_VERSION = 3;
+  private static final int SCHEMA_VERSION = 4;
 
   private static final List<String> CREATE_TABLE_STATEMENTS =
       List.of(
@@ -48,9 +48,10 @@ final class SqliteDatabase implements AutoCloseable {
             epoch INTEGER NOT NULL,
             reason TEXT NOT NULL,
             operator TEXT NOT NULL,
-            hash TEXT NOT NULL,
-            since_millis INTEGER NOT NULL DEFAULT 0,
-            lost TEXT NOT NULL DEFAULT ''
+            since_millis INTEGER NOT NULL,
+            data_loss TEXT NOT NULL,
+            summary TEXT NOT NULL,
+            hash TEXT NOT NULL
           ) STRICT""",
           """
           CREATE TABLE journal_chain (

@@ -2,6 +2,7 @@ package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.ServerAddress;
@@ -198,7 +199,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
     node.journal(
         new AppendJournal(
             job.service().name().name(),
-            "rejoin",
+            JournalKind.REJOIN,
             job.report().server().toString(),
             "",
             outcome,

@@ -1,6 +1,7 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.node.config.HttpsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.http.MetricSamples;
@@ -154,6 +155,7 @@ public final class CertificateMonitor extends PeriodicWorker {
 
   private void logAndJournal(String text) {
     LOG.warn("{}", text);
-    journal.accept(new AppendJournal("", "certificate", tls.identity().name(), "", "", 0, text));
+    journal.accept(
+        new AppendJournal("", JournalKind.CERTIFICATE, tls.identity().name(), "", "", 0, text));
   }
 }

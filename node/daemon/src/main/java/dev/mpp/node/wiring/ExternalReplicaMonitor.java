@@ -1,6 +1,7 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -103,7 +104,7 @@ public final class ExternalReplicaMonitor extends PeriodicWorker {
               node.journal(
                   new AppendJournal(
                       service.name().name(),
-                      "replication",
+                      JournalKind.REPLICATION,
                       server,
                       "",
                       newState,

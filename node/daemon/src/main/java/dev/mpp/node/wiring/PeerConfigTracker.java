@@ -1,6 +1,7 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.leasestore.LeaseStore;
 import java.util.Map;
@@ -14,7 +15,6 @@ import java.util.function.Supplier;
  * when a peer's hash starts or stops differing from the local one. Thread-safe.
  */
 public final class PeerConfigTracker {
-  static final String JOURNAL_KIND = "configuration";
 
   private final Supplier<String> localHash;
   private final Consumer<SiteCommand.AppendJournal> journal;
@@ -75,7 +75,8 @@ public final class PeerConfigTracker {
    * @param process the peer node's name
    */
   private void writeJournal(String process, String text) {
-    journal.accept(new SiteCommand.AppendJournal("", JOURNAL_KIND, process, "", "", 0, text));
+    journal.accept(
+        new SiteCommand.AppendJournal("", JournalKind.CONFIGURATION, process, "", "", 0, text));
   }
 
   /** Returns the peer's voting-capable Raft member ID; empty if it has announced none. */

@@ -1,6 +1,7 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.node.http.MetricSamples;
 import dev.mpp.tls.RejectionListener;
 import java.time.Duration;
@@ -22,7 +23,6 @@ import java.util.function.LongSupplier;
 public final class RejectionRecorder implements RejectionListener, MetricSamples.Source {
   static final Duration WINDOW = Duration.ofMinutes(1);
   static final int MAX_TRACKED_ATTEMPTS = 64;
-  static final String JOURNAL_KIND = "rejected";
   private static final String OVERFLOW_SOURCE = "many others";
 
   private final Consumer<AppendJournal> journal;
@@ -99,7 +99,7 @@ public final class RejectionRecorder implements RejectionListener, MetricSamples
 
   private static AppendJournal entry(Attempt attempt, String text) {
     return new AppendJournal(
-        "", JOURNAL_KIND, attempt.source(), "", "", 0, attempt.endpoint() + ": " + text);
+        "", JournalKind.REJECTED, attempt.source(), "", "", 0, attempt.endpoint() + ": " + text);
   }
 
   @Override

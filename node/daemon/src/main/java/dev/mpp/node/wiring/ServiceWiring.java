@@ -11,6 +11,7 @@ import dev.mpp.core.pair.PairConfig;
 import dev.mpp.core.pair.PairTiming;
 import dev.mpp.core.pair.PeerProbeTarget;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.core.reachability.ReachRule;
@@ -217,7 +218,7 @@ public final class ServiceWiring {
             r.status(),
             r.floor(),
             r.state(),
-            r.message());
+            PoolMessage.of(r.message()));
       }
     }
     return initial;

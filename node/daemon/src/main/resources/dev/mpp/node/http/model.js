@@ -204,19 +204,14 @@ export function buildConnectivity(sites) {
 
 // Titles by journal kind. Other kinds are capitalized.
 const EVENT_TITLES = {
-  "moved": "Switchover",
-  "interrupted": "Write outage",
-  "trouble": "Fault",
+  "switchover-completed": "Switchover",
   "data-loss": "Possible data loss",
-  "overlap": "Split brain",
   "drill": "Failover drill",
   "operator": "Operator command",
 };
 
-const RUNBOOK_SUFFIX = / \[[\w-]+, docs\/runbooks\/\S+]$/;
-
 function eventTitle({kind, sinceWallMillis}) {
-  if (kind === "trouble" && sinceWallMillis) return "Fault cleared";
+  if (kind === "fault" && sinceWallMillis) return "Fault cleared";
   return EVENT_TITLES[kind] || kind.replaceAll("-", " ").replace(/^./, letter => letter.toUpperCase());
 }
 
@@ -228,7 +223,7 @@ export function describeEvent(event, localSite) {
     ...event,
     title: eventTitle(entry),
     subject: [...subjects].join(" · ") || localSite,
-    text: entry.command ?? entry.text.replace(RUNBOOK_SUFFIX, ""),
+    text: entry.summary ?? entry.text,
     user: entry.user,
   };
 }

@@ -156,7 +156,7 @@ class HostileServerTest {
     MySqlServer managedServer = managed(server);
     assertContains(assertSessionFails(server), "mpp mysql trust " + server.address());
     var f = assertInstanceOf(PollResult.ConnectFailed.class, managedServer.poll());
-    assertEquals(PollFailure.UNPROVEN, f.failure(), f.error());
+    assertEquals(PollFailure.IDENTITY_UNVERIFIED, f.failure(), f.error());
     assertFalse(server.hasReceived(SECRET));
   }
 

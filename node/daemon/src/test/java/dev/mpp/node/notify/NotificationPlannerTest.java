@@ -477,7 +477,7 @@ class NotificationPlannerTest {
       failover(B);
       advanceSeconds(5);
     }
-    assertEquals(List.of("b failover NEWS", "b failover NEWS"), events());
+    assertEquals(List.of("b failover OCCURS", "b failover OCCURS"), events());
   }
 
   @Test

@@ -116,7 +116,7 @@ class NotificationTargetsIT {
     SiteCommand.AppendJournal entry;
     do { // Skip the unrelated problems that the snapshot contains.
       entry = Objects.requireNonNull(journal.poll(20, TimeUnit.SECONDS));
-    } while (entry.kind().equals("trouble"));
+    } while (entry.kind().equals("fault"));
     assertEquals("disk", entry.kind());
     assertEquals(diskProblem, Optional.of(entry.reason()));
     assertEquals(diskProblem.stream().toList(), notifier.warnings());

@@ -4,7 +4,9 @@ import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
@@ -160,7 +162,7 @@ class OutageHistoryTest {
 
     assertEquals(
         List.of(),
-        journal.stream().filter(entry -> entry.kind().equals(OutageHistory.INTERRUPTED)).toList());
+        journal.stream().filter(entry -> entry.type() == JournalKind.WRITE_OUTAGE).toList());
   }
 
   /** The outage starts before another site claims the lease. */
@@ -181,10 +183,7 @@ class OutageHistoryTest {
         "site1 was in sync");
     assertEquals("site2's database is down (connection refused)", outage.cause());
     SiteCommand.AppendJournal entry =
-        journal.stream()
-            .filter(j -> j.kind().equals(OutageHistory.FAILOVER))
-            .findFirst()
-            .orElseThrow();
+        journal.stream().filter(j -> j.type() == JournalKind.FAILOVER).findFirst().orElseThrow();
     assertEquals("site1 (10.1.0.1:3306)", entry.to());
     assertEquals(outage.durationNanos().getAsLong(), entry.durationNanos());
     assertEquals(outage.writeLoss(), entry.writeLoss());
@@ -232,7 +231,7 @@ class OutageHistoryTest {
     String name = SnapshotFixtures.SERVICE.name();
     history.onJournalEntry(
         new SiteCommand.AppendJournal(
-            name, "at-risk", "", "", "", 8, "", "", 0, Optional.of(loss)));
+            name, JournalKind.AT_RISK, "", "", "", 8, "", "", 0, Optional.of(loss)));
   }
 
   @Test
@@ -243,7 +242,7 @@ class OutageHistoryTest {
     settings = with(settings, "lastSwitchover", Optional.of(done));
     active = SITE1;
     advanceMillis(1_000);
-    assertEquals(OutageHistory.SWITCHOVER, journal.getFirst().kind());
+    assertEquals(JournalKind.SWITCHOVER_COMPLETED, journal.getFirst().type());
     assertTrue(
         statusSummary().contains("is unknown: another server was being opened"), statusSummary());
   }
@@ -262,21 +261,19 @@ class OutageHistoryTest {
   }
 
   @Test
-  void stripsHealthLevelFromJournaledCause() {
+  void takesCauseFromStateChangeWhateverItsWording() {
     advanceMillis(2_000);
-    String reason = "the ACTIVE server was found read-only";
+    String reason = "a cause that ends like a health level, HTTP/2";
     history.onJournalEntry(
         new SiteCommand.AppendJournal(
-            SnapshotFixtures.SERVICE.name(),
-            "state",
-            "",
-            "ACTIVE",
-            "STANDBY",
-            7,
-            reason + ", OK_INFO/1",
-            "",
-            0,
-            Optional.empty()));
+                SnapshotFixtures.SERVICE.name(),
+                JournalKind.STATE,
+                "",
+                "ACTIVE",
+                "STANDBY",
+                7,
+                reason)
+            .withDetail(new JournalDetail.ServerHealth(HealthLevel.OK_INFO, 1)));
     active = SITE1;
     advanceMillis(1_000);
     assertEquals(reason, history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow().cause());
@@ -336,7 +333,7 @@ class OutageHistoryTest {
     site2ServerDown = false;
     advanceMillis(500);
     assertEquals(
-        List.of("trouble BEGINS", "trouble ENDS", "interrupted "),
+        List.of("fault BEGINS", "fault ENDS", "write-outage "),
         journal.stream().map(j -> j.kind() + " " + j.to()).toList());
     assertTrue(journal.getLast().reason().startsWith("writable again at site2"), journal::toString);
     advanceMillis(10_000);

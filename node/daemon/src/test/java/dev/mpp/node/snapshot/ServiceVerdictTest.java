@@ -299,12 +299,13 @@ public class ServiceVerdictTest {
   /** Releasing the service removed MPP's account, so refused logins are expected. */
   @Test
   void aServiceThatWasReleasedIsNotDown() {
+    SiteId site = new SiteId("site1");
     NodeSnapshot refused = withPollFailures(PollFailure.AUTHENTICATION, PollFailure.AUTHENTICATION);
     assertVerdict(
         "OK  mysql.eraser.com not managed by MPP since ann released it; at that time the "
             + "primary was at site1 (10.1.0.1); servers are shown as FAILED because they refuse "
             + "MPP's login",
-        observed("moving away", refused));
+        observed("its configuration", refused));
     assertVerdict(
         "DEGRADED mysql.eraser.com site2's database is down (connection refused); not "
             + "managed by MPP since ann released it; at that time the primary was at site1 "
@@ -314,7 +315,13 @@ public class ServiceVerdictTest {
     assertVerdict(
         "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "
             + "check each server with mpp status --all [no-primary]",
-        observed("its configuration", refused));
+        withLease(
+            observed("", refused),
+            "settings",
+            with(
+                OperatorSettings.NONE,
+                "management",
+                Optional.of(ManagementState.observedByConfiguration(site, Optional.of(site))))));
     assertVerdict(
         "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "
             + "check each server with mpp status --all [no-primary]",
@@ -652,7 +659,7 @@ public class ServiceVerdictTest {
         with(
             SnapshotFixtures.reseedingServer(SnapshotFixtures.SITE1_SECONDARY),
             "pollFailure",
-            Optional.of(PollFailure.NO_RIGHT));
+            Optional.of(PollFailure.MISSING_PRIVILEGES));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is unexpectedly writable (MPP "
             + "lacks the privileges to fence it); writable at site1 (10.1.0.1); site2 ready to "
@@ -776,7 +783,7 @@ public class ServiceVerdictTest {
     ServerFacts healthyFacts = ACTIVE.facts().orElseThrow();
     ServerFacts withBinlogGap =
         healthyFacts.withIntegrity(
-            healthyFacts.integrity().withRisk(ConsistencyRisk.HOLE_IN_LOG, "it was off"));
+            healthyFacts.integrity().withRisk(ConsistencyRisk.BINLOG_GAP, "it was off"));
     var noStandby =
         withService(
             healthySnapshot(ACTIVE, with(STANDBY, "facts", Optional.of(withBinlogGap))),
@@ -845,7 +852,8 @@ public class ServiceVerdictTest {
   @Test
   void doesNotClaimWritesStoppedOnServerThatRevokedMppsPrivileges() {
     NodeSnapshot snapshot =
-        healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, PollFailure.NO_RIGHT), STANDBY);
+        healthySnapshot(
+            failed(SnapshotFixtures.SITE1_PRIMARY, PollFailure.MISSING_PRIVILEGES), STANDBY);
     assertVerdict(
         "DOWN mysql.eraser.com 10.1.0.1:3306 may still be writable: site1 cannot fence a "
             + "server; failover is blocked (see mpp why-not mysql.eraser.com site1) -> switch it "

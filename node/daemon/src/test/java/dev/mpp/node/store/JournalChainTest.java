@@ -96,7 +96,19 @@ class JournalChainTest {
     String awkward = "é \u0000 , 3:x, \ud83d\ude00 \ud800";
     try (NodeStore store = open()) {
       JournalEvent e =
-          new JournalEvent(-1, "", "guard", awkward, "", "\n", Long.MAX_VALUE, awkward, "ann");
+          new JournalEvent(
+              -1,
+              "",
+              "safety-check",
+              awkward,
+              "",
+              "\n",
+              Long.MAX_VALUE,
+              awkward,
+              "ann",
+              5,
+              "none",
+              "summary");
       store.append(e).durable().get(10, TimeUnit.SECONDS);
     }
     String lastHash = "0".repeat(64);
@@ -106,7 +118,7 @@ class JournalChainTest {
         var row = statement.executeQuery("SELECT * FROM journal ORDER BY sequence")) {
       while (row.next()) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
-        for (int column = 0; column <= 10; column++) {
+        for (int column = 0; column <= 13; column++) {
           byte[] value = (column == 0 ? lastHash : row.getString(column)).getBytes(UTF_8);
           text.write((value.length + ":").getBytes(UTF_8));
           text.write(value);
@@ -115,7 +127,7 @@ class JournalChainTest {
         lastHash =
             HexFormat.of()
                 .formatHex(MessageDigest.getInstance("SHA-256").digest(text.toByteArray()));
-        assertEquals(lastHash, row.getString(11));
+        assertEquals(lastHash, row.getString(14));
         entries++;
       }
     }
@@ -207,7 +219,7 @@ class JournalChainTest {
   void detectsAddedEntriesAndDamagedChainMarkers() throws Exception {
     executeSql(
         file,
-        "INSERT INTO journal SELECT 11, 0, '', 'x', '', '', '', 0, '', '', hash, 0, '' FROM journal"
+        "INSERT INTO journal SELECT 11, 0, '', 'x', '', '', '', 0, '', '', 0, '', '', hash FROM journal"
             + " WHERE sequence = 10");
     assertFault(Kind.ADDED, 11, "does not follow the last one that MPP wrote");
     executeSql(file, "DELETE FROM journal_chain WHERE name = 'base'");

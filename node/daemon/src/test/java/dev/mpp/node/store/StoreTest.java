@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -96,7 +97,8 @@ class StoreTest {
         parts,
         expiresAtMillis,
         "ann",
-        "disk 'replaced'");
+        "disk 'replaced'",
+        expiresAtMillis == 0 ? Optional.empty() : Optional.of(HoldPurpose.ADD_COPY));
   }
 
   @Test
@@ -203,9 +205,9 @@ class StoreTest {
   @Test
   void aNewerSchemaAndAnotherProgramAreRefused() throws Exception {
     open().close();
-    executeSql(dir.resolve(NodeStore.FILE_NAME), "PRAGMA user_version = 4");
+    executeSql(dir.resolve(NodeStore.FILE_NAME), "PRAGMA user_version = 3");
     assertThrowsWithMessage(
-        StoreException.class, this::open, "schema version 4 and this version of MPP knows 3");
+        StoreException.class, this::open, "schema version 3 and this version of MPP knows 4");
 
     Path other = Files.createDirectories(dir.resolve("other"));
     executeSql(other.resolve(NodeStore.FILE_NAME), "PRAGMA application_id = 42");

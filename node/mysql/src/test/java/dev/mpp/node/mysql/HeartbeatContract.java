@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -72,7 +73,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
       dedicatedDb.execute("/*!80000 SET GLOBAL binlog_error_action = IGNORE_ERROR */ /*M! DO 0 */");
       dedicatedManager.assertSucceeds(promoteCommand(1));
       dedicatedManager.awaitCommits(Outcome.DONE);
-      assertEquals("", dedicatedManager.integrity().unloggedCause());
+      assertEquals(Optional.empty(), dedicatedManager.integrity().binlogProblem());
       String index = dedicatedDb.queryValue("SELECT @@log_bin_index");
       Path obstacle = Files.createDirectory(Path.of(index.replace(".index", ".~rec~")));
       assertThrows(SQLException.class, () -> dedicatedDb.execute("FLUSH BINARY LOGS"));

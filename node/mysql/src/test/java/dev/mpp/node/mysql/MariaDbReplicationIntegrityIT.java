@@ -141,14 +141,15 @@ class MariaDbReplicationIntegrityIT extends ReplicationIntegrityContract {
     ManagedServerFixture threeMemberManager = manage(with(options, "members", members));
     threeMemberManager.awaitFacts(
         "a doubt",
-        f -> f.integrity().causeOf(ConsistencyRisk.HOLE_IN_LOG).equals("log_slave_updates=OFF"));
+        f -> f.integrity().causeOf(ConsistencyRisk.BINLOG_GAP).equals("log_slave_updates=OFF"));
     server.awaitFacts("none of two", f -> f.isReplicating() && f.integrity().risks().isEmpty());
   }
 
   @Test
   void reportsDisabledStrictModeOnlyWhileIoThreadRuns() throws Exception {
     replica.execute("SET GLOBAL gtid_strict_mode = OFF");
-    server.awaitFacts("a doubt", f -> !f.integrity().causeOf(ConsistencyRisk.NOT_STRICT).isEmpty());
+    server.awaitFacts(
+        "a doubt", f -> !f.integrity().causeOf(ConsistencyRisk.GTID_STRICT_MODE_OFF).isEmpty());
     replica.execute("STOP SLAVE IO_THREAD");
     server.awaitFacts("none", f -> f.integrity().risks().isEmpty());
   }
@@ -165,7 +166,7 @@ class MariaDbReplicationIntegrityIT extends ReplicationIntegrityContract {
     replica.restart();
     assertEquals(1, replica.queryRows("XA RECOVER").size());
     server.awaitFacts(
-        "a doubt", f -> f.integrity().causeOf(ConsistencyRisk.PREPARED_AT_START).endsWith(": 'p'"));
+        "a doubt", f -> f.integrity().causeOf(ConsistencyRisk.RECOVERED_XA).endsWith(": 'p'"));
     replica.executeInDialect("START SLAVE");
     source.execute("XA COMMIT 'p'");
     server.awaitFacts("none", f -> f.integrity().risks().isEmpty());

@@ -35,7 +35,7 @@ class MySqlLoginBlockIT extends LoginBlockContract {
     SQLException e = assertThrows(SQLException.class, () -> db.connectAsApp().close());
     assertEquals(OFFLINE_MODE_ERROR, e.getErrorCode(), e.getMessage());
     awaitLoginBlock("offline_mode=1");
-    assertFalse(server.vitals().isOfflineMode(), "a fence's block does not prevent logins");
+    assertFalse(server.vitals().offlineMode(), "a fence's block does not prevent logins");
     promote();
     awaitLoginBlock("");
     assertEquals("0", offlineMode());
@@ -51,6 +51,7 @@ class MySqlLoginBlockIT extends LoginBlockContract {
     try {
       assertTrue(server.vitals().commitProbe().isStalledOrFailed());
       fence();
+      assertTrue(server.vitals().offlineMode());
       assertEquals("the server is in offline mode", server.vitals().unwritableReason());
       assertFalse(server.vitals().commitProbe().isStalledOrFailed());
     } finally {

@@ -1,9 +1,10 @@
 package dev.mpp.node.mysql;
 
-import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
+import dev.mpp.core.model.BinlogProblem;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link ReplicationIntegrityContract} against MySQL. */
@@ -42,7 +43,11 @@ class MySqlReplicationIntegrityIT extends ReplicationIntegrityContract {
     ManagedServerFixture writer = manage(source);
     source.execute("SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = OFF_PERMISSIVE");
     writer.awaitFacts(
-        "it is told", f -> f.integrity().unloggedCause().equals(ReplicationIntegrity.NO_GTIDS));
+        "it is told",
+        f ->
+            f.integrity()
+                .binlogProblem()
+                .equals(Optional.of(BinlogProblem.of(BinlogProblem.Kind.GTID_MODE_OFF))));
   }
 
   @Override

@@ -121,7 +121,7 @@ abstract class ObservingContract extends RealServerTestBase {
       replica.execute(filter.formatted("app"));
       assertEquals(
           "replicate_do_db=app",
-          replicaObserver.integrity().causeOf(ConsistencyRisk.LEAVES_ROWS_OUT));
+          replicaObserver.integrity().causeOf(ConsistencyRisk.FILTERING_CHANGES));
       replica.execute(filter.formatted(""));
       replica.executeInDialect("START SLAVE");
       replicaObserver.assertSucceeds(new ServerCommand.MarkRepaired());

@@ -154,7 +154,7 @@ abstract class PollFailureContract extends RealServerTestBase {
           "mpp mysql prepare",
           "error 1227: Access denied");
       db.execute("SET GLOBAL read_only = 0");
-      killSessionsAndAwaitFailure(PollFailure.NO_RIGHT);
+      killSessionsAndAwaitFailure(PollFailure.MISSING_PRIVILEGES);
     } finally {
       db.execute(db.setReadOnlySql());
       db.executeLocally("GRANT " + privilege + " TO mpp@'%'");
@@ -173,7 +173,8 @@ abstract class PollFailureContract extends RealServerTestBase {
       db.executeLocally(drop);
       try {
         db.execute("SET GLOBAL read_only = 0");
-        assertContains(killSessionsAndAwaitFailure(PollFailure.NO_RIGHT), "mpp mysql prepare");
+        assertContains(
+            killSessionsAndAwaitFailure(PollFailure.MISSING_PRIVILEGES), "mpp mysql prepare");
       } finally {
         db.execute(db.setReadOnlySql());
         db.prepareAgain();

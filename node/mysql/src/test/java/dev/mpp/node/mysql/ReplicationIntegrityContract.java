@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.RelayLogId;
-import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.server.ObservedServer;
@@ -14,6 +14,7 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.ServerPoller;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -53,7 +54,7 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
   }
 
   private String pollRowLossReason() throws Exception {
-    return server.integrity().causeOf(ConsistencyRisk.LEAVES_ROWS_OUT);
+    return server.integrity().causeOf(ConsistencyRisk.FILTERING_CHANGES);
   }
 
   private void startReplicationAndWait() throws Exception {
@@ -122,7 +123,7 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
     }
     replica.executeInDialect("STOP SLAVE");
     replica.executeInDialect("CHANGE MASTER TO MASTER_DELAY = 300");
-    assertEquals("300", server.integrity().causeOf(ConsistencyRisk.LATE_ON_PURPOSE));
+    assertEquals("300", server.integrity().causeOf(ConsistencyRisk.REPLICATION_DELAY));
   }
 
   @Test
@@ -272,21 +273,34 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
     await(
         "it is told",
         () ->
-            server.integrity().causeOf(ConsistencyRisk.DAMAGED).equals("innodb_force_recovery=1"));
+            server
+                .integrity()
+                .causeOf(ConsistencyRisk.FORCED_RECOVERY)
+                .equals("innodb_force_recovery=1"));
   }
 
   @Test
   void reportsBinlogFilter() throws Exception {
     replica.restartWith("--binlog-ignore-db=scratch");
     await(
-        "it is told", () -> server.integrity().unloggedCause().equals("binlog_ignore_db=scratch"));
+        "it is told",
+        () ->
+            server
+                .integrity()
+                .binlogProblem()
+                .equals(Optional.of(BinlogProblem.filtered("binlog_ignore_db=scratch"))));
   }
 
   @Test
   void serverWithoutBinlogIsIneligible() throws Exception {
     replica.restartWith("--skip-log-bin");
     await(
-        "it is told", () -> server.integrity().unloggedCause().equals(ReplicationIntegrity.NO_LOG));
+        "it is told",
+        () ->
+            server
+                .integrity()
+                .binlogProblem()
+                .equals(Optional.of(BinlogProblem.of(BinlogProblem.Kind.LOG_BIN_OFF))));
     server.awaitFacts("and unable", f -> f.vitals().unwritableReason().contains("log_bin=OFF"));
   }
 
@@ -295,9 +309,11 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
     replica.executeInDialect("STOP SLAVE");
     replica.execute("SET GLOBAL binlog_format = STATEMENT");
     try {
-      assertEquals("", server.integrity().unloggedCause(), "no client writes there");
+      assertEquals(Optional.empty(), server.integrity().binlogProblem(), "no client writes there");
       server.promote(1);
-      assertTrue(server.integrity().unloggedCause().startsWith("binlog_format=STATEMENT"));
+      assertEquals(
+          Optional.of(BinlogProblem.of(BinlogProblem.Kind.STATEMENT_FORMAT)),
+          server.integrity().binlogProblem());
     } finally {
       replica.execute("SET GLOBAL binlog_format = ROW");
     }

@@ -127,7 +127,7 @@ abstract class StandbyGuardContract extends RealServerTestBase {
         server,
         new SiteEvent.LeaseStoreRestored(PreviouslyActiveState.lastActiveAt(SERVICE, LOCAL_SITE)));
     poll(controller, server);
-    assertTrue(journal.stream().noneMatch(j -> j.kind().equals("guard")));
+    assertTrue(journal.stream().noneMatch(j -> j.kind().equals("safety-check")));
 
     // Disable the dead-man switch, which would also fence within a second or two.
     db.execute("SET GLOBAL event_scheduler = OFF; SET GLOBAL read_only = 0");
@@ -149,12 +149,12 @@ abstract class StandbyGuardContract extends RealServerTestBase {
     assertEquals(1290, refused.getErrorCode());
     List<String> entries =
         journal.stream()
-            .filter(j -> j.kind().equals("guard") || j.kind().equals("fence"))
+            .filter(j -> j.kind().equals("safety-check") || j.kind().equals("fence"))
             .map(j -> j.kind() + " " + j.subject() + ": " + j.reason())
             .toList();
     assertTrue(
         entries.contains(
-            "guard " + server.delegate.address() + ": found writable without being ACTIVE"),
+            "safety-check" + server.delegate.address() + ": found writable without being ACTIVE"),
         entries::toString);
     assertTrue(
         entries.getLast().startsWith("fence " + server.delegate.address() + ": found writable"),

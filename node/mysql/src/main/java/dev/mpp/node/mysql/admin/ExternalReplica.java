@@ -49,9 +49,9 @@ public final class ExternalReplica implements AutoCloseable {
 
   /** The replica's state. The constant names are written to the journal. */
   private enum State {
-    FOLLOWS("FOLLOWS"),
+    REPLICATING("REPLICATING"),
     /** The I/O thread is trying to connect, or the SQL thread has to catch up. */
-    WAITS("WAITS"),
+    WAITING("WAITING"),
     /** Replication is stopped and needs an operator. */
     STOPPED("STOPPED"),
     /** MPP stopped replication because of errant transactions. */
@@ -84,7 +84,7 @@ public final class ExternalReplica implements AutoCloseable {
   private final BiConsumer<String, String> journal;
   private volatile @Nullable ServerSession session;
   private volatile String warning = "";
-  private State state = State.FOLLOWS;
+  private State state = State.REPLICATING;
 
   /** Whether MPP stopped replication and has not yet managed to restart it. */
   private boolean restartPending;
@@ -208,10 +208,10 @@ public final class ExternalReplica implements AutoCloseable {
             State.STOPPED, "its I/O thread is not running" + restartHint(channel, startStatement));
       } else if (!channel.ioThreadState().equals("Yes") && !channel.lastError().isEmpty()) {
         transitionTo(
-            State.WAITS,
+            State.WAITING,
             "it cannot connect or log in to ACTIVE " + active + ": " + channel.lastError());
       } else {
-        transitionTo(State.FOLLOWS, "");
+        transitionTo(State.REPLICATING, "");
       }
     }
   }
@@ -277,7 +277,7 @@ public final class ExternalReplica implements AutoCloseable {
           StoredProcedures.controlReplication(connection, "stop receiver");
         }
         transitionTo(
-            State.WAITS,
+            State.WAITING,
             ("the binary log of ACTIVE %s starts after %s, so MPP repoints the replica"
                     + " only once it has applied those transactions; %s")
                 .formatted(
@@ -311,7 +311,7 @@ public final class ExternalReplica implements AutoCloseable {
     StoredProcedures.controlReplication(connection, "start");
     restartPending = false;
     ioThreadPaused = false;
-    state = State.FOLLOWS;
+    state = State.REPLICATING;
     warning = "";
     journal.accept(
         active.toString(),

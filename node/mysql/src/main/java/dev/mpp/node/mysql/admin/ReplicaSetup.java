@@ -3,7 +3,7 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -36,11 +36,13 @@ public final class ReplicaSetup {
       String account,
       boolean byGtid,
       boolean running,
+      ErrorKind errorKind,
       String lastError,
       boolean connecting,
       long connectErrorCode) {
 
-    private static final ChannelStatus NONE = new ChannelStatus("", "", false, false, "", false, 0);
+    private static final ChannelStatus NONE =
+        new ChannelStatus("", "", false, false, ErrorKind.OTHER, "", false, 0);
 
     /** Usually means that TLS is required and the source does not offer it. */
     private static final int CR_SSL_CONNECTION_ERROR = 2026;
@@ -60,7 +62,7 @@ public final class ReplicaSetup {
     }
 
     public boolean needsPurgedBinlogs() {
-      return lastError.startsWith(ServerFacts.ReplicationStatus.PURGED);
+      return errorKind == ErrorKind.BINLOG_PURGED;
     }
 
     public boolean isAccessDenied() {
@@ -89,6 +91,7 @@ public final class ReplicaSetup {
         channel.sourceField("User"),
         channel.usesGtid() && !Rows.text(channel.row(), "Using_Gtid").equals("Current_Pos"),
         channel.ioThreadState().equals("Yes") && channel.isSqlThreadRunning(),
+        channel.errorKind(),
         channel.lastError(),
         channel.ioThreadState().equals("Connecting"),
         channel.ioThreadState().equals("Yes") ? 0 : Rows.number(channel.row(), "Last_IO_Errno"));

@@ -57,7 +57,7 @@ final class InstalledSchemaCheck implements Check {
               : findProblems(context, requirements);
     } catch (SQLException e) {
       ServerCallException failure = ServerCallException.of(e);
-      if (failure.failure() != PollFailure.NO_RIGHT) {
+      if (failure.failure() != PollFailure.MISSING_PRIVILEGES) {
         throw e;
       }
       problems = List.of(failure.getMessage());

@@ -152,7 +152,7 @@ final class CommitHeartbeat {
    */
   ReplicationIntegrity withBinlogStatus(ReplicationIntegrity polled) {
     // A filter may exclude the heartbeat too.
-    boolean filtered = !polled.unloggedCause().isEmpty();
+    boolean filtered = polled.binlogProblem().isPresent();
     return unlogged && !filtered && lastResult.outcome() == Outcome.DONE
         ? polled.withBinlogOff()
         : polled;

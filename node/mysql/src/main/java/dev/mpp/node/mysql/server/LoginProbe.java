@@ -283,7 +283,7 @@ final class LoginProbe {
     }
     serverUntrusted = false;
     String remedy;
-    if (e.failure() == PollFailure.TLS || e.failure() == PollFailure.UNPROVEN) {
+    if (e.failure() == PollFailure.TLS || e.failure() == PollFailure.IDENTITY_UNVERIFIED) {
       remedy = "fix it before the open sessions are lost";
     } else if (LIMIT_ERROR_REMEDIES.containsKey(e.errorCode())) {
       remedy = LIMIT_ERROR_REMEDIES.get(e.errorCode()) + " on that server";

@@ -175,7 +175,7 @@ final class ManagedServer implements MySqlServer {
           facts.withIntegrity(
               heartbeats
                   .withBinlogStatus(facts.integrity())
-                  .withRisk(ConsistencyRisk.HOLE_IN_LOG, binlogGap));
+                  .withRisk(ConsistencyRisk.BINLOG_GAP, binlogGap));
       context.semiSync = facts.semiSync();
       context.readOnly = facts.isReadOnly();
       fence.recordConnectResult(false);
@@ -193,7 +193,7 @@ final class ManagedServer implements MySqlServer {
       boolean logOff = facts.isReadOnly() && facts.integrity().isBinlogOff();
       String writeProblem =
           logOff
-              ? "its binary log: " + facts.integrity().unloggedCause()
+              ? "its binary log: " + facts.integrity().binlogProblem().orElseThrow().describe()
               : loginProbe.writeProblem();
       Vitals vitals =
           heartbeats
@@ -206,7 +206,7 @@ final class ManagedServer implements MySqlServer {
     } catch (ServerCallException e) {
       context.reachable = false;
       fence.recordConnectResult(e.kind() == ServerCallException.Kind.REFUSED);
-      boolean accessDenied = e.failure() == PollFailure.NO_RIGHT;
+      boolean accessDenied = e.failure() == PollFailure.MISSING_PRIVILEGES;
       Map<String, String> basicState = accessDenied ? readUnprivilegedState() : Map.of();
       if (Rows.isOn(basicState, "empty_log")) {
         context.flavor.poller().onReseed();

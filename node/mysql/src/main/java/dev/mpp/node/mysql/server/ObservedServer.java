@@ -153,7 +153,11 @@ public final class ObservedServer implements MySqlServer {
             .withApplicationsRefused(!dialect.mariaDb() && ReadOnlyFlag.isOn(row, "refuses"))
             .withIntegrity(
                 new ReplicationIntegrity(
-                    RelayLogId.UNKNOWN, filters, Rows.number(status, "SQL_Delay"), "", ""));
+                    RelayLogId.UNKNOWN,
+                    filters,
+                    Rows.number(status, "SQL_Delay"),
+                    Optional.empty(),
+                    ""));
     return deniedVitals == null ? facts : facts.withVitals(deniedVitals);
   }
 

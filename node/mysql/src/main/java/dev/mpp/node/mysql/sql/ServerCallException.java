@@ -195,7 +195,7 @@ public final class ServerCallException extends Exception {
       socketFailure = causeFailure == null ? socketFailure : causeFailure;
       String text = String.valueOf(cause.getMessage());
       if (cause instanceof PasswordWithheldException refusal) {
-        return refusal.isEncrypted() ? PollFailure.UNPROVEN : PollFailure.UNENCRYPTED;
+        return refusal.isEncrypted() ? PollFailure.IDENTITY_UNVERIFIED : PollFailure.UNENCRYPTED;
       }
       if (text.startsWith(UNSUPPORTED_PLUGIN_MESSAGE)) {
         return PollFailure.AUTHENTICATION;
@@ -258,7 +258,7 @@ public final class ServerCallException extends Exception {
       case 2026, 3159 -> PollFailure.TLS;
       // Access to a table, column, privilege or procedure was denied in an open session; or an MPP
       // procedure (ER_SP_DOES_NOT_EXIST) or its definer (ER_NO_SUCH_USER) was dropped.
-      case 1142, 1143, 1227, 1305, 1370, 1449 -> PollFailure.NO_RIGHT;
+      case 1142, 1143, 1227, 1305, 1370, 1449 -> PollFailure.MISSING_PRIVILEGES;
       case 3032 -> PollFailure.OFFLINE_MODE;
       case 1053 -> PollFailure.SHUTTING_DOWN;
       // The MariaDB and MySQL codes, respectively.

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -28,8 +30,6 @@ import java.util.stream.Stream;
  * thousands of sessions.
  */
 public final class ReplicaIntegrityMonitor {
-  private static final String STATEMENT_FORMAT_WARNING =
-      "binlog_format=STATEMENT: non-deterministic values such as UUID()";
 
   /** The values, for both flavors, with which a replica applies everything unchanged. */
   private static final Map<String, String> LOSSLESS_VALUES =
@@ -239,20 +239,9 @@ public final class ReplicaIntegrityMonitor {
                       : Rows.text(variables, "threads")));
     }
     connected = ioConnected;
-    boolean statementFormat =
-        !ReadOnlyFlag.isOn(variables, "read_only")
-            && Rows.text(variables, "binlog_format").equals("STATEMENT");
+
     boolean forced = Rows.number(variables, FORCE_RECOVERY_VARIABLE) > 0;
-    String unloggedReason =
-        binlogFilters.isEmpty() && statementFormat ? STATEMENT_FORMAT_WARNING : binlogFilters;
-    unloggedReason =
-        Rows.text(variables, "gtid_mode").startsWith("OFF")
-            ? ReplicationIntegrity.NO_GTIDS
-            : unloggedReason;
-    unloggedReason =
-        !Rows.isOn(variables, "log_bin")
-            ? ReplicationIntegrity.NO_LOG
-            : binlogOff ? ReplicationIntegrity.LOG_OFF : unloggedReason;
+
     // MySQL rejects a replica that needs unlogged transactions, whereas MariaDB skips past them.
     boolean applies =
         dialect.mariaDb()
@@ -267,16 +256,37 @@ public final class ReplicaIntegrityMonitor {
             relayLog,
             describeMissingData(variables, status),
             Rows.number(status, "SQL_Delay"),
-            unloggedReason,
+            findBinlogProblem(variables),
             describeNonDurableSettings(variables))
-        .withRisk(ConsistencyRisk.NOT_STRICT, notStrict ? "gtid_strict_mode=OFF" : "")
-        .withRisk(ConsistencyRisk.PREPARED_AT_START, replica ? describeRecoveredXa(connection) : "")
+        .withRisk(ConsistencyRisk.GTID_STRICT_MODE_OFF, notStrict ? "gtid_strict_mode=OFF" : "")
+        .withRisk(ConsistencyRisk.RECOVERED_XA, replica ? describeRecoveredXa(connection) : "")
         .withRisk(
-            ConsistencyRisk.DAMAGED,
+            ConsistencyRisk.FORCED_RECOVERY,
             forced
                 ? formatSetting(
                     FORCE_RECOVERY_VARIABLE, Rows.text(variables, FORCE_RECOVERY_VARIABLE))
                 : "");
+  }
+
+  /** Returns the most serious reason why commits do not reach replicas, if there is one. */
+  private Optional<BinlogProblem> findBinlogProblem(Map<String, String> variables)
+      throws SQLException {
+    if (!Rows.isOn(variables, "log_bin")) {
+      return Optional.of(BinlogProblem.of(BinlogProblem.Kind.LOG_BIN_OFF));
+    }
+    if (binlogOff) {
+      return Optional.of(BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR));
+    }
+    if (Rows.text(variables, "gtid_mode").startsWith("OFF")) {
+      return Optional.of(BinlogProblem.of(BinlogProblem.Kind.GTID_MODE_OFF));
+    }
+    if (!binlogFilters.isEmpty()) {
+      return Optional.of(BinlogProblem.filtered(binlogFilters));
+    }
+    return !ReadOnlyFlag.isOn(variables, "read_only")
+            && Rows.text(variables, "binlog_format").equals("STATEMENT")
+        ? Optional.of(BinlogProblem.of(BinlogProblem.Kind.STATEMENT_FORMAT))
+        : Optional.empty();
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts.ReplicationStatus;
+import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.sql.Rows;
@@ -209,19 +210,34 @@ public record ReplicationChannel(boolean mariaDb, Map<String, String> row) {
    * thread's error, in that order. Empty if there is none.
    */
   public String lastError() {
-    if (!usesGtid()) {
-      return ReplicationStatus.NO_GTID
-          + (mariaDb ? "" : ": CHANGE REPLICATION SOURCE TO SOURCE_AUTO_POSITION = 1");
-    }
-    String sqlError = applierError();
     String ioError = Rows.text(row, "Last_IO_Error");
-    if (!sqlError.isEmpty()
-        || (mariaDb && Rows.number(row, "Last_IO_Errno") != FATAL_READING_BINLOG)) {
-      return sqlError.isEmpty() ? ioError : sqlError;
+    return switch (errorKind()) {
+      case NO_GTID ->
+          "replication does not use GTID"
+              + (mariaDb ? "" : ": CHANGE REPLICATION SOURCE TO SOURCE_AUTO_POSITION = 1");
+      case DIVERGED -> "diverged from its source: " + ioError;
+      case BINLOG_PURGED -> "its source has purged required binary logs: " + ioError;
+      case OTHER -> applierError().isEmpty() ? ioError : applierError();
+    };
+  }
+
+  /**
+   * Classifies the {@linkplain #lastError last error}. The server uses one error code for
+   * divergence and for purged binary logs, so only its message distinguishes them.
+   */
+  public ErrorKind errorKind() {
+    if (!usesGtid()) {
+      return ErrorKind.NO_GTID;
     }
-    return DIVERGENCE_MESSAGES.stream().anyMatch(ioError::contains)
-        ? ReplicationStatus.DIVERGED + ioError
-        : ioError.contains("purged") ? ReplicationStatus.PURGED + ioError : ioError;
+    if (!applierError().isEmpty()
+        || (mariaDb && Rows.number(row, "Last_IO_Errno") != FATAL_READING_BINLOG)) {
+      return ErrorKind.OTHER;
+    }
+    String ioError = Rows.text(row, "Last_IO_Error");
+    if (DIVERGENCE_MESSAGES.stream().anyMatch(ioError::contains)) {
+      return ErrorKind.DIVERGED;
+    }
+    return ioError.contains("purged") ? ErrorKind.BINLOG_PURGED : ErrorKind.OTHER;
   }
 
   /** Returns whether this is a named channel, whose source is outside the service. */
@@ -239,6 +255,7 @@ public record ReplicationChannel(boolean mariaDb, Map<String, String> row) {
         isIoThreadStarted(),
         isConnected(),
         isSqlThreadRunning(),
+        errorKind(),
         lastError(),
         lag.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(lag)),
         GtidSet.parse(executed + "," + receivedGtids()));

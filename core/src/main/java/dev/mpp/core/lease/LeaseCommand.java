@@ -26,15 +26,15 @@ public sealed interface LeaseCommand {
       case SetInSyncSites _ -> "SetInSyncSites";
       case Pause pause -> pause.paused() ? "Pause" : "Resume";
       case TakeOverInstance _ -> "TakeOverInstance";
-      case ExtendForRestart _ -> "Extend";
-      case ResumeAfterRestart _ -> "Follow";
+      case ExtendForRestart _ -> "ExtendForRestart";
+      case ResumeAfterRestart _ -> "ResumeAfterRestart";
       case StartSwitchover _ -> "StartSwitchover";
       case CancelSwitchover _ -> "CancelSwitchover";
       case Handover _ -> "Handover";
-      case SetPreferredSite _ -> "Prefer";
-      case SetSiteMaintenance _ -> "OrderSite";
-      case SetManagementMode _ -> "Manage";
-      case CompleteUnmanage _ -> "LetGo";
+      case SetPreferredSite _ -> "SetPreferredSite";
+      case SetSiteMaintenance _ -> "SetSiteMaintenance";
+      case SetManagementMode _ -> "SetManagementMode";
+      case CompleteUnmanage _ -> "CompleteUnmanage";
       case NoOp _ -> "NoOp";
     };
   }

@@ -75,7 +75,7 @@ public final class PairLeaseProtocol {
 
   private static final String OUTDATED_STORE_MESSAGE =
       " has an outdated lease store, which would undo later changes made here:"
-          + " stop MPP there, move the directory named ledger out of its data-dir, and"
+          + " stop MPP there, move the directory named lease-store out of its data-dir, and"
           + " start it with --bootstrap";
 
   private final PairConfig config;

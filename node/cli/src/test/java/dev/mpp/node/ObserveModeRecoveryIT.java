@@ -53,7 +53,7 @@ class ObserveModeRecoveryIT extends LoopbackSitesTestBase {
     awaitManaged(server);
 
     node.destroyForcibly().waitFor();
-    Files.move(dir.resolve("data/a/ledger"), dir.resolve("lost-ledger"));
+    Files.move(dir.resolve("data/a/lease-store"), dir.resolve("lost-lease-store"));
     node = startNodeProcess("a", file);
     awaitManaged(server);
 

@@ -220,11 +220,14 @@ final class ReloadIT {
   @Test
   void refusesRestartWhenStartupWouldFail() throws Exception {
     mpp("node restart --dry-run").assertExit(0);
-    Path quorum = Files.createFile(dir.resolve("data/ledger/member"));
+    Path quorum = Files.createFile(dir.resolve("data/lease-store/member"));
     mpp("node restart")
         .assertExit(1)
         .assertErrContains("contains a lease store created in quorum mode");
     Files.delete(quorum);
+    Files.move(dir.resolve("data/format"), dir.resolve("format"));
+    mpp("node restart").assertExit(1).assertErrContains("an older version of MPP");
+    Files.move(dir.resolve("format"), dir.resolve("data/format"));
     editConfig("data-dir: data", "data-dir: elsewhere");
     mpp("node restart").assertExit(1).assertErrContains("there is no lease store in");
     editConfig("data-dir: elsewhere", "data-dir: data");

@@ -156,7 +156,7 @@ public record Daemon(
         .ifPresent(warnings::add);
     findMissingInstanceName(loaded.config())
         .ifPresent(reason -> warnings.add("warning: " + reason));
-    findStorageModeMismatch(loaded.config())
+    findIncompatibleStorage(loaded.config())
         .ifPresent(reason -> warnings.add("warning: MPP would not start: " + reason));
     ConfigReport.printSummary(System.out, loaded, warnings);
     return 0;
@@ -171,24 +171,24 @@ public record Daemon(
       String missingStoreMessage =
           "there is no lease store in " + data + ": stop MPP and move its data directory there";
       return findMissingInstanceName(config)
-          .or(() -> findStorageModeMismatch(config))
+          .or(() -> findIncompatibleStorage(config))
           .or(
               () ->
                   Optional.of(missingStoreMessage)
-                      .filter(_ -> !Files.exists(data.resolve("ledger"))));
+                      .filter(_ -> !Files.exists(DataDirectory.leaseStore(data))));
     } catch (ConfigException | IOException | UncheckedIOException e) {
       return Optional.of(PlainText.sanitizeLine(String.valueOf(e.getMessage())));
     }
   }
 
   /**
-   * Returns an error message if the stored lease data does not match the configured Raft or
-   * non-Raft mode, otherwise empty.
+   * Returns an error message if the data directory has another format, or its lease store does not match the configured mode, otherwise empty.
    */
-  private static Optional<String> findStorageModeMismatch(MppConfig config) {
+  private static Optional<String> findIncompatibleStorage(MppConfig config) {
     try {
+      DataDirectory.requireCurrentFormat(config.dataDir());
       boolean quorum = config.mode() == MppConfig.Mode.QUORUM;
-      RaftStorageDirectory.requireMode(config.dataDir().resolve("ledger"), quorum);
+      RaftStorageDirectory.requireMode(DataDirectory.leaseStore(config.dataDir()), quorum);
       return Optional.empty();
     } catch (LeaseStoreStartException e) {
       return Optional.ofNullable(e.getMessage());

@@ -202,6 +202,7 @@ final class NodeProcess implements AutoCloseable {
       throws IOException, StoreException, DnsBindException {
     LOG.info("site {} of deployment {} is starting", config.site(), config.deployment());
     SystemTime time = node.time();
+    DataDirectory.prepare(config.dataDir());
     NodeStore store = registerForClose(NodeStore.open(config.dataDir(), storeMonitor));
     store.tampering().ifPresent(description -> reportJournalTampering(store, description));
     String randomSuffix = HexFormat.of().toHexDigits(new SecureRandom().nextInt());
@@ -209,7 +210,7 @@ final class NodeProcess implements AutoCloseable {
     boolean witness = config.localSite().witness();
     boolean bootstrapping =
         startMode == StartMode.BOOTSTRAP
-            && !RaftStorageDirectory.hasLeaseStore(config.dataDir().resolve("ledger"));
+            && !RaftStorageDirectory.hasLeaseStore(DataDirectory.leaseStore(config.dataDir()));
     ObserveModeTracker modes = ObserveModeTracker.open(store, config, observe, bootstrapping);
     Function<MppConfig, SiteSettings> siteSettings =
         next -> toSiteSettings(next, incarnation, modes);

@@ -77,7 +77,7 @@ record PeerWiring(
             localMember,
             listenAddress,
             members,
-            config.dataDir().resolve("ledger"),
+            DataDirectory.leaseStore(config.dataDir()),
             startMode == NodeProcess.StartMode.BOOTSTRAP,
             startMode == NodeProcess.StartMode.JOIN,
             new LeaseStoreConfig.Timings(
@@ -134,7 +134,7 @@ record PeerWiring(
             config.peers().stream()
                 .flatMap(p -> socketAddresses(p, p.ports().leaseStore()).stream())
                 .toList(),
-            config.dataDir().resolve("ledger"),
+            DataDirectory.leaseStore(config.dataDir()),
             startMode == NodeProcess.StartMode.BOOTSTRAP);
     PairConfig pair = ServiceWiring.pairConfig(config, incarnation, targets);
     return new PairLeaseStore(

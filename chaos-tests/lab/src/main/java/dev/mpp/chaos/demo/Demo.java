@@ -31,6 +31,9 @@ public final class Demo {
 
   private static final long NEEDED_BYTES = 1_500_000_000L;
 
+  /** The content of the file {@code format} in a data directory that the nodes accept. */
+  private static final String NODE_DATA_FORMAT = "1";
+
   private Demo() {}
 
   /** {@code $MPP_DEMO_DIR}, else {@code .mpp-demo} beside the launcher. */
@@ -66,6 +69,7 @@ public final class Demo {
     LabTopology topology = LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers);
     InstalledServer server = HostRequirements.findServer(serverHome);
     requireUsableFolder(folder);
+    requireCurrentDataFormat(folder);
     Closeable lock = lockFolder(folder, console);
     requireUnchangedOption(folder, "port-offset", portOffset);
     requireUnchangedOption(folder, "servers", servers);
@@ -102,6 +106,22 @@ public final class Demo {
     } catch (IOException e) {
       String message = "cannot use the demo directory " + root + ": " + e;
       throw new LabException(message, "set MPP_DEMO_DIR to a writable directory");
+    }
+  }
+
+  /** Offers the reset before any server starts if the nodes would refuse their data directories. */
+  static void requireCurrentDataFormat(LabDirectory folder) {
+    for (LabSite site : LabSite.DEMO) {
+      Path data = folder.resolve(site.label()).resolve("data");
+      Path format = data.resolve("format");
+      boolean usable = Files.exists(format)
+          ? UncheckedIo.read(format).strip().equals(NODE_DATA_FORMAT)
+          : !Files.exists(data.resolve("mpp.db"));
+      if (!usable) {
+        throw new LabException(
+            "the data in " + folder.root() + " was created by another version of MPP",
+            "delete the data: ./mpp demo reset");
+      }
     }
   }
 

@@ -56,7 +56,7 @@ public final class SoakObserver implements TrialObserver {
   public void evaluate(Trial trial, ClientHistory history) {
     Lab lab = trial.scene.localLab();
     for (LabSite site : lab.sites()) {
-      Path raftDirectory = lab.hostOf(site).folder().resolve("data/ledger");
+      Path raftDirectory = lab.hostOf(site).folder().resolve("data/lease-store");
       recordAndCheckSize(
           trial, site.label() + "LeaseStoreKb", LabDirectory.totalBytes(raftDirectory), "");
       Map<String, Long> heap = liveBytes(lab, site);

@@ -457,7 +457,7 @@ record OnboardingScenario(
     var survivor = fixture.node(SITE2);
     String file = UncheckedIo.get(() -> Files.readString(survivor.configFile()));
     survivor.configure(file.replaceAll("(?m)^ *- .(name|site): (site1|witness),.*\n", ""));
-    LabDirectory.deleteRecursively(survivor.configFile().resolveSibling("data/ledger"));
+    LabDirectory.deleteRecursively(survivor.configFile().resolveSibling("data/lease-store"));
     survivor.bootstrap();
     fixture.awaitNodes(SITE2);
     fixture.expectWritabilityUnchanged(OBSERVATION_PERIOD);

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.demo;
 
+import dev.mpp.node.DataDirectory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -81,5 +82,19 @@ class DemoBeforeStartIT {
     child.thaw();
     Awaitility.await().atMost(java.time.Duration.ofSeconds(5)).until(() -> !child.isFrozen());
     child.kill();
+  }
+
+  @Test
+  void offersResetForDataOfAnotherVersion() throws IOException {
+    LabDirectory home = new LabDirectory(folder);
+    LabDirectory.write(folder.resolve("site2/data/mpp.db"), "");
+    var error = assertThrows(LabException.class, () -> Demo.requireCurrentDataFormat(home));
+    assertTrue(String.valueOf(error.getMessage()).contains("./mpp demo reset"));
+    LabDirectory.write(folder.resolve("site2/data/format"), DataDirectory.FORMAT + "\n");
+    Demo.requireCurrentDataFormat(home);
+    LabDirectory.write(folder.resolve("site2/data/format"), (DataDirectory.FORMAT + 1) + "\n");
+    assertThrows(LabException.class, () -> Demo.requireCurrentDataFormat(home));
+    Demo.reset(home);
+    Demo.requireCurrentDataFormat(home);
   }
 }

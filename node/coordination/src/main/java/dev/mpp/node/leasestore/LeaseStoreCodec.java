@@ -19,7 +19,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.proto.v1.HeldService;
+import dev.mpp.proto.v1.HeldLease;
 import dev.mpp.proto.v1.LeaseCommandOrigin;
 import dev.mpp.proto.v1.LeaseCommandReply;
 import dev.mpp.proto.v1.LeaseRecord;
@@ -86,24 +86,24 @@ public final class LeaseStoreCodec {
     switch (command) {
       case LeaseCommand.Claim c -> {
         var claim = entry.getClaimBuilder().setService(service);
-        claim.setExpectedEpoch(c.expectedEpoch()).setExpectedRenewal(c.expectedRenewalCount());
+        claim.setExpectedEpoch(c.expectedEpoch()).setExpectedRenewalCount(c.expectedRenewalCount());
       }
       case LeaseCommand.Renew r -> {
         var renew = entry.getRenewBuilder();
         r.heldLeases()
-            .forEach(held -> renew.addHeld(encodeHeldService(held.service().name(), held.epoch())));
+            .forEach(held -> renew.addHeld(encodeHeldLease(held.service().name(), held.epoch())));
         r.seenViews().forEach(seenView -> renew.addSeenViews(encodeSeenView(seenView)));
       }
       case LeaseCommand.Release r ->
-          entry.getReleaseBuilder().setHeld(encodeHeldService(service, r.epoch()));
+          entry.getReleaseBuilder().setHeld(encodeHeldLease(service, r.epoch()));
       case LeaseCommand.ConfirmActive s ->
           entry
               .getConfirmActiveBuilder()
-              .setHeld(encodeHeldService(service, s.epoch()))
+              .setHeld(encodeHeldLease(service, s.epoch()))
               .setWriter(addressOrEmpty(s.writer()));
       case LeaseCommand.SetInSyncSites i -> {
         var inSync =
-            entry.getSetInSyncSitesBuilder().setHeld(encodeHeldService(service, i.epoch()));
+            entry.getSetInSyncSitesBuilder().setHeld(encodeHeldLease(service, i.epoch()));
         inSync.addAllSites(sortedSiteNames(i.sites())).setRelayLogId(i.relayLog().toString());
         inSync.setWriter(addressOrEmpty(i.writer()));
       }
@@ -118,11 +118,11 @@ public final class LeaseStoreCodec {
           entry.getTakeOverInstanceBuilder().setExpectedTerm(a.expectedTerm());
       case LeaseCommand.ExtendForRestart e -> {
         var extend =
-            entry.getExtendForRestartBuilder().setHeld(encodeHeldService(service, e.epoch()));
+            entry.getExtendForRestartBuilder().setHeld(encodeHeldLease(service, e.epoch()));
         e.restart().ifPresent(r -> extend.setRestart(encodeRestart(r)));
       }
       case LeaseCommand.ResumeAfterRestart f ->
-          entry.getResumeAfterRestartBuilder().setHeld(encodeHeldService(service, f.epoch()));
+          entry.getResumeAfterRestartBuilder().setHeld(encodeHeldLease(service, f.epoch()));
       case LeaseCommand.StartSwitchover m -> {
         var begin = entry.getStartSwitchoverBuilder().setService(service);
         begin.setEpoch(m.epoch()).setSwitchover(encodeSwitchover(m.switchover()));
@@ -135,7 +135,7 @@ public final class LeaseStoreCodec {
               .setReason(m.reason());
       case LeaseCommand.Handover completion -> {
         var handover =
-            entry.getHandoverBuilder().setHeld(encodeHeldService(service, completion.epoch()));
+            entry.getHandoverBuilder().setHeld(encodeHeldLease(service, completion.epoch()));
         handover.setId(completion.id()).setPosition(completion.position().toString());
       }
       case LeaseCommand.SetPreferredSite p -> {
@@ -159,7 +159,7 @@ public final class LeaseStoreCodec {
       case LeaseCommand.CompleteUnmanage l ->
           entry
               .getCompleteUnmanageBuilder()
-              .setHeld(encodeHeldService(service, l.epoch()))
+              .setHeld(encodeHeldLease(service, l.epoch()))
               .setForced(l.forced());
       case LeaseCommand.NoOp b ->
           entry.setNoOp(dev.mpp.proto.v1.LeaseCommand.NoOp.getDefaultInstance());
@@ -190,7 +190,7 @@ public final class LeaseStoreCodec {
       case CLAIM -> {
         dev.mpp.proto.v1.LeaseCommand.Claim c = entry.getClaim();
         ServiceName service = new ServiceName(c.getService());
-        yield new LeaseCommand.Claim(origin, service, c.getExpectedEpoch(), c.getExpectedRenewal());
+        yield new LeaseCommand.Claim(origin, service, c.getExpectedEpoch(), c.getExpectedRenewalCount());
       }
       case RENEW ->
           new LeaseCommand.Renew(
@@ -202,11 +202,11 @@ public final class LeaseStoreCodec {
                   .map(LeaseStoreCodec::decodeSeenView)
                   .toList());
       case RELEASE -> {
-        HeldService held = entry.getRelease().getHeld();
+        HeldLease held = entry.getRelease().getHeld();
         yield new LeaseCommand.Release(origin, serviceOf(held), held.getEpoch());
       }
       case CONFIRM_ACTIVE -> {
-        HeldService held = entry.getConfirmActive().getHeld();
+        HeldLease held = entry.getConfirmActive().getHeld();
         yield new LeaseCommand.ConfirmActive(
             origin,
             serviceOf(held),
@@ -242,7 +242,7 @@ public final class LeaseStoreCodec {
             origin, serviceOf(e.getHeld()), e.getHeld().getEpoch(), restart);
       }
       case RESUME_AFTER_RESTART -> {
-        HeldService held = entry.getResumeAfterRestart().getHeld();
+        HeldLease held = entry.getResumeAfterRestart().getHeld();
         yield new LeaseCommand.ResumeAfterRestart(origin, serviceOf(held), held.getEpoch());
       }
       case START_SWITCHOVER -> {
@@ -260,7 +260,7 @@ public final class LeaseStoreCodec {
       }
       case HANDOVER -> {
         dev.mpp.proto.v1.LeaseCommand.Handover o = entry.getHandover();
-        HeldService held = o.getHeld();
+        HeldLease held = o.getHeld();
         yield new LeaseCommand.Handover(
             origin, serviceOf(held), held.getEpoch(), o.getId(), GtidSet.parse(o.getPosition()));
       }
@@ -287,7 +287,7 @@ public final class LeaseStoreCodec {
             origin, new ServiceName(m.getService()), decodeManagement(m.getManagement()));
       }
       case COMPLETE_UNMANAGE -> {
-        HeldService held = entry.getCompleteUnmanage().getHeld();
+        HeldLease held = entry.getCompleteUnmanage().getHeld();
         yield new LeaseCommand.CompleteUnmanage(
             origin, serviceOf(held), held.getEpoch(), entry.getCompleteUnmanage().getForced());
       }
@@ -357,7 +357,7 @@ public final class LeaseStoreCodec {
               .setEpoch(lease.epoch())
               .setHolder(siteNameOrEmpty(lease.holder()))
               .setIncarnation(lease.incarnation())
-              .setRenewal(lease.renewalCount())
+              .setRenewalCount(lease.renewalCount())
               .setActiveConfirmed(lease.serving())
               .setLastActiveSite(siteNameOrEmpty(lease.lastActiveSite()))
               .addAllInSyncSites(sortedSiteNames(lease.inSyncSites()))
@@ -424,7 +424,7 @@ public final class LeaseStoreCodec {
         lease.getEpoch(),
         parseOptionalSite(lease.getHolder()),
         lease.getIncarnation(),
-        lease.getRenewal(),
+        lease.getRenewalCount(),
         lease.getActiveConfirmed(),
         parseOptionalSite(lease.getLastActiveSite()),
         parseSites(lease.getInSyncSitesList()),
@@ -483,14 +483,14 @@ public final class LeaseStoreCodec {
         ManagementRecord.newBuilder()
             .setConfigured(management.configured())
             .setMode(management.mode().externalName())
-            .setPrimary(siteNameOrEmpty(management.writableSite()));
+            .setWritableSite(siteNameOrEmpty(management.writableSite()));
     return builder.setRequestedBy(management.requestedBy()).setReason(management.reason()).build();
   }
 
   private static ManagementState decodeManagement(ManagementRecord management) {
     return new ManagementState(
         ManagementState.Mode.fromExternalName(management.getMode()),
-        parseOptionalSite(management.getPrimary()),
+        parseOptionalSite(management.getWritableSite()),
         management.getRequestedBy(),
         management.getReason(),
         management.getConfigured());
@@ -501,7 +501,7 @@ public final class LeaseStoreCodec {
         SwitchoverRecord.newBuilder().setId(switchover.id()).setTarget(switchover.target().name());
     switchover.position().ifPresent(p -> builder.setPosition(p.toString()));
     return builder
-        .setTimeoutNanos(switchover.catchUpBudgetNanos())
+        .setCatchUpBudgetNanos(switchover.catchUpBudgetNanos())
         .setRequestedBy(switchover.requestedBy())
         .setReason(switchover.reason())
         .setAutomatic(switchover.automatic())
@@ -515,7 +515,7 @@ public final class LeaseStoreCodec {
     return new SwitchoverEntry(
         switchover.getId(),
         target,
-        switchover.getTimeoutNanos(),
+        switchover.getCatchUpBudgetNanos(),
         switchover.getRequestedBy(),
         switchover.getReason(),
         position,
@@ -538,8 +538,8 @@ public final class LeaseStoreCodec {
         maintenance.getReason());
   }
 
-  private static HeldService encodeHeldService(String service, long epoch) {
-    return HeldService.newBuilder().setService(service).setEpoch(epoch).build();
+  private static HeldLease encodeHeldLease(String service, long epoch) {
+    return HeldLease.newBuilder().setService(service).setEpoch(epoch).build();
   }
 
   private static SeenView encodeSeenView(LeaseCommand.SeenView seenView) {
@@ -552,7 +552,7 @@ public final class LeaseStoreCodec {
         new SiteId(seenView.getSite()), seenView.getIncarnation(), seenView.getSequence());
   }
 
-  private static ServiceName serviceOf(HeldService held) {
+  private static ServiceName serviceOf(HeldLease held) {
     return new ServiceName(held.getService());
   }
 

@@ -2,7 +2,7 @@ package dev.mpp.node.leasestore;
 
 /** Thrown if the lease store cannot start. The message states the problem and the remedy. */
 public final class LeaseStoreStartException extends RuntimeException {
-  LeaseStoreStartException(String message) {
+  public LeaseStoreStartException(String message) {
     super(message);
   }
 

@@ -32,7 +32,7 @@ import java.util.zip.CRC32C;
  * @param peer the other site's name; empty in solo mode
  */
 public record PairStorage(Path directory, String deployment, SiteId site, String peer) {
-  public static final String FILE = "ledger.pair";
+  public static final String FILE = "pair-state";
   private static final long MAGIC = 0x4d50505f50414952L; // MPP_PAIR
   private static final int HEADER_BYTES = 16;
 

@@ -20,7 +20,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.proto.v1.HeldService;
+import dev.mpp.proto.v1.HeldLease;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -179,7 +179,7 @@ public class LeaseStoreCodecTest {
         known.toBuilder()
             .setRenew(
                 dev.mpp.proto.v1.LeaseCommand.Renew.newBuilder()
-                    .addHeld(HeldService.newBuilder().setUnknownFields(extra)))
+                    .addHeld(HeldLease.newBuilder().setUnknownFields(extra)))
             .build());
     assertRejected("its kind is missing", known.toBuilder().clearKind().build());
   }

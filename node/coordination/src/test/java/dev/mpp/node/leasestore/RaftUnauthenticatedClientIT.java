@@ -47,7 +47,7 @@ final class RaftUnauthenticatedClientIT {
       LeaseStoreConfig config = cluster.config(site, false);
       RaftGroupId groupId =
           RaftGroupId.valueOf(
-              UUID.nameUUIDFromBytes(("mpp-ledger:" + config.deployment()).getBytes(UTF_8)));
+              UUID.nameUUIDFromBytes(("mpp-lease-store:" + config.deployment()).getBytes(UTF_8)));
       RaftPeerId leaderId = RaftMemberIds.initialId(config.localMember());
       RaftPeer leader =
           RaftPeer.newBuilder().setId(leaderId).setAddress(config.localMember().endpoint()).build();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
  * a new entry type or format. Only add lines to the recording.
  */
 final class RecordedLeaseLogTest {
-  private static final String FILE = "/ledger/recorded.txt";
+  private static final String FILE = "/lease-store/recorded.txt";
   private static final SiteId A = new SiteId("a");
   private static final SiteId B = new SiteId("b");
   private static final ServiceName SERVICE = new ServiceName("mysql.eraser.com");

@@ -98,12 +98,12 @@ final class StolenCertificateIT {
   @BeforeEach
   void createCluster() {
     ca = new TestCertificates(dir.resolve("ca"), "test");
-    cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
+    cluster = new RatisCluster(dir.resolve("lease-store"), 3, 1000);
     cluster.enableTls(ca, rejections);
   }
 
   private static ByteString groupId() {
-    UUID id = UUID.nameUUIDFromBytes("mpp-ledger:test".getBytes(UTF_8));
+    UUID id = UUID.nameUUIDFromBytes("mpp-lease-store:test".getBytes(UTF_8));
     return ByteString.copyFrom(
         ByteBuffer.allocate(16)
             .putLong(id.getMostSignificantBits())

@@ -166,7 +166,7 @@ public final class RatisLeaseStore implements LeaseStore {
           Thread.ofPlatform().daemon().name("lease-store-watch").start(() -> runMonitor(raft));
       Thread.ofPlatform()
           .daemon()
-          .name("lease-store-note")
+          .name("lease-store-applied-index")
           .start(() -> recordAppliedIndexPeriodically(raft, storage));
       warnIfMembersDiffer(group, raft);
       running = raft;
@@ -231,7 +231,7 @@ public final class RatisLeaseStore implements LeaseStore {
 
   /** Returns the configured group with which a new Raft cluster is bootstrapped. */
   private RaftGroup configuredGroup() {
-    byte[] name = ("mpp-ledger:" + config.deployment()).getBytes(StandardCharsets.UTF_8);
+    byte[] name = ("mpp-lease-store:" + config.deployment()).getBytes(StandardCharsets.UTF_8);
     List<RaftPeer> peers = new ArrayList<>();
     for (LeaseStoreMember member : policy.configuredMembers()) {
       RaftPeerRole role = member.isVoter() ? RaftPeerRole.FOLLOWER : RaftPeerRole.LISTENER;

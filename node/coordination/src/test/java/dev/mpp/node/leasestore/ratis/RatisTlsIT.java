@@ -57,7 +57,7 @@ final class RatisTlsIT {
   void createSecuredCluster() {
     grpcLogger.setLevel(Level.OFF);
     ca = new TestCertificates(dir.resolve("ca"), "test");
-    cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
+    cluster = new RatisCluster(dir.resolve("lease-store"), 3, 1000);
     files = cluster.enableTls(ca, rejections);
   }
 
@@ -134,7 +134,7 @@ final class RatisTlsIT {
     assumeTrue(
         NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null,
         "the IPv6 loopback address is missing");
-    cluster = new RatisCluster(dir.resolve("ledger"), 0, 1000);
+    cluster = new RatisCluster(dir.resolve("lease-store"), 0, 1000);
     List.of("::1", "0:0:0:0:0:0:0:1", "0::01").forEach(cluster::addSite);
     cluster.enableTls(ca, rejections);
     assertSite3Excluded(

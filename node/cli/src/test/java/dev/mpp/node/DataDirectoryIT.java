@@ -1,5 +1,8 @@
 package dev.mpp.node;
 
+import static dev.mpp.TextAssertions.assertThrowsWithMessage;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mpp.node.leasestore.LeaseStoreStartException;
 import dev.mpp.node.mysql.server.MySqlServers;
 import java.io.IOException;
@@ -12,8 +15,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import static dev.mpp.TextAssertions.assertThrowsWithMessage;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** Tests that a node refuses a data directory in another format before it changes anything. */
 class DataDirectoryIT extends LoopbackSitesTestBase {
@@ -26,16 +27,22 @@ class DataDirectoryIT extends LoopbackSitesTestBase {
     "quorum, format, 999, a newer version of MPP",
     "quorum, format, '', must contain a format number"
   })
-  void refusesOtherFormatInEveryStartMode(String mode, String name, String content, String message) throws IOException {
+  void refusesOtherFormatInEveryStartMode(String mode, String name, String content, String message)
+      throws IOException {
     Path config = writeConfig(configYaml(mode));
     Path file = dir.resolve("data/a").resolve(name);
     Files.createDirectories(file.getParent());
     Files.writeString(file, content);
     Map<Path, String> before = readData();
     for (NodeProcess.StartMode startMode : NodeProcess.StartMode.values()) {
-      assertThrowsWithMessage(LeaseStoreStartException.class,
-          () -> startInProcess(config, Optional.of("a"), MySqlServers::open, violations::add, startMode).close(),
-          dir.resolve("data/a").toString(), message);
+      assertThrowsWithMessage(
+          LeaseStoreStartException.class,
+          () ->
+              startInProcess(
+                      config, Optional.of("a"), MySqlServers::open, violations::add, startMode)
+                  .close(),
+          dir.resolve("data/a").toString(),
+          message);
       assertEquals(before, readData());
     }
   }
@@ -70,12 +77,18 @@ class DataDirectoryIT extends LoopbackSitesTestBase {
             sites:
               - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:127.0.1.1:1"}
         """;
-    String secondPool = "      - {site: b, addresses: [127.0.2.1], pool: 'name:pb;primary:127.0.2.1:1'}\n";
+    String secondPool =
+        "      - {site: b, addresses: [127.0.2.1], pool: 'name:pb;primary:127.0.2.1:1'}\n";
     return switch (mode) {
       case "solo" -> firstSite + service + checkpointsYaml("a");
       case "pair" -> pairYaml(100, 50) + service + secondPool + checkpointsYaml("a", "b");
-      default -> firstSite + siteYaml("b", "127.0.2.1", "") + siteYaml("w", "127.0.3.1", ", witness: true")
-          + service + secondPool + checkpointsYaml("a", "b", "w");
+      default ->
+          firstSite
+              + siteYaml("b", "127.0.2.1", "")
+              + siteYaml("w", "127.0.3.1", ", witness: true")
+              + service
+              + secondPool
+              + checkpointsYaml("a", "b", "w");
     };
   }
 }

@@ -182,7 +182,8 @@ public record Daemon(
   }
 
   /**
-   * Returns an error message if the data directory has another format, or its lease store does not match the configured mode, otherwise empty.
+   * Returns an error message if the data directory has another format, or its lease store does not
+   * match the configured mode, otherwise empty.
    */
   private static Optional<String> findIncompatibleStorage(MppConfig config) {
     try {

@@ -1,12 +1,13 @@
 package dev.mpp.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.mpp.node.leasestore.LeaseStoreStartException;
 import dev.mpp.node.leasestore.RaftStorageDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
  * The layout and format version of a node's {@code data-dir}, in every mode. Stateless.
@@ -78,7 +79,9 @@ public final class DataDirectory {
       return Integer.parseInt(new String(Files.readAllBytes(file), UTF_8).strip());
     } catch (NumberFormatException e) {
       throw new LeaseStoreStartException(
-          file + " is damaged: it must contain a format number. See docs/runbooks/node-data-lost.md", e);
+          file
+              + " is damaged: it must contain a format number. See docs/runbooks/node-data-lost.md",
+          e);
     } catch (IOException e) {
       throw unusable(dataDir, e);
     }
@@ -87,6 +90,7 @@ public final class DataDirectory {
   private static LeaseStoreStartException unusable(Path dataDir, IOException cause) {
     return new LeaseStoreStartException(
         "the data directory %s is not usable (%s); correct its permissions, or set data-dir in mpp.yml"
-            .formatted(dataDir, cause), cause);
+            .formatted(dataDir, cause),
+        cause);
   }
 }

@@ -114,9 +114,10 @@ public final class Demo {
     for (LabSite site : LabSite.DEMO) {
       Path data = folder.resolve(site.label()).resolve("data");
       Path format = data.resolve("format");
-      boolean usable = Files.exists(format)
-          ? UncheckedIo.read(format).strip().equals(NODE_DATA_FORMAT)
-          : !Files.exists(data.resolve("mpp.db"));
+      boolean usable =
+          Files.exists(format)
+              ? UncheckedIo.read(format).strip().equals(NODE_DATA_FORMAT)
+              : !Files.exists(data.resolve("mpp.db"));
       if (!usable) {
         throw new LabException(
             "the data in " + folder.root() + " was created by another version of MPP",

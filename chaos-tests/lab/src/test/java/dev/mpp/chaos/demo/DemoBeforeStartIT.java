@@ -1,6 +1,5 @@
 package dev.mpp.chaos.demo;
 
-import dev.mpp.node.DataDirectory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,6 +12,7 @@ import dev.mpp.chaos.process.ChildProcess;
 import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.ProcessLauncher;
+import dev.mpp.node.DataDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

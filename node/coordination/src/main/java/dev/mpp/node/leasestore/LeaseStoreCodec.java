@@ -102,8 +102,7 @@ public final class LeaseStoreCodec {
               .setHeld(encodeHeldLease(service, s.epoch()))
               .setWriter(addressOrEmpty(s.writer()));
       case LeaseCommand.SetInSyncSites i -> {
-        var inSync =
-            entry.getSetInSyncSitesBuilder().setHeld(encodeHeldLease(service, i.epoch()));
+        var inSync = entry.getSetInSyncSitesBuilder().setHeld(encodeHeldLease(service, i.epoch()));
         inSync.addAllSites(sortedSiteNames(i.sites())).setRelayLogId(i.relayLog().toString());
         inSync.setWriter(addressOrEmpty(i.writer()));
       }
@@ -190,7 +189,8 @@ public final class LeaseStoreCodec {
       case CLAIM -> {
         dev.mpp.proto.v1.LeaseCommand.Claim c = entry.getClaim();
         ServiceName service = new ServiceName(c.getService());
-        yield new LeaseCommand.Claim(origin, service, c.getExpectedEpoch(), c.getExpectedRenewalCount());
+        yield new LeaseCommand.Claim(
+            origin, service, c.getExpectedEpoch(), c.getExpectedRenewalCount());
       }
       case RENEW ->
           new LeaseCommand.Renew(

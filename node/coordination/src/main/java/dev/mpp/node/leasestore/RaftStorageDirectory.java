@@ -187,11 +187,7 @@ public final class RaftStorageDirectory {
     if (Files.exists(markerFile)) {
       return;
     }
-    try (Stream<Path> tree = Files.walk(raftDirectory())) {
-      for (Path path : tree.toList()) {
-        sync(path);
-      }
-    }
+    syncTree(raftDirectory());
 
     Path tmp =
         writeAndSync(markerFile.resolveSibling("member.tmp"), markerContent().getBytes(UTF_8));
@@ -312,9 +308,18 @@ public final class RaftStorageDirectory {
   }
 
   /** Forces the file or directory to disk. */
-  private static void sync(Path path) throws IOException {
+  public static void sync(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path)) {
       channel.force(true);
+    }
+  }
+
+  /** Forces the directory and everything in it to disk. */
+  public static void syncTree(Path directory) throws IOException {
+    try (Stream<Path> tree = Files.walk(directory)) {
+      for (Path path : tree.toList()) {
+        sync(path);
+      }
     }
   }
 }

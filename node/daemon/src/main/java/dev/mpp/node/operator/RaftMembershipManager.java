@@ -252,7 +252,8 @@ public record RaftMembershipManager(
         storageId.isEmpty(), site + " " + state + ": start it with --join, on an empty data-dir");
     String id = storageId.orElseThrow();
     String remedy =
-        "move the directory DATA-DIR/lease-store away and start the node with --join" + JUST_JOINED_HINT;
+        "move the directory DATA-DIR/lease-store away and start the node with --join"
+            + JUST_JOINED_HINT;
     refuseIf(
         id.equals(site.name()),
         "the lease store of " + site + " was not created with --join: " + remedy);

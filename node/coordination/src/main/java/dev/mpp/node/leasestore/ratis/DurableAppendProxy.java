@@ -5,18 +5,21 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future.State;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerProtocol;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
@@ -30,11 +33,12 @@ import org.jspecify.annotations.Nullable;
  * append queue enabled, queued entries are invisible to votes and commits, and any request with the
  * same first index counts as a duplicate. With the queue disabled, as here, a duplicate is
  * acknowledged from memory. This proxy therefore admits requests one at a time and keeps
- * acknowledgements in order.
+ * acknowledgements in order. It also reconciles the log with a received snapshot. See ADR 37.
  */
 final class DurableAppendProxy implements InvocationHandler {
+  private static final long DISK_TIMEOUT_MILLIS = 500;
+
   private final RaftServer replica;
-  private final Set<CompletableFuture<?>> pendingReplies = ConcurrentHashMap.newKeySet();
 
   /** Completes when all entries received so far are written or have failed. */
   private CompletableFuture<?> previousAppends = CompletableFuture.completedFuture(null);
@@ -71,19 +75,76 @@ final class DurableAppendProxy implements InvocationHandler {
   }
 
   /**
-   * Fails pending appends after a snapshot is installed. Ratis discards their writes, and the
-   * stream would wait forever.
+   * Installs a snapshot chunk.
+   *
+   * @throws IOException if the disk is busy; the leader then sends the snapshot again
    */
   private synchronized InstallSnapshotReplyProto installSnapshot(
       InstallSnapshotRequestProto request) throws IOException {
+    var group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
+    RaftServer.Division division = replica.getDivision(group);
+    if (request.hasSnapshotChunk()) {
+      reconcileLog(request, division.getRaftLog());
+    }
     InstallSnapshotReplyProto reply = replica.installSnapshot(request);
     if (request.getSnapshotChunk().getDone()
         && reply.getResult() == InstallSnapshotResult.SUCCESS) {
-      pendingReplies.forEach(
-          replyFuture ->
-              replyFuture.completeExceptionally(new IOException("superseded by a snapshot")));
+      ((LeaseStateMachine) division.getStateMachine()).registerReceivedSnapshot();
     }
     return reply;
+  }
+
+  /**
+   * Performs steps 6 and 7 of InstallSnapshot (Raft, figure 13). Ratis installs a snapshot
+   * correctly only if the log is completely written and ends before the snapshot's last entry.
+   *
+   * <pre>
+   * Log at the snapshot's last index  Action here         Ratis then
+   * same term                         commit up to there  declines the snapshot
+   * other term                        truncate from there purges the rest of the log
+   * no entry                          none                purges the log
+   * </pre>
+   *
+   * <p>An entry that conflicts with a committed entry can never be committed, and neither can its
+   * successors. The truncation is therefore safe even if the installation fails. Earlier entries
+   * may be committed, and must stay until the snapshot is stored.
+   */
+  private void reconcileLog(InstallSnapshotRequestProto request, RaftLog log) throws IOException {
+    TermIndexProto last = request.getSnapshotChunk().getTermIndex();
+    await(previousAppends);
+    // This heartbeat makes a former leader step down, and commits a log that matches.
+    var heartbeat =
+        AppendEntriesRequestProto.newBuilder()
+            .setServerRequest(request.getServerRequest())
+            .setLeaderTerm(request.getLeaderTerm())
+            .setPreviousLog(last)
+            .setLeaderCommit(last.getIndex())
+            .setInitializing(true); // A joining member must not start its election timer yet.
+    AppendResult result = await(replica.appendEntriesAsync(heartbeat.build())).getResult();
+    if (result == AppendResult.NOT_LEADER || log.getLastCommittedIndex() >= last.getIndex()) {
+      return;
+    }
+    // A former leader may still be writing its own entries, which also delays the commit.
+    TermIndex end = log.getLastEntryTermIndex();
+    if (result == AppendResult.SUCCESS || (end != null && end.getIndex() != log.getFlushIndex())) {
+      throw new IOException("cannot install a snapshot while the Raft log is being written");
+    }
+    if (end != null && end.getIndex() >= last.getIndex()) {
+      previousAppends = log.truncate(last.getIndex());
+      await(previousAppends);
+    }
+  }
+
+  /** Waits only briefly, because votes and heartbeats are blocked meanwhile. */
+  private static <T> T await(CompletableFuture<T> step) throws IOException {
+    try {
+      return step.get(DISK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("the Raft log is not ready for a snapshot", e);
+    }
   }
 
   /**
@@ -102,8 +163,7 @@ final class DurableAppendProxy implements InvocationHandler {
     var group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
     RaftLog log = replica.getDivision(group).getRaftLog();
     var orderedReply = previousAppends.thenCompose(_ -> replyFuture);
-    pendingReplies.add(orderedReply);
-    previousAppends = orderedReply.handle((_, _) -> pendingReplies.remove(orderedReply));
+    previousAppends = orderedReply.handle((_, _) -> true);
     return orderedReply.thenCompose(
         reply ->
             reply.getMatchIndex() <= log.getFlushIndex()

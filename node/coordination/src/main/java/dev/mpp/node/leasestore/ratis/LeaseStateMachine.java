@@ -8,12 +8,12 @@ import dev.mpp.node.leasestore.RaftStorageDirectory;
 import dev.mpp.node.leasestore.UnreadableLeaseDataException;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
@@ -22,11 +22,8 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.raftlog.segmented.LogSegment;
-import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
@@ -37,7 +34,6 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
-import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +57,9 @@ final class LeaseStateMachine extends BaseStateMachine {
   private final StorageOpenedCallback storageOpened;
   private final Consumer<String> onFatal;
 
+  /** The directory of the Raft group; null before {@link #initialize}. */
+  private volatile @Nullable Path directory;
+
   /** Confined to the updater thread, and to the starting thread before that. */
   private LeaseStoreState state = LeaseStoreState.EMPTY;
 
@@ -80,35 +79,37 @@ final class LeaseStateMachine extends BaseStateMachine {
   public void initialize(RaftServer server, RaftGroupId group, RaftStorage raftStorage)
       throws IOException {
     super.initialize(server, group, raftStorage);
+    directory = raftStorage.getStorageDir().getRoot().toPath();
     storage.init(raftStorage);
     loadSnapshot();
-    storageOpened.onOpened(readLastLogIndex(raftStorage));
+    StoredLog log = StoredLog.read(raftStorage, getLastAppliedTermIndex());
+    storageOpened.onOpened(log.lastIndex());
+    log.deleteObsoleteSegments();
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
   /**
-   * Returns the highest Raft index that is applied or stored. Reads the segment files directly,
-   * because Ratis opens the log later and may then vote immediately.
+   * Makes a received snapshot count in votes, and its new name durable. Ratis has already purged
+   * the log, and would compare candidates with the previous snapshot until {@link #reinitialize}
+   * runs. Thread-safe.
    */
-  private long readLastLogIndex(RaftStorage files) throws IOException {
-    var last = new LongAccumulator(Math::max, getLastAppliedTermIndex().getIndex());
-    SizeInBytes maxEntrySize = SizeInBytes.valueOf(RatisSettings.MAX_BATCH_BYTES);
-    for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(files)) {
-      // Ratis reports corruption in more detail when it reads the segment itself.
-      LogSegment.readSegmentFile(
-          segment.getPath().toFile(),
-          segment.getStartEnd(),
-          maxEntrySize,
-          CorruptionPolicy.WARN_AND_RETURN,
-          null,
-          e -> last.accumulate(e.getIndex()));
-    }
-    return last.get();
+  void registerReceivedSnapshot() throws IOException {
+    storage.loadLatestSnapshot();
+    RaftStorageDirectory.sync(Objects.requireNonNull(directory));
   }
 
+  /**
+   * Called just before a received snapshot replaces the previous snapshot and the log. Syncs the
+   * received file, which Ratis does not do.
+   */
   @Override
   public void pause() {
+    try {
+      RaftStorageDirectory.syncTree(Objects.requireNonNull(directory).resolve("tmp"));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot store the received snapshot", e);
+    }
     getLifeCycle().transition(LifeCycle.State.PAUSING);
     getLifeCycle().transition(LifeCycle.State.PAUSED);
   }

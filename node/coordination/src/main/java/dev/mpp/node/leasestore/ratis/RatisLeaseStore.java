@@ -590,8 +590,8 @@ public final class RatisLeaseStore implements LeaseStore {
   }
 
   /**
-   * {@inheritDoc} Returns within 3 s. Connections to unresponsive peers finish closing in the
-   * background.
+   * {@inheritDoc} Takes a snapshot first, so that the next start need not replay the log. Returns
+   * within 3 s. Connections to unresponsive peers finish closing in the background.
    */
   @Override
   public void close() {
@@ -602,7 +602,7 @@ public final class RatisLeaseStore implements LeaseStore {
     }
     Optional.ofNullable(monitorThread).ifPresent(Thread::interrupt);
     raft.stop();
-    Runnable closeAll = () -> closeQuietly(raft.rpc, raft.server, serverSocket);
+    Runnable closeAll = () -> closeQuietly(raft.server, raft.rpc, serverSocket);
     try {
       if (!Thread.ofPlatform()
           .daemon()

@@ -80,7 +80,8 @@ final class RatisSettings {
     RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, config.snapshotEvery());
     RaftServerConfigKeys.Snapshot.setCreationGap(properties, 1);
     RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 2);
-    RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
+    // Replaying the log after a planned restart took 15 to 30 s on a loaded host.
+    RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, true);
     Log.setPurgeUptoSnapshotIndex(properties, true);
     Log.setPurgeGap(properties, 1);
 

@@ -19,6 +19,7 @@ import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.RecordingRejectionListener;
 import dev.mpp.tls.TestCertificates;
 import dev.mpp.tls.TlsFiles;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,11 @@ import org.slf4j.LoggerFactory;
 public final class RatisCluster implements AutoCloseable {
   public static final ServiceName SERVICE = new ServiceName("mysql.eraser.com");
 
+  /** Sees every command that any member applies, on that member's updater thread. */
+  interface ApplyObserver {
+    void onApplied(RatisLeaseStore member, LeaseCommand command, LeaseStoreState after);
+  }
+
   /** One incarnation of a member. Records the replica's callbacks under this object's lock. */
   public static final class RunningMember implements LeaseStore.Listener {
     public final RatisLeaseStore leaseStore;
@@ -53,7 +60,14 @@ public final class RatisCluster implements AutoCloseable {
     private LeaseStoreState state = LeaseStoreState.EMPTY;
     private long lastApplyDelayNanos;
 
+    private final ApplyObserver observer;
+
     public RunningMember(LeaseStoreConfig config) {
+      this(config, (_, _, _) -> {});
+    }
+
+    private RunningMember(LeaseStoreConfig config, ApplyObserver observer) {
+      this.observer = observer;
       leaseStore = new RatisLeaseStore(config, this, this::recordFatalError);
     }
 
@@ -82,6 +96,7 @@ public final class RatisCluster implements AutoCloseable {
       if (restored.isEmpty()) {
         throw new AssertionError("applied before restored");
       }
+      observer.onApplied(leaseStore, command, after);
       lastApplyDelayNanos = applyDelayNanos;
       applied.add(command + " -> " + outcome);
       state = after;
@@ -121,6 +136,8 @@ public final class RatisCluster implements AutoCloseable {
   private final Map<SiteId, RunningMember> runningMembers = new TreeMap<>();
   private final AtomicLong sequence = new AtomicLong();
   private final long snapshotEvery;
+
+  volatile ApplyObserver applyObserver = (_, _, _) -> {};
 
   /** How long a renewal blocks claims by other sites. */
   public Duration leaseDuration = Duration.ZERO;
@@ -219,7 +236,9 @@ public final class RatisCluster implements AutoCloseable {
   }
 
   private RunningMember start(SiteId site, LeaseStoreConfig config) {
-    RunningMember member = new RunningMember(config);
+    RunningMember member =
+        new RunningMember(
+            config, (at, command, after) -> applyObserver.onApplied(at, command, after));
     member.leaseStore.start();
     runningMembers.put(site, member);
     return member;
@@ -235,6 +254,25 @@ public final class RatisCluster implements AutoCloseable {
     if (member != null) {
       member.leaseStore.close();
     }
+  }
+
+  /** Stops the member without a final snapshot, so that it replays its log as after a crash. */
+  void stopWithoutSnapshot(SiteId site) {
+    try {
+      Object division = member(site).leaseStore.runningMember().division;
+      Object state = field(division, "state").get(division);
+      Object updater = ((Supplier<?>) field(state, "stateMachineUpdater").get(state)).get();
+      field(updater, "triggerSnapshotWhenStopEnabled").set(updater, false);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("adapt this method to the new version of Ratis", e);
+    }
+    stop(site);
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
   }
 
   public RunningMember member(SiteId site) {
@@ -316,8 +354,12 @@ public final class RatisCluster implements AutoCloseable {
 
   /** Waits until all running replicas have the same applied index and state. */
   public void awaitConvergence() {
+    awaitConvergence(Duration.ofSeconds(10));
+  }
+
+  void awaitConvergence(Duration timeout) {
     Awaitility.await("equal replicas")
-        .atMost(Duration.ofSeconds(10))
+        .atMost(timeout)
         .until(
             () ->
                 allAgreeOn(r -> r.leaseStore.health().appliedIndex())

@@ -121,7 +121,7 @@ class RatisLeaseStoreIT {
           !s.equals(first), applyDelayNanos > 0, s + " had it for " + applyDelayNanos + " ns");
     }
     long closeStartNanos = System.nanoTime();
-    cluster.stop(first);
+    cluster.stopWithoutSnapshot(first);
     long closeEndNanos = System.nanoTime();
 
     SiteId other = cluster.runningSites().getFirst();
@@ -221,7 +221,7 @@ class RatisLeaseStoreIT {
     cluster.commitNoOp(leader);
     cluster.awaitConvergence(); // Ratis ignores the vote of a member whose log is empty
     List<SiteId> others = cluster.runningSites().stream().filter(s -> !s.equals(leader)).toList();
-    others.forEach(cluster::stop);
+    others.forEach(cluster::stopWithoutSnapshot);
     RatisLeaseStore isolated = cluster.member(leader).leaseStore;
     long[] lastProposalNanos = {System.nanoTime()};
     Awaitility.await("end of the leadership")

@@ -54,20 +54,31 @@ class RatisStorageIT {
     cluster.proposeTimeout = Duration.ofSeconds(30);
     List<String> expectedApplied = new ArrayList<>();
     for (int run = 1; run <= 2; run++) {
-      cluster.stop(SITE);
       RatisCluster.RunningMember replica = cluster.start(SITE, true);
       LeaseCommand noOp = new LeaseCommand.NoOp(cluster.origin(SITE));
       expectedApplied.add(
           noOp + " -> " + replica.leaseStore.propose(noOp).get(30, TimeUnit.SECONDS));
       assertEquals(expectedApplied, replica.applied());
+      cluster.stopWithoutSnapshot(SITE);
     }
+  }
+
+  @Test
+  void replaysNothingAfterPlannedStop() {
+    RatisCluster.RunningMember stopped = cluster.start(SITE, true);
+    cluster.claim(SITE);
+    cluster.stop(SITE);
+    RatisCluster.RunningMember restarted = cluster.start(SITE, false);
+    assertEquals(List.of(stopped.state()), restarted.restored());
+    cluster.commitNoOp(SITE);
+    assertFalse(restarted.applied().stream().anyMatch(command -> command.startsWith("Claim")));
   }
 
   @Test
   void onlyBootstrapRedoesInterruptedFormat() throws IOException {
     cluster.start(SITE, true);
     cluster.commitNoOp(SITE);
-    cluster.stop(SITE);
+    cluster.stopWithoutSnapshot(SITE);
     Files.delete(storage().resolve("member"));
     assertRefused(true, "contains a Raft log, but");
     delete("log_");
@@ -83,7 +94,7 @@ class RatisStorageIT {
   @Test
   void rejectsMissingLogEvenWithBootstrap() throws IOException {
     cluster.start(SITE, true);
-    cluster.stop(SITE);
+    cluster.stopWithoutSnapshot(SITE);
     Files.move(storage().resolve("raft"), directory.resolve("lost"));
     assertRefused(true, "is gone");
   }
@@ -91,7 +102,7 @@ class RatisStorageIT {
   @Test
   void rejectsStorageOfOtherDeployment() {
     cluster.start(SITE, true);
-    cluster.stop(SITE);
+    cluster.stopWithoutSnapshot(SITE);
     LeaseStoreConfig config = cluster.config(SITE, true);
     LeaseStoreConfig other =
         RatisCluster.config("other", SITE, config.members(), config.storageDirectory(), true);
@@ -107,7 +118,7 @@ class RatisStorageIT {
     for (int i = 0; i < 5; i++) {
       cluster.commitNoOp(SITE);
     }
-    cluster.stop(SITE);
+    cluster.stopWithoutSnapshot(SITE);
     Path log = files("log_").getFirst();
     byte[] bytes = Files.readAllBytes(log);
     bytes[bytes.length / 2] ^= 0x40;
@@ -131,7 +142,7 @@ class RatisStorageIT {
         .atMost(TIMEOUT)
         .until(
             () -> assertDoesNotThrow(() -> Files.readString(appliedIndexFile)).matches("[5-9]\n"));
-    cluster.stop(SITE);
+    cluster.stopWithoutSnapshot(SITE);
     Path log = files("log_").getFirst();
     Files.write(log, Arrays.copyOf(Files.readAllBytes(log), Math.max(0, remainingBytes)));
     if (remainingBytes < 0) {

@@ -1,0 +1,88 @@
+package dev.mpp.node.leasestore.ratis;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.io.CorruptedFileException;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.SizeInBytes;
+
+/**
+ * The result of checking the log's segment files against the latest snapshot at startup. The files
+ * are read directly, because Ratis opens the log later and may then vote immediately.
+ *
+ * @param lastIndex the highest index in the log or the snapshot; -1 if both are empty
+ * @param obsoleteSegments the segments that end before the snapshot's last entry, oldest first
+ */
+record StoredLog(long lastIndex, List<Path> obsoleteSegments) {
+
+  /**
+   * Reads all segments without changing them.
+   *
+   * @param snapshot the snapshot's last entry; its index is -1 if there is no snapshot
+   * @throws CorruptedFileException if the log is unreadable or does not continue the snapshot
+   */
+  static StoredLog read(RaftStorage storage, TermIndex snapshot) throws IOException {
+    long lastIndex = snapshot.getIndex();
+    List<Path> obsolete = new ArrayList<>();
+    for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
+      List<TermIndex> entries = readEntries(segment);
+      for (TermIndex entry : entries) {
+        if (entry.getIndex() > lastIndex + 1) {
+          throw damaged(
+              segment,
+              "entries %d to %d are missing".formatted(lastIndex + 1, entry.getIndex() - 1));
+        }
+        if (entry.getIndex() == snapshot.getIndex() && entry.getTerm() != snapshot.getTerm()) {
+          throw damaged(
+              segment,
+              "entry %d has term %d in the log and term %d in the snapshot"
+                  .formatted(entry.getIndex(), entry.getTerm(), snapshot.getTerm()));
+        }
+        lastIndex = Math.max(lastIndex, entry.getIndex());
+      }
+      if (!entries.isEmpty() && entries.getLast().getIndex() < snapshot.getIndex()) {
+        obsolete.add(segment.getPath());
+      }
+    }
+    return new StoredLog(lastIndex, List.copyOf(obsolete));
+  }
+
+  /**
+   * Completes an interrupted purge. Ratis would keep an obsolete open segment, vote according to
+   * its last entry and fail every append.
+   */
+  void deleteObsoleteSegments() throws IOException {
+    for (Path segment : obsoleteSegments) {
+      Files.delete(segment);
+    }
+  }
+
+  private static List<TermIndex> readEntries(LogSegmentPath segment) throws IOException {
+    List<TermIndex> entries = new ArrayList<>();
+    try {
+      LogSegment.readSegmentFile(
+          segment.getPath().toFile(),
+          segment.getStartEnd(),
+          SizeInBytes.valueOf(RatisSettings.MAX_BATCH_BYTES),
+          CorruptionPolicy.EXCEPTION,
+          null,
+          entry -> entries.add(TermIndex.valueOf(entry)));
+    } catch (IOException e) {
+      IOException failure = damaged(segment, "the segment is unreadable");
+      failure.initCause(e);
+      throw failure;
+    }
+    return entries;
+  }
+
+  private static IOException damaged(LogSegmentPath segment, String reason) {
+    return new CorruptedFileException(segment.getPath().toFile(), reason);
+  }
+}

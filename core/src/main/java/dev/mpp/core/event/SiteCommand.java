@@ -76,6 +76,8 @@ public sealed interface SiteCommand {
    *
    * @param firstActive whether this lease store never had an ACTIVE server; an epoch that an
    *     earlier store left on the server is then ignored
+   * @param requiresSemiSync whether the command must fail unless the server waits for semi-sync
+   *     ACKs. A restart since the last poll would have disabled semi-sync
    */
   record MakeWritable(
       ServiceName service,
@@ -83,6 +85,7 @@ public sealed interface SiteCommand {
       long commandId,
       long epoch,
       boolean firstActive,
+      boolean requiresSemiSync,
       long budgetNanos)
       implements SiteCommand {}
 

@@ -154,7 +154,8 @@ final class ServiceComponents {
         new SemiSyncReplicaSelector(
             topology, lease, commandIds, siteMaintenance, ownership, directory, gtidTracker);
     strictMode =
-        new StrictSemiSync(topology, lease, commandIds, ownership, journal, localPool, gtidTracker);
+        new StrictSemiSync(
+            topology, lease, commandIds, ownership, journal, localPool, directory, gtidTracker);
     inSyncController =
         new InSyncSetController(
             topology,

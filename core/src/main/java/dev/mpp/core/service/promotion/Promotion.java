@@ -180,6 +180,12 @@ public final class Promotion {
   final long startedAtNanos;
   private Stage stage;
   private Optional<GtidSet> requiredPosition = Optional.empty();
+
+  /**
+   * What the in-sync replica had received at the start. A restart may discard its relay log (R15).
+   */
+  private Optional<GtidSet> relayLogPosition = Optional.empty();
+
   private final Set<Long> remoteFenceIds = new HashSet<>();
   private long prepareId;
   private boolean prepared;
@@ -319,6 +325,15 @@ public final class Promotion {
    */
   void start(Optional<GtidSet> acknowledgedPosition, StepContext step) {
     requiredPosition = handoverPosition.or(() -> acknowledgedPosition);
+    if (inSync && !wasLastWriter) {
+      relayLogPosition =
+          server
+              .facts()
+              .flatMap(facts -> facts.replication())
+              .filter(status -> status.ioThreadStarted() || status.applierRunning())
+              .map(status -> status.received())
+              .filter(received -> !received.isEmpty());
+    }
     LeaseEntry entry = lease.entry();
     boolean released = lease.wasClaimedAfterRelease();
     if (handoverPosition.isPresent()) {
@@ -381,6 +396,11 @@ public final class Promotion {
       if (required != null && executed.filter(position -> position.contains(required)).isEmpty()) {
         String missing = executed.map(required::formatMissingFrom).orElse(required.toString());
         fail("it is missing transactions from the former ACTIVE server: " + missing);
+      } else if (relayLogPosition.isPresent()
+          && executed
+              .filter(position -> !position.hasReached(relayLogPosition.get()))
+              .isPresent()) {
+        fail("its relay log was discarded before it had applied " + relayLogPosition.get());
       }
     } else if (handoverPosition.isEmpty() && !result.applierWork().isEmpty()) {
       applierWork = result.applierWork();
@@ -581,7 +601,7 @@ public final class Promotion {
     boolean firstActive = lease.entry().lastActiveSite().isEmpty();
     step.emit(
         new SiteCommand.MakeWritable(
-            service, address(), commandId, epoch, firstActive, writableBudgetNanos));
+            service, address(), commandId, epoch, firstActive, hasPartner(), writableBudgetNanos));
   }
 
   /** Requests that the server being promoted start or stop waiting for semi-sync ACKs. */

@@ -8,12 +8,15 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -44,6 +47,7 @@ public final class StrictSemiSync {
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
+  private final ServerDirectory directory;
   private final GtidTracker gtidTracker;
 
   /** The ACTIVE server that is read-only or just being made writable; null if there is none. */
@@ -59,6 +63,15 @@ public final class StrictSemiSync {
   private boolean asyncAllowed;
   private long graceUntilNanos = LeaseClock.NEVER;
 
+  /** Since when nothing has shown that a configured replica receives the commits. */
+  private long unverifiedSinceNanos = LeaseClock.NEVER;
+
+  /** The last observed progress of the configured replica that sends ACKs. */
+  private long replicaProgress;
+
+  /** Whether the semi-sync connection may have been replaced since that replica last advanced. */
+  private boolean connectionChanged;
+
   public StrictSemiSync(
       ServiceTopology topology,
       LeaseClock lease,
@@ -66,7 +79,9 @@ public final class StrictSemiSync {
       ServiceOwnership ownership,
       ServiceJournal journal,
       LocalPoolState localPool,
+      ServerDirectory directory,
       GtidTracker gtidTracker) {
+    this.directory = directory;
     this.topology = topology;
     this.lease = lease;
     this.commandIds = commandIds;
@@ -148,6 +163,7 @@ public final class StrictSemiSync {
           "mpp allow-async has ended: "
               + (inSync ? "a replica is in sync" : "the site lost the role"));
     }
+    fenceIfOnlyUnknownReplicaAcks(inSync, step);
     firstPromotion &= !ownership.isHeldByOtherSite();
     LocalServerState server = suspended;
     if (server == null
@@ -164,6 +180,75 @@ public final class StrictSemiSync {
     } else if ((inSync || !isEnforced()) && canResume(server, step.nowNanos())) {
       resume(server, step);
     }
+  }
+
+  /**
+   * An unknown replica's ACKs keep commits from stalling, but MPP can never promote that replica.
+   * The delay allows for a stale connection, which the server counts like an unknown replica.
+   */
+  private void fenceIfOnlyUnknownReplicaAcks(boolean inSync, StepContext step) {
+    long nowNanos = step.nowNanos();
+    LocalServerState active = requiresSemiSync(nowNanos) ? localPool.activeServer() : null;
+    if (active == null || active.facts().isEmpty()) {
+      unverifiedSinceNanos = LeaseClock.NEVER;
+      connectionChanged = false;
+      return;
+    }
+    boolean receiving = trackReplicaProgress(active, step);
+    connectionChanged =
+        active.requireFacts().semiSync().clients() != 1 || (connectionChanged && !receiving);
+    // The in-sync replica needs no further evidence, so writes continue while its node is down.
+    if (receiving || (inSync && !connectionChanged && !isOnlyReplicaDown(active, step))) {
+      unverifiedSinceNanos = LeaseClock.NEVER;
+      return;
+    }
+    unverifiedSinceNanos = LeaseClock.trackTrueSince(true, unverifiedSinceNanos, nowNanos);
+    if (nowNanos - unverifiedSinceNanos >= LocalServerState.STALE_SESSION_NANOS) {
+      requestFence(
+          active.address,
+          "no configured replica is seen to receive the commits; an unknown replica may be sending the semi-sync ACKs",
+          step);
+    }
+  }
+
+  /**
+   * The count of connections stays at one if an unknown replica takes the place of that replica.
+   */
+  private boolean isOnlyReplicaDown(LocalServerState active, StepContext step) {
+    return !topology.hasMoreThanTwoServers()
+        && directory
+            .findObservation(
+                other ->
+                    !other.address().equals(active.address)
+                        && other.pollFailure().filter(PollFailure::indicatesServerDown).isPresent(),
+                step)
+            .isPresent();
+  }
+
+  /**
+   * Records the progress of the configured replica that sends ACKs. A connection alone proves
+   * nothing, because a replica whose disk hangs also reports one.
+   *
+   * @return whether that replica is up to date or has advanced since the last call
+   */
+  private boolean trackReplicaProgress(LocalServerState active, StepContext step) {
+    ServerObservation replica =
+        directory
+            .findObservation(
+                other ->
+                    other.isReachable()
+                        && other.requireFacts().isConnectedToSource()
+                        && other.requireFacts().semiSync().acknowledging()
+                        && topology.isDirectSourceOf(active.address, other),
+                step)
+            .orElse(null);
+    if (replica == null) {
+      return false;
+    }
+    long previous = replicaProgress;
+    replicaProgress = replica.requireFacts().progress();
+    return replicaProgress > previous
+        || replicaProgress >= active.requireFacts().executed().progress();
   }
 
   /**
@@ -196,6 +281,7 @@ public final class StrictSemiSync {
             resumeCommandId,
             lease.entry().epoch(),
             firstPromotion,
+            isEnforced(),
             RESUME_BUDGET_NANOS));
   }
 

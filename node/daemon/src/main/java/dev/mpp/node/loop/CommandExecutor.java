@@ -112,7 +112,11 @@ public final class CommandExecutor implements AutoCloseable {
       case SiteCommand.MakeWritable request -> {
         var makeWritable =
             new ServerCommand.MakeWritable(
-                request.service().name(), request.epoch(), self.name(), request.firstActive());
+                request.service().name(),
+                request.epoch(),
+                self.name(),
+                request.firstActive(),
+                request.requiresSemiSync());
         executeAndPost(
             sequenceCommand(request.server(), makeWritable, request.budgetNanos()),
             result -> toWritableEvent(request, result));

@@ -35,9 +35,16 @@ public sealed interface ServerCommand {
    *
    * @param firstPromotion whether this is the first ACTIVE server under this lease store, in which
    *     case an epoch that an earlier lease store left in the data is ignored
+   * @param requiresSemiSync whether to refuse unless commits on the server wait for semi-sync ACKs
    */
-  record MakeWritable(String service, long epoch, String site, boolean firstPromotion)
-      implements ServerCommand {}
+  record MakeWritable(
+      String service, long epoch, String site, boolean firstPromotion, boolean requiresSemiSync)
+      implements ServerCommand {
+    /** Creates a promotion that does not depend on semi-sync. */
+    public MakeWritable(String service, long epoch, String site, boolean firstPromotion) {
+      this(service, epoch, site, firstPromotion, false);
+    }
+  }
 
   /**
    * Starts managing a writable server without interrupting writes: commits the canary row with the

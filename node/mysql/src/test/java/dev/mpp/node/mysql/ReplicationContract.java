@@ -488,6 +488,18 @@ abstract class ReplicationContract extends RealServerPairTestBase {
   }
 
   @Test
+  void refusesPromotionThatRequiresSemiSyncWhileItIsOff() throws Exception {
+    var promotion = new ServerCommand.MakeWritable("orders", 1, "site1", false, true);
+    secondManaged.startReplication();
+    firstManaged.holdDeadManLock();
+    firstManaged.assertFails(promotion, "semi-sync is off");
+    assertTrue(first.isReadOnly());
+    firstManaged.setSemiSyncSource(true);
+    firstManaged.holdDeadManLock();
+    firstManaged.assertSucceeds(promotion);
+  }
+
+  @Test
   @Tag("safety-deadline")
   void semiSyncSourceNeverAcknowledgesUnreplicatedCommit() throws Exception {
     secondManaged.startReplication();

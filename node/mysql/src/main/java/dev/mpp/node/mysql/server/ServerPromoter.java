@@ -585,6 +585,12 @@ final class ServerPromoter {
     if (context.runningFences.get() > 0 || fence.isPending()) {
       return Map.of("verdict", "a fence of this server is still in progress");
     }
+    // A restart resets semi-sync. A restart after this check also ends this session.
+    if (command.requiresSemiSync() && !SemiSyncVariables.isSourceEnabled(connection)) {
+      return Map.of(
+          "verdict",
+          "semi-sync is off: the server was restarted or reconfigured since the last poll");
+    }
     Map<String, String> state =
         Rows.queryRow(
             connection, "SELECT SYSDATE(6) AS now, @@global.event_scheduler AS scheduler");

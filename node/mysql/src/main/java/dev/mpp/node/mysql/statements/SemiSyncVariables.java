@@ -45,6 +45,13 @@ public record SemiSyncVariables(String sourcePrefix, String replicaPrefix) {
     return of(Rows.queryRows(connection, ENABLED_VARIABLES_QUERY), new TreeMap<>());
   }
 
+  /** Returns whether semi-sync is enabled on the source side; false if its plugin is not loaded. */
+  public static boolean isSourceEnabled(Connection connection) throws SQLException {
+    Map<String, String> values = new TreeMap<>();
+    var _ = of(Rows.queryRows(connection, ENABLED_VARIABLES_QUERY), values);
+    return Rows.isOn(values, "source_enabled");
+  }
+
   /**
    * Derives the prefixes from the result of {@link #ENABLED_VARIABLES_QUERY}.
    *

@@ -2,13 +2,19 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.DecisionListener;
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -26,25 +32,21 @@ public final class LeaseSimulation {
   private static final long MINUTE_NANOS = 60_000 * MS;
   private static final long STARTUP_NANOS = 10_000 * MS;
 
-  /**
-   * The time allowed for recovery after the last fault. It covers the end of the fault, a hold-down
-   * and a lease expiry.
-   */
+  /** The time allowed for recovery after the last fault and a hold-down. */
   private static final long RECOVERY_TIMEOUT_NANOS = 90_000 * MS;
 
   private static final long STABILITY_WINDOW_NANOS = 20_000 * MS;
 
-  /** XORed with the seed to derive a second, independent random sequence. */
-  private static final long REPLICATION_SEED_MASK = 0x5EED_0000_0000L;
-
   private final SimWorld world;
+  private final Scenario scenario;
   private final SimRandom random;
   private final SimFaults faults;
   private final SimOperator operator;
 
   private LeaseSimulation(SimWorld world) {
     this.world = world;
-    this.random = world.random;
+    this.scenario = world.scenario;
+    this.random = world.randomStream("schedule");
     this.faults = world.faults;
     this.operator = new SimOperator(world);
   }
@@ -54,40 +56,52 @@ public final class LeaseSimulation {
    *
    * @param sites 3 or 5 for Raft voters, 2 for pair mode, or 1 for a single site
    * @param minutes the simulated duration of fault injection
-   * @param localReplicas whether sites have several servers even under {@code rpo: zero}
-   * @param routers whether routers take part in switchovers, which are then frequent
-   * @param selective whether the nodes evaluate only the services that an event affects (ADR 55)
-   * @param fastCrashDetection the value of {@code poll.fast-crash-detection}
+   * @param required the features that every seed has
+   * @param forbidden the features that no seed has
+   * @param script replaces the random faults, the recovery and the finales
    */
   public record Plan(
       int sites,
       int minutes,
       BugSelection bugs,
-      boolean localReplicas,
-      boolean routers,
-      boolean selective,
-      boolean fastCrashDetection) {
-    public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas, boolean routers) {
-      this(sites, minutes, bugs, localReplicas, routers, false, true);
+      Set<Feature> required,
+      Set<Feature> forbidden,
+      Optional<Consumer<BugScript>> script) {
+    /** Returns a plan without a bug, in which each seed draws further features. */
+    public static Plan of(int sites, int minutes, Feature... required) {
+      return new Plan(
+          sites, minutes, BugSelection.NONE, Set.of(required), Set.of(), Optional.empty());
     }
 
-    public Plan(int sites, int minutes, BugSelection bugs, boolean localReplicas) {
-      this(sites, minutes, bugs, localReplicas, false);
+    /**
+     * Returns this plan with the bug and the features that the bug needs. Seeds then draw at most
+     * noise, so that all other settings keep their shipped defaults.
+     */
+    public Plan withBug(InjectedBug bug) {
+      Set<Feature> needed = new HashSet<>(required);
+      needed.addAll(bug.neededFeatures());
+      Set<Feature> unneeded = EnumSet.allOf(Feature.class);
+      unneeded.removeAll(Scenario.withPrerequisites(sites, needed));
+      unneeded.removeIf(
+          feature -> feature.kind() == Feature.Kind.NOISE && BugScript.find(bug).isEmpty());
+      unneeded.addAll(forbidden);
+      return new Plan(sites, minutes, new BugSelection(bug), needed, unneeded, BugScript.find(bug));
     }
 
-    public Plan(int sites, int minutes, BugSelection bugs) {
-      this(sites, minutes, bugs, false);
+    /** Returns a plan that draws the same scenarios but injects no bug. */
+    public Plan withoutBug() {
+      return new Plan(sites, minutes, BugSelection.NONE, required, forbidden, script);
     }
 
-    /** Returns this plan with {@code poll.fast-crash-detection} off. */
-    public Plan withoutFastCrashDetection() {
-      return new Plan(sites, minutes, bugs, localReplicas, routers, selective, false);
+    Scenario drawScenario(long seed) {
+      return Scenario.draw(seed, sites, required, forbidden);
     }
   }
 
   /**
    * The outcome of one seed.
    *
+   * @param exercised the features that took effect
    * @param violations the safety violations; empty if there were none
    * @param recoveryFailures the services that were not writable at exactly one site at the end
    * @param acknowledgements how often writes were acknowledged to clients
@@ -98,6 +112,7 @@ public final class LeaseSimulation {
    */
   public record Result(
       long seed,
+      Set<Feature> exercised,
       List<String> violations,
       List<String> recoveryFailures,
       long acknowledgements,
@@ -141,149 +156,29 @@ public final class LeaseSimulation {
    */
   static Result run(
       Plan plan, long seed, boolean tracing, boolean skipIdleSteps, DecisionListener listener) {
-    if (plan.sites() == 1 && !plan.localReplicas()) {
-      return SingleSiteSimulation.run(plan, seed, tracing, listener);
+    Scenario scenario = plan.drawScenario(seed);
+    if (scenario.has(Feature.SERVER_PARTITIONS)) {
+      return SingleSiteSimulation.run(plan, scenario, tracing, listener);
     }
-    SimRandom random = new SimRandom(seed);
     List<String> trace = new ArrayList<>();
-    SimRandom replicationRandom = new SimRandom(seed ^ REPLICATION_SEED_MASK);
-    InjectedBug bug = plan.bugs().bug();
-    boolean localReplicas = plan.localReplicas() || (bug != null && bug.needsLocalReplicas());
-    SimDeployment deployment =
-        SimDeployment.of(plan.sites(), localReplicas, random, replicationRandom, plan.bugs());
-    boolean independentPath =
-        bug == null ? seed % 8 != 0 && seed % 8 != 2 : bug != InjectedBug.PAIR_TRUSTS_LINK;
     SimWorld world =
         new SimWorld(
-            deployment,
-            random,
+            SimDeployment.of(scenario, plan.bugs()),
+            scenario,
             plan.bugs(),
             tracing ? trace : null,
             skipIdleSteps,
-            listener,
-            independentPath,
-            plan.selective(),
-            plan.fastCrashDetection());
-    if (plan.routers()) {
-      world.routers = new SimRouters(world, new SimOperator(world));
-    }
-    return new LeaseSimulation(world)
-        .runPhases(seed, plan.minutes(), localReplicas, replicationRandom, trace);
-  }
-
-  /**
-   * Runs startup, fault bursts, recovery and the additional scenarios that the seed selects.
-   *
-   * @param replicationRandom a separate generator, so that draws from it do not shift the world's
-   *     random sequence
-   */
-  private Result runPhases(
-      long seed,
-      int minutes,
-      boolean localReplicas,
-      SimRandom replicationRandom,
-      List<String> trace) {
-    SimDeployment deployment = world.deployment;
-    InjectedBug bug = world.bugs.bug();
-    world.log("seed " + seed + ": " + deployment);
-    world.relaxesRpo =
-        seed % 16 == 6
-            && localReplicas
-            && deployment.rpoZero()
-            && !deployment.isPair()
-            && bug == null;
-    world.manualStatements = seed % 16 == 0 && bug == null;
-    SimOnboarding.setUpIfSelected(world, seed);
-    boolean strict = seed % 16 == 8 && deployment.rpoZero() && bug == null;
-    if (strict) {
-      world.configureStrict(true);
-    }
+            listener);
     long startNanos = world.time.now();
-    world.advance(STARTUP_NANOS);
-    boolean reloads =
-        seed % 4 == 2 && deployment.serversPerPool() > 1 && world.pair == null && bug == null;
-    boolean largeTransactions = seed % 16 == 7 && bug == null;
-    boolean failingPromotions = seed % 16 == 3 && bug == null;
-    if (largeTransactions
-        || failingPromotions
-        || (seed % 4 == 1 && (bug == null || bug.needsServerFaults()))) {
-      world.serverFaults =
-          new SimServerFaults(world, replicationRandom, largeTransactions, failingPromotions);
-    }
-    SimPairLeaseStore pair = world.pair;
-    if (pair != null && !deployment.rpoZero() && replicationRandom.oneIn(4)) {
-      new SimPairFaults(world, faults, pair).runSitesAloneInTurn();
-      world.advance(SimPairFaults.ALONE_IN_TURN_NANOS);
-    }
-    long lastFaultNanos = injectFaultBursts(minutes * MINUTE_NANOS, reloads);
-    if (strict) {
-      // This scenario has no operator who rejoins errant replicas.
-      world.configureStrict(false);
-    }
+    LeaseSimulation simulation = new LeaseSimulation(world);
+    simulation.startDeployment();
     List<String> recoveryFailures =
-        hasNoViolations() ? healAndVerifyRecovery(lastFaultNanos) : List.of();
-    if (recoveryFailures.isEmpty() && hasNoViolations() && seed % 8 == 4) {
-      recoveryFailures = new SimDurabilityFaults(world).injectIfHealthy(world.services.getFirst());
-    }
-    if (recoveryFailures.isEmpty()
-        && hasNoViolations()
-        && deployment.rpoZero()
-        && deployment.memberCount() > 2) {
-      if (seed % 8 == 3) {
-        recoveryFailures = verifyForcedTakeoverAfterSiteLoss();
-      } else if (world.serverFaults != null) {
-        verifyInSyncSiteTakesOver(world.serverFaults);
-      }
-    } else if (recoveryFailures.isEmpty()
-        && hasNoViolations()
-        && deployment.rpoZero()
-        && deployment.isPair()) {
-      SimServerFaults serverFaults = world.serverFaults;
-      if (serverFaults != null) {
-        serverFaults
-            .findManagedActive(world.services.getFirst())
-            .ifPresent(serverFaults::attachUnknownReplicaDuringPartition);
-      }
-    }
-    boolean network = bug == null ? seed % 2 == 0 : bug.needsNetworkScenario();
-    if (network
-        && deployment.dataSites() > 1
-        && recoveryFailures.isEmpty()
-        && hasNoViolations()
-        && !world.isAnySiteKeptDown()) {
-      recoveryFailures = runNetworkFaults();
-    }
-    if (world.leaseStore instanceof SimRaftLeaseStore leaseStore
-        && deployment.witnessesObserve()
-        && deployment.memberCount() > 2) {
-      for (int i = 0;
-          i < 4 && recoveryFailures.isEmpty() && hasNoViolations() && world.serverFaults == null;
-          i++) {
-        recoveryFailures = verifyRecoveryFromPermanentFault(leaseStore, i == 0);
-      }
-    }
-    if (recoveryFailures.isEmpty()
-        && hasNoViolations()
-        && seed % 32 == 15
-        && deployment.rpoZero()) {
-      world
-          .services
-          .getFirst()
-          .writer()
-          .ifPresent(new SimDurabilityFaults(world)::restartActiveBeforeReplicas);
-    }
-    if (recoveryFailures.isEmpty()
-        && hasNoViolations()
-        && seed % 32 == 31
-        && deployment.memberCount() > 2) {
-      world
-          .services
-          .getFirst()
-          .writer()
-          .ifPresent(active -> suspendAndIsolate(world.sites[active.site]));
-    }
+        plan.script()
+            .map(simulation::runScript)
+            .orElseGet(() -> simulation.runPhases(plan.minutes()));
     return new Result(
         seed,
+        Set.copyOf(world.exercised),
         List.copyOf(world.checker.violations()),
         recoveryFailures,
         world.checker.acknowledgements(),
@@ -293,18 +188,97 @@ public final class LeaseSimulation {
         trace);
   }
 
-  /** Fails uplinks and private links, either in one scenario or at random among other faults. */
-  private List<String> runNetworkFaults() {
-    world.uplinks.enableDetailedModel();
-    if (random.oneIn(3)) {
-      world.faultsEnded = false;
-      faults.addSiteNetworkFaults();
-      long lastFaultNanos = injectFaultBursts(MINUTE_NANOS, false);
-      return hasNoViolations() ? healAndVerifyRecovery(lastFaultNanos) : List.of();
+  /** Runs the script and watches its consequences. Returns a failure if it could not start. */
+  private List<String> runScript(Consumer<BugScript> script) {
+    world.advance(STABILITY_WINDOW_NANOS);
+    SimServer active = world.services.getFirst().writer().orElse(null);
+    if (active == null) {
+      return findUnavailableServices();
     }
-    new SimNetworkScenarios(world, operator).run().forEach(world.checker::recordClientViolation);
-    world.advance(2 * STABILITY_WINDOW_NANOS);
+    script.accept(new BugScript(world, active));
+    world.advance(RECOVERY_TIMEOUT_NANOS);
     return List.of();
+  }
+
+  /** Runs fault bursts, recovery and the finales, and returns the recovery failures. */
+  private List<String> runPhases(int minutes) {
+    long lastFaultNanos = injectFaultBursts(minutes * MINUTE_NANOS);
+    // No simulated operator rejoins errant replicas, without which strict mode may never recover.
+    configureStrictIfSelected(false);
+    List<String> recoveryFailures =
+        hasNoViolations() ? healAndVerifyRecovery(lastFaultNanos) : List.of();
+    configureStrictIfSelected(true);
+    for (Feature feature : scenario.features()) {
+      if (feature.kind() == Feature.Kind.FINALE
+          && recoveryFailures.isEmpty()
+          && hasNoViolations()) {
+        recoveryFailures = runFinale(feature);
+      }
+    }
+    return recoveryFailures;
+  }
+
+  private void startDeployment() {
+    world.log(scenario + ": " + world.deployment);
+    if (scenario.has(Feature.ROUTERS)) {
+      world.routers = new SimRouters(world, operator);
+    }
+    if (scenario.has(Feature.ONBOARDING)) {
+      new SimOnboarding(world).setUp();
+    }
+    if (scenario.has(Feature.UPLINK_FAULTS)) {
+      world.uplinks.enableDetailedModel();
+      faults.addSiteNetworkFaults();
+    }
+    configureStrictIfSelected(true);
+    world.advance(STARTUP_NANOS);
+    SimServerFaults serverFaults = new SimServerFaults(world);
+    world.serverFaults = serverFaults.isEnabled() ? serverFaults : null;
+    if (world.pair != null && scenario.has(Feature.ALONE_IN_TURN)) {
+      new SimPairFaults(world, faults, world.pair).runSitesAloneInTurn();
+    }
+  }
+
+  private void configureStrictIfSelected(boolean on) {
+    if (scenario.has(Feature.STRICT_MODE)) {
+      world.configureStrict(on);
+    }
+  }
+
+  /** Runs a finale if the deployment meets its preconditions, and returns the recovery failures. */
+  private List<String> runFinale(Feature finale) {
+    SimService service = random.pick(world.services);
+    SimDurabilityFaults durability = new SimDurabilityFaults(world);
+    List<String> failures = new ArrayList<>();
+    switch (finale) {
+      case FIREWALL -> durability.findHealthyActive(service).ifPresent(durability::rejectMpp);
+      case ALL_SERVERS_CRASH ->
+          durability
+              .findHealthyActive(service)
+              .ifPresent(_ -> failures.addAll(durability.crashAllServers(service)));
+      case NETWORK_SCENARIO -> {
+        world.uplinks.enableDetailedModel();
+        new SimNetworkScenarios(world, operator)
+            .run()
+            .forEach(world.checker::recordClientViolation);
+        world.advance(2 * STABILITY_WINDOW_NANOS);
+      }
+      case FORCED_TAKEOVER -> failures.addAll(verifyForcedTakeoverAfterSiteLoss());
+      case SITE_LOSS -> service.writer().ifPresent(this::loseActiveSite);
+      case PERMANENT_FAULTS -> {
+        world.exercised.add(finale);
+        for (int i = 0; i < 4 && failures.isEmpty() && hasNoViolations(); i++) {
+          failures.addAll(
+              verifyRecoveryFromPermanentFault((SimRaftLeaseStore) world.leaseStore, i == 0));
+        }
+      }
+      case ACTIVE_RESTARTS_FIRST ->
+          service.writer().ifPresent(durability::restartActiveBeforeReplicas);
+      case SUSPENDED_NODE ->
+          service.writer().ifPresent(active -> suspendAndIsolate(world.sites[active.site]));
+      default -> throw new IllegalArgumentException(finale + " is not a finale");
+    }
+    return failures;
   }
 
   /**
@@ -312,6 +286,7 @@ public final class LeaseSimulation {
    */
   private void suspendAndIsolate(SimSite site) {
     world.log("FAULT suspend and isolate " + site.id);
+    world.exercised.add(Feature.SUSPENDED_NODE);
     site.freeze();
     faults.changeLinks(() -> world.net.isolate(site.index, true));
     world.advance(2 * STABILITY_WINDOW_NANOS);
@@ -327,10 +302,9 @@ public final class LeaseSimulation {
   /**
    * Alternates between bursts of faults a few seconds apart and quiet periods.
    *
-   * @param reloads whether servers are also added to and removed from pools
    * @return the simulated time of the last fault, in nanoseconds
    */
-  private long injectFaultBursts(long durationNanos, boolean reloads) {
+  private long injectFaultBursts(long durationNanos) {
     SimServerFaults serverFaults = world.serverFaults;
     long lastFaultNanos = world.time.now();
     long endNanos = lastFaultNanos + durationNanos;
@@ -342,19 +316,23 @@ public final class LeaseSimulation {
           world.routers.requestSwitchover(random.pick(world.services));
           world.advance(random.nanosBetweenMillis(0, 4_000));
         }
+        if (serverFaults != null && random.oneIn(2)) {
+          // Most server faults need a working service, which the next fault may interrupt.
+          serverFaults.injectRandomFaults();
+          world.advance(random.nanosBetweenMillis(0, 4_000));
+        }
         faults.injectRandomFault();
         if (random.oneIn(3)) {
           operator.issueRandomCommand();
         }
-        if (world.relaxesRpo) {
+        if (scenario.has(Feature.RPO_CHANGES)) {
           world.time.after(random.nanosBetweenMillis(0, 9_000), operator::relaxRpoTemporarily);
-        } else if (reloads && random.oneIn(3)) {
+        }
+        if (scenario.has(Feature.POOL_RELOADS) && random.oneIn(3)) {
           operator.reloadRandomPool();
         }
-        if (serverFaults != null && random.oneIn(3)) {
-          serverFaults.injectRandomFault();
-        }
-        if (world.manualStatements) {
+
+        if (scenario.has(Feature.MANUAL_STATEMENTS)) {
           world.time.after(random.nanosBetweenMillis(0, 9_000), faults::runManualStatement);
         }
         lastFaultNanos = world.time.now();
@@ -392,13 +370,13 @@ public final class LeaseSimulation {
       world.time.after(i * 10_000 * MS, () -> world.services.forEach(serverFaults::repair));
     }
     world.advance(13_000 * MS);
-    long endNanos = world.time.now() + RECOVERY_TIMEOUT_NANOS;
-    long operatorInterventionNanos = world.time.now() + RECOVERY_TIMEOUT_NANOS / 2;
+    long endNanos = world.time.now() + world.deployment.holdDownNanos() + RECOVERY_TIMEOUT_NANOS;
+    long operatorInterventionNanos = endNanos - RECOVERY_TIMEOUT_NANOS / 2;
     while (world.time.now() < endNanos
         && hasNoViolations()
         && !findUnavailableServices().isEmpty()) {
       if (world.time.now() >= operatorInterventionNanos) {
-        if (world.manualStatements
+        if (scenario.has(Feature.MANUAL_STATEMENTS)
             && world.time.now() < operatorInterventionNanos + 5_000 * MS
             && servicesWithoutWriter().stream()
                 .anyMatch(s -> world.leaseStore.latestLease(s.name).serving())) {
@@ -432,7 +410,11 @@ public final class LeaseSimulation {
       if (serverFaults != null) {
         world.services.forEach(serverFaults::repair);
       }
-      world.advance(10_000 * MS);
+      // A replica that had failed rejoins after its hold-down.
+      long deadlineNanos = world.time.now() + world.deployment.holdDownNanos() + 10_000 * MS;
+      while (world.time.now() < deadlineNanos && !findIncompleteInSyncSets().isEmpty()) {
+        world.advance(5_000 * MS);
+      }
       findings = findIncompleteInSyncSets();
     }
     if (findings.isEmpty() && world.deployment.memberCount() > 2) {
@@ -544,6 +526,7 @@ public final class LeaseSimulation {
       return List.of();
     }
     world.log("BURNT DOWN " + lost.id);
+    world.exercised.add(Feature.FORCED_TAKEOVER);
     lost.keptDown = true;
     lost.kill(true);
     for (SimServer server : world.servers()) {
@@ -578,13 +561,21 @@ public final class LeaseSimulation {
    * Checks that an in-sync site that reported itself ready takes over automatically when the ACTIVE
    * site is permanently lost.
    */
-  private void verifyInSyncSiteTakesOver(SimServerFaults serverFaults) {
-    SimService service = random.pick(world.services);
-    SimServer active = service.writer().orElse(null);
-    if (active == null) {
+  private void loseActiveSite(SimServer active) {
+    world.exercised.add(Feature.SITE_LOSS);
+    SimService service = active.service;
+    SimServerFaults serverFaults = world.serverFaults;
+    if (world.pair != null && serverFaults != null && scenario.has(Feature.UNKNOWN_REPLICAS)) {
+      serverFaults
+          .findManagedActive(service)
+          .ifPresent(serverFaults::attachUnknownReplicaDuringPartition);
       return;
     }
-    boolean canTakeOver = serverFaults.injectFinalFault(active) && hasReadyStandby(service, active);
+    // A pair has no evidence that the site is down, because the site's router still answers.
+    boolean canTakeOver =
+        (serverFaults == null || serverFaults.injectFinalFault(active))
+            && world.pair == null
+            && hasReadyStandby(service, active);
     boolean hasInSyncStandby = world.leaseStore.latestLease(service.name).inSyncSites().size() > 1;
     faults.loseSite(world.sites[active.site], !active.isDiskHung());
     world.advance(45_000 * MS);
@@ -609,7 +600,10 @@ public final class LeaseSimulation {
     } else {
       faults.loseServerOrSitePermanently();
     }
-    world.advance(RECOVERY_TIMEOUT_NANOS);
+    // A failback waits for the hold-down of the pool and then for its own.
+    world.advance(
+        RECOVERY_TIMEOUT_NANOS
+            + (world.deployment.siteFailback() ? 2 * world.deployment.holdDownNanos() : 0));
     List<Object> before = leaseStore.roleSnapshot();
     world.advance(STABILITY_WINDOW_NANOS);
     for (SimServer s : upToDateServers) {

@@ -18,6 +18,12 @@ final class SimChecker {
   /** The longest time between a poll and the site view that reports its result. */
   private static final long MAX_VIEW_DELAY_NANOS = 2_000 * SimWorld.MS;
 
+  /**
+   * The documented 10 s for stale connections, plus the time to observe the replica and to fence.
+   */
+  private static final long UNKNOWN_ACKS_ALLOWED_NANOS =
+      10_000 * SimWorld.MS + SimServer.UNKNOWN_REPLICA_DETECTION_NANOS;
+
   private static final class ServiceHistory {
     final Map<Integer, Long> acknowledged = new HashMap<>();
 
@@ -202,14 +208,26 @@ final class SimChecker {
     services.get(service).noLossReports.add(noLoss);
   }
 
-  /** In strict mode another server must have received each write when a client sees it succeed. */
-  void checkStrictAcknowledgement(SimServer server, int writePeriod, long upTo) {
+  /**
+   * In strict mode, another configured server must have received each write when a client sees it
+   * succeed. The ACKs of an unknown replica suffice until a running node has had time to react.
+   */
+  void checkStrictAcknowledgement(SimServer server, int writePeriod, long upTo, long nowNanos) {
+    if (server.hasUnknownReplica()
+        && (nowNanos - server.onlyUnknownAcksSinceNanos() <= UNKNOWN_ACKS_ALLOWED_NANOS
+            || !sites
+                .get(server.site)
+                .hasObservedAsActiveFor(server, UNKNOWN_ACKS_ALLOWED_NANOS))) {
+      return;
+    }
     if (server.service.servers.stream()
         .noneMatch(
             other ->
                 other != server
                     && other.log.countInPeriod(writePeriod, other.log.total()) >= upTo)) {
-      recordViolation("%s acknowledged a write in strict mode that no replica has", server.address);
+      recordViolation(
+          "%s acknowledged a write in strict mode at %.3f s that no replica has",
+          server.address, nowNanos / 1e9);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -29,11 +30,13 @@ final class SimCommandExecutor {
   private static final int TIMEOUT_AFTER_GTID_JUMP_ONE_IN = 16;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final SimSite site;
   private final Map<ServerAddress, SimDeadManLock> locks = new LinkedHashMap<>();
 
   SimCommandExecutor(SimWorld world, SimSite site) {
     this.world = world;
+    this.random = world.randomStream("statements");
     this.site = site;
   }
 
@@ -184,7 +187,7 @@ final class SimCommandExecutor {
   /** Decides at random whether a statement fails or loses its reply. */
   private boolean drawFailure() {
     int failing = world.deployment.statementFailureOneIn();
-    return failing > 0 && !world.faultsEnded && world.random.oneIn(failing);
+    return failing > 0 && !world.faultsEnded && random.oneIn(failing);
   }
 
   /**
@@ -202,18 +205,18 @@ final class SimCommandExecutor {
     SimServer server = world.server(address);
     long bootCount = server.bootCount;
     boolean replyLost = drawFailure();
-    boolean neverArrives = replyLost && world.random.oneIn(2);
+    boolean neverArrives = replyLost && random.oneIn(2);
     world.time.after(
-        world.random.nanosBetweenMillis(1, 12)
-            + (world.random.oneIn(20) ? world.random.nanosBetweenMillis(0, 400) : 0),
+        random.nanosBetweenMillis(1, 12)
+            + (random.oneIn(20) ? random.nanosBetweenMillis(0, 400) : 0),
         () -> {
           if (neverArrives || !server.up || server.rejectsMpp || server.bootCount != bootCount) {
-            reply(world.random.nanosBetweenMillis(1, neverArrives ? 700 : 5), false, answer);
+            reply(random.nanosBetweenMillis(1, neverArrives ? 700 : 5), false, answer);
           } else if (server.frozen) {
             reply(timeoutNanos, false, answer);
           } else {
             boolean ok = effect.test(server);
-            reply(world.random.nanosBetweenMillis(0, 10), ok && !replyLost, answer);
+            reply(random.nanosBetweenMillis(0, 10), ok && !replyLost, answer);
           }
         });
   }
@@ -233,7 +236,7 @@ final class SimCommandExecutor {
         && !lock(address).isHeld()
         && site.now() < deadlineNanos) {
       world.time.after(
-          world.random.nanosBetweenMillis(10, 40),
+          random.nanosBetweenMillis(10, 40),
           () -> runWhenLockHeld(address, deadlineNanos, processGeneration, statement));
     } else {
       statement.run();
@@ -278,20 +281,20 @@ final class SimCommandExecutor {
           return !drawFailure() && server.applyAll();
         };
     Consumer<Boolean> answer =
-        ok ->
-            world.time.after(
-                world.random.nanosBetweenMillis(0, 150), () -> reportPrepareDone(p, ok));
+        ok -> {
+          SiteEvent result = readPrepareResult(p, ok);
+          world.time.after(random.nanosBetweenMillis(0, 150), () -> site.dispatch(result));
+        };
     sendStatement(p.server(), p.budgetNanos(), applies, answer);
   }
 
-  private void reportPrepareDone(SiteCommand.PreparePromotion p, boolean ok) {
+  private SiteEvent readPrepareResult(SiteCommand.PreparePromotion p, boolean ok) {
     SimServer server = world.server(p.server());
     Optional<GtidSet> executedGtids = ok ? Optional.of(server.executed()) : Optional.empty();
     String failureReason = ok ? "" : "the applier is slow";
     String busy = !ok && server.isApplyingLargeTransaction() ? "is applying its relay log" : "";
-    site.dispatch(
-        new SiteEvent.PrepareDone(
-            p.service(), p.server(), p.commandId(), ok, executedGtids, failureReason, "", busy));
+    return new SiteEvent.PrepareDone(
+        p.service(), p.server(), p.commandId(), ok, executedGtids, failureReason, "", busy);
   }
 
   /**
@@ -310,8 +313,7 @@ final class SimCommandExecutor {
                 ok -> reportWritableDone(w, ok));
     long processGeneration = site.processGeneration;
     if (world.bugs.isEnabled(InjectedBug.UNCONDITIONAL_PROMOTION)) {
-      world.time.after(
-          world.random.oneIn(2) ? world.random.nanosBetweenMillis(0, 12_000) : 0, promote);
+      world.time.after(random.oneIn(2) ? random.nanosBetweenMillis(0, 12_000) : 0, promote);
     } else {
       world.time.after(
           0, () -> runWhenLockHeld(w.server(), deadlineNanos, processGeneration, promote));
@@ -332,6 +334,7 @@ final class SimCommandExecutor {
             && !server.fencePending
             && !server.isDiskHung();
     if (server.promotionFailsEarly
+        || (w.requiresSemiSync() && !server.semiSync)
         || !(permitted || world.bugs.isEnabled(InjectedBug.UNCONDITIONAL_PROMOTION))) {
       return false;
     }
@@ -393,7 +396,7 @@ final class SimCommandExecutor {
   private void tolerateMissingLock(SiteCommand.SetDeadManGrace t) {
     long excessNanos =
         world.bugs.isEnabled(InjectedBug.LONG_TOLERANCE)
-            ? world.random.nanosBetweenMillis(5_000, 30_000)
+            ? random.nanosBetweenMillis(5_000, 30_000)
             : 0;
     long remainingNanos = Math.max(0, t.untilNanos() - site.now());
     long untilNanos =
@@ -435,9 +438,9 @@ final class SimCommandExecutor {
   private void fence(ServerAddress address, long commandId, long timeoutNanos) {
     SimServer server = world.server(address);
     long durationNanos =
-        world.deployment.slowFences() && !world.faultsEnded && world.random.oneIn(3)
-            ? world.random.nanosBetweenMillis(100, 2500)
-            : world.random.nanosBetweenMillis(1, 160);
+        world.deployment.slowFences() && !world.faultsEnded && random.oneIn(3)
+            ? random.nanosBetweenMillis(100, 2500)
+            : random.nanosBetweenMillis(1, 160);
     long bootCount = server.bootCount;
     boolean replyArrives = server.site == site.index || world.net.canSend(server.site, site.index);
     if (server.rejectsMpp) {
@@ -450,7 +453,7 @@ final class SimCommandExecutor {
     if (world.bugs.isEnabled(InjectedBug.FALSE_FENCE) && server.isResponsive()) {
       reply(durationNanos, replyArrives, ok -> reportFenceDone(address, commandId, ok));
       world.time.after(
-          durationNanos + world.random.nanosBetweenMillis(500, 4000),
+          durationNanos + random.nanosBetweenMillis(500, 4000),
           () -> fenceUnlessRestarted(server, bootCount));
       return;
     }
@@ -458,7 +461,7 @@ final class SimCommandExecutor {
       server.fencePending = durationNanos > 5 * MS;
       world.time.after(durationNanos, () -> fenceUnlessRestarted(server, bootCount));
     } else if (server.frozen) {
-      server.fencePending |= world.random.oneIn(2);
+      server.fencePending |= random.oneIn(2);
     }
     reply(
         Math.min(durationNanos + 1, timeoutNanos),

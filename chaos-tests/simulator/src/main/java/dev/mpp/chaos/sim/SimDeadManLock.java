@@ -1,5 +1,7 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.SimRandom;
+
 /**
  * Models how a node holds one server's dead-man lock: a session that is refreshed five times per
  * server timeout for as long as the controller permits.
@@ -11,6 +13,7 @@ final class SimDeadManLock {
   private static final int REFRESHES_PER_TIMEOUT = 5;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final SimSite site;
   private final SimServer server;
   private long permittedUntilNanos = Long.MIN_VALUE;
@@ -22,6 +25,7 @@ final class SimDeadManLock {
 
   SimDeadManLock(SimWorld world, SimSite site, SimServer server) {
     this.world = world;
+    this.random = world.randomStream("locks");
     this.site = site;
     this.server = server;
   }
@@ -31,7 +35,7 @@ final class SimDeadManLock {
     permittedUntilNanos = localNanos;
     wanted = true;
     if (!refreshing) {
-      acquire(world.random.nanosBetweenMillis(1, 60));
+      acquire(random.nanosBetweenMillis(1, 60));
     }
   }
 
@@ -65,7 +69,7 @@ final class SimDeadManLock {
     if (!server.isResponsive()
         || server.rejectsMpp
         || (server.isLocked() && !server.isLockedBy(session))) {
-      acquire(world.random.nanosBetweenMillis(50, 150));
+      acquire(random.nanosBetweenMillis(50, 150));
       return;
     }
     session = world.nextSession();
@@ -99,10 +103,9 @@ final class SimDeadManLock {
     refreshing = false;
     long timeoutNanos = server.lockTimeoutNanos();
     long sentNanos =
-        world.time.now()
-            - (long) (world.random.nextDouble() * timeoutNanos / REFRESHES_PER_TIMEOUT);
+        world.time.now() - (long) (random.nextDouble() * timeoutNanos / REFRESHES_PER_TIMEOUT);
     long lastRefreshNanos =
-        Math.max(refreshingSinceNanos, sentNanos) + world.random.nanosBetweenMillis(0, 20);
+        Math.max(refreshingSinceNanos, sentNanos) + random.nanosBetweenMillis(0, 20);
     if (server.isLockedBy(session)) {
       server.lock(session, lastRefreshNanos + timeoutNanos);
     }
@@ -119,7 +122,7 @@ final class SimDeadManLock {
       refreshing = false;
       long closedSession = session;
       world.time.after(
-          world.random.nanosBetweenMillis(0, 30),
+          random.nanosBetweenMillis(0, 30),
           () -> {
             if (server.isLockedBy(closedSession)) {
               server.lock(closedSession, world.time.now());
@@ -148,7 +151,7 @@ final class SimDeadManLock {
     if (server.isResponsive() && server.isLockedBy(session)) {
       startRefreshing();
     } else {
-      acquire(world.random.nanosBetweenMillis(1, 60));
+      acquire(random.nanosBetweenMillis(1, 60));
     }
   }
 
@@ -159,7 +162,7 @@ final class SimDeadManLock {
   void onSessionLost() {
     refreshing = false;
     if (isPermitted()) {
-      acquire(world.random.nanosBetweenMillis(20, 100));
+      acquire(random.nanosBetweenMillis(20, 100));
     }
   }
 

@@ -1,21 +1,27 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.Feature;
+import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.List;
+import java.util.Optional;
 
 /** Faults whose outcome is guaranteed only when they strike an otherwise healthy deployment. */
 final class SimDurabilityFaults {
   private static final long MS = SimWorld.MS;
 
   private final SimWorld world;
+  private final SimRandom random;
 
   SimDurabilityFaults(SimWorld world) {
     this.world = world;
+    this.random = world.randomStream("durability faults");
   }
 
   /** Rejects MPP's connections to the ACTIVE server for 40 s, while its clients pause at first. */
   void rejectMpp(SimServer active) {
     world.faults.logFault("a firewall rejects MPP at", active.address);
-    active.pauseClients(world.random.nanosBetweenMillis(2_000, 3_000));
+    world.exercised.add(Feature.FIREWALL);
+    active.pauseClients(random.nanosBetweenMillis(2_000, 3_000));
     active.rejectsMpp = true;
     world.sites[active.site].executor.lock(active.address).onFirewallReject();
     world.advance(40_000 * MS);
@@ -29,11 +35,13 @@ final class SimDurabilityFaults {
    * @return one finding for each replica that does not replicate afterwards
    */
   List<String> crashAllServers(SimService service) {
+    world.exercised.add(Feature.ALL_SERVERS_CRASH);
     world.faults.logFault("crash all servers of", service.name);
     service.servers.forEach(
-        s -> world.faults.crashFor(s, () -> world.random.nanosBetweenMillis(2_000, 4_000)));
+        s -> world.faults.crashFor(s, () -> random.nanosBetweenMillis(2_000, 4_000)));
     world.advance(60_000 * MS);
     return service.servers.stream()
+        .filter(s -> world.sites[s.site].pool(service.name).contains(s.address))
         .filter(s -> !s.isWritable() && !s.isConnectedToSource())
         .map(s -> s.address + " does not replicate after all servers crashed")
         .toList();
@@ -53,28 +61,26 @@ final class SimDurabilityFaults {
       world.advance(5 * MS);
       service.catchUp();
     }
+    world.exercised.add(Feature.ACTIVE_RESTARTS_FIRST);
     world.faults.logFault("crash all servers, and first restart", active.address);
     service.servers.forEach(
         s -> world.faults.crashFor(s, () -> (s == active ? 2_000 : 30_000) * MS));
-    world.advance(60_000 * MS);
+    world.advance(60_000 * MS + world.deployment.holdDownNanos());
     world.faults.crashFor(active, () -> 20_000 * MS);
     world.advance(30_000 * MS);
   }
 
   /**
-   * Injects one of the faults if every replica of the service is healthy, and returns the findings.
+   * Returns the ACTIVE server if the service is not paused, all replicas are connected, and at
+   * least one replicates from that server.
    */
-  List<String> injectIfHealthy(SimService service) {
-    SimServer active = service.writer().orElse(null);
-    if (active == null
-        || world.leaseStore.latestLease(service.name).paused().isPresent()
-        || !service.servers.stream().allMatch(s -> s == active || s.isConnectedToSource())) {
-      return List.of();
-    }
-    if (world.deployment.rpoZero() && world.deployment.managed() && world.random.oneIn(2)) {
-      return crashAllServers(service);
-    }
-    rejectMpp(active);
-    return List.of();
+  Optional<SimServer> findHealthyActive(SimService service) {
+    return service
+        .writer()
+        .filter(_ -> world.leaseStore.latestLease(service.name).paused().isEmpty())
+        .filter(active -> service.servers.stream().anyMatch(s -> s.source == active))
+        .filter(
+            active ->
+                service.servers.stream().allMatch(s -> s == active || s.isConnectedToSource()));
   }
 }

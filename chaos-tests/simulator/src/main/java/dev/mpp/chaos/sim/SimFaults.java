@@ -1,5 +1,6 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ final class SimFaults {
 
   SimFaults(SimWorld world) {
     this.world = world;
-    this.random = world.random;
+    this.random = world.randomStream("faults");
     enabledFaults = new ArrayList<>(commonFaults);
     if (world.pair != null) {
       enabledFaults.addAll(new SimPairFaults(world, this, world.pair).faultKinds());
@@ -92,6 +93,7 @@ final class SimFaults {
       s.service.catchUp();
       ManualStatement manual = random.pick(MANUAL_STATEMENTS);
       logFault("an operator runs " + manual.statement() + " at", s.address);
+      world.exercised.add(Feature.MANUAL_STATEMENTS);
       manual.effect().accept(s);
     }
   }
@@ -339,7 +341,7 @@ final class SimFaults {
    * Freezes and isolates a site, so that it reads its queued views long after the ACTIVE site sent
    * them.
    */
-  private void delayViewsAtFrozenSite() {
+  void delayViewsAtFrozenSite() {
     SimServer active = random.pick(world.services).writer().orElseGet(this::randomServer);
     SimSite lost = world.sites[active.site];
     SimSite sleeper = world.sites[(lost.index + 1) % world.deployment.dataSites()];
@@ -431,6 +433,7 @@ final class SimFaults {
 
   private void failTemporarily(BiConsumer<SimSite, Boolean> setDown) {
     SimSite site = world.sites[random.nextInt(world.deployment.dataSites())];
+    world.exercised.add(Feature.UPLINK_FAULTS);
     setDown.accept(site, true);
     world.time.after(random.nanosBetweenMillis(2_000, 30_000), () -> setDown.accept(site, false));
   }

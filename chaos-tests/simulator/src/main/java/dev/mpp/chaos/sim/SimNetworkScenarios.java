@@ -1,9 +1,11 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
@@ -20,8 +22,8 @@ final class SimNetworkScenarios {
 
   SimNetworkScenarios(SimWorld world, SimOperator operator) {
     this.world = world;
+    this.random = world.randomStream("network scenario");
     this.operator = operator;
-    this.random = world.random;
     this.service = random.pick(world.services);
   }
 
@@ -33,7 +35,8 @@ final class SimNetworkScenarios {
           .map(server -> world.sites[server.site])
           .ifPresent(site -> operator.prefer(site, each, Optional.of(site.id)));
     }
-    world.advance(20 * SECOND_NANOS);
+    // A PRIMARY server that had failed becomes ACTIVE again after its hold-down.
+    world.advance(world.deployment.holdDownNanos() + 15 * SECOND_NANOS);
     if (!world.services.stream().allMatch(this::isHealthy)) {
       return List.of();
     }
@@ -47,6 +50,7 @@ final class SimNetworkScenarios {
       scenarios.add(this::breakIndependentPathThenLink);
       scenarios.add(this::loseUplinkAndLink);
     }
+    world.exercised.add(Feature.NETWORK_SCENARIO);
     SimOutsideClient client = new SimOutsideClient(world, service);
     random.pick(scenarios).accept(world.sites[service.writer().orElseThrow().site], client);
     return client.violations();
@@ -76,12 +80,14 @@ final class SimNetworkScenarios {
   }
 
   private void flapUplink(SimSite active, SimOutsideClient client) {
-    // Failback takes the pool's hold-down and then its own; a failure shows within two seconds.
-    long longestUpMillis = 2 * world.deployment.holdDownNanos() / SimWorld.MS - 2_000;
+    // Failback takes the pool's hold-down and then its own; a failure shows with the next probe.
+    long longestUpMillis =
+        (2 * world.deployment.holdDownNanos() - world.uplinks.maxProbeGapNanos()) / SimWorld.MS;
     world.faults.setUplinkDown(active, true);
     client.expectCommit(60, "after the ACTIVE site lost its uplink");
     for (int i = 0; i < 4; i++) {
-      client.observe(random.nanosBetweenMillis(10_000, 15_000));
+      client.observe(
+          world.uplinks.isolationDetectionNanos() + random.nanosBetweenMillis(3_000, 8_000));
       world.faults.setUplinkDown(active, false);
       client.observe(random.nanosBetweenMillis(500, longestUpMillis));
       world.faults.setUplinkDown(active, true);
@@ -105,7 +111,8 @@ final class SimNetworkScenarios {
   private void loseExternalTargets(SimSite active, SimOutsideClient client) {
     SimSite slow = random.pick(world.sitesWith(service));
     world.faults.logFault("all external targets fail while ACTIVE is", active.id);
-    world.uplinks.setExtraProbeDelay(slow.index, random.nanosBetweenMillis(0, 15_000));
+    long detectionMillis = world.uplinks.isolationDetectionNanos() / SimWorld.MS;
+    world.uplinks.setExtraProbeDelay(slow.index, random.nanosBetweenMillis(0, 3 * detectionMillis));
     client.observe(random.nanosBetweenMillis(1_000, 5_000));
     world.uplinks.setTargetsDown(true);
     client.observe(random.nanosBetweenMillis(5_000, 60_000));
@@ -120,7 +127,14 @@ final class SimNetworkScenarios {
     client.observe(40 * SECOND_NANOS);
     boolean lostQuorum =
         world.pair == null && 1 + world.deployment.witnesses() <= world.sites.length / 2;
-    if (lostQuorum && world.deployment.rpoBound().isPresent() && service.writer().isEmpty()) {
+    // The next Raft leader may commit the old holder's last proposal, which shrinks the in-sync
+    // set.
+    boolean noSiteInSync =
+        world.deployment.rpoZero()
+            && world.leaseStore.latestLease(service.name).inSyncSites().equals(Set.of(active.id));
+    if (lostQuorum
+        && (world.deployment.rpoBound().isPresent() || noSiteInSync)
+        && service.writer().isEmpty()) {
       acceptLossBeyondBound(active);
     }
     // In quorum mode, two services may need the Raft leader on different sides of the cut.
@@ -133,7 +147,7 @@ final class SimNetworkScenarios {
     world.faults.setPrivateLinkDown(active, false);
   }
 
-  /** Rule R17: a failover that may exceed {@code rpo: bounded} needs an operator. */
+  /** A failover that may lose more than the {@code rpo} allows needs an operator. */
   private void acceptLossBeyondBound(SimSite formerActive) {
     operator.recoverAll();
     world.advance(3 * SECOND_NANOS);

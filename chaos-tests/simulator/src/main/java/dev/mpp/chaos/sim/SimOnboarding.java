@@ -15,20 +15,9 @@ final class SimOnboarding {
   private final SimWorld world;
   private final SimRandom random;
 
-  private SimOnboarding(SimWorld world, SimRandom random) {
+  SimOnboarding(SimWorld world) {
     this.world = world;
-    this.random = random;
-  }
-
-  /**
-   * Applies the onboarding scenario to one seed in four. The other seeds start with empty servers.
-   */
-  static void setUpIfSelected(SimWorld world, long seed) {
-    // A separate generator leaves the world's random sequence unchanged.
-    SimRandom onboardingRandom = new SimRandom(~seed);
-    if (onboardingRandom.oneIn(4)) {
-      new SimOnboarding(world, onboardingRandom).setUp();
-    }
+    this.random = world.randomStream("onboarding");
   }
 
   /**
@@ -99,7 +88,7 @@ final class SimOnboarding {
     }
   }
 
-  private void setUp() {
+  void setUp() {
     for (SimService service : world.services) {
       SimServer any = random.pick(service.servers);
       SimServer primary = world.isReportingReplica(any.address) ? service.servers.getFirst() : any;

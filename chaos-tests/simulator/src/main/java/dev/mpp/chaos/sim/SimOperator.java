@@ -1,5 +1,6 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteMaintenance;
@@ -28,13 +29,14 @@ final class SimOperator {
           ServerOverride.parse("weight", "0"));
 
   private final SimWorld world;
+  private final SimRandom random;
 
   SimOperator(SimWorld world) {
     this.world = world;
+    this.random = world.randomStream("operator");
   }
 
   void issueRandomCommand() {
-    SimRandom random = world.random;
     SimService service = random.pick(world.services);
     SimServer server = random.pick(service.servers);
     SimSite owner = world.sites[server.site];
@@ -90,7 +92,7 @@ final class SimOperator {
   }
 
   private SiteMaintenance.Mode randomMaintenanceMode() {
-    return world.random.oneIn(2) ? SiteMaintenance.Mode.DRAIN : SiteMaintenance.Mode.MAINTENANCE;
+    return random.oneIn(2) ? SiteMaintenance.Mode.DRAIN : SiteMaintenance.Mode.MAINTENANCE;
   }
 
   /**
@@ -98,7 +100,6 @@ final class SimOperator {
    * refuse. The other sites reload later, so the configurations differ for a while.
    */
   void reloadRandomPool() {
-    SimRandom random = world.random;
     SimService service = random.pick(world.services);
     SimSite owner = world.sites[random.nextInt(world.deployment.dataSites())];
     List<ServerAddress> all = new ArrayList<>();
@@ -107,6 +108,7 @@ final class SimOperator {
       Collections.reverse(all);
     }
     List<ServerAddress> pool = List.copyOf(all.subList(0, 1 + random.nextInt(all.size())));
+    world.exercised.add(Feature.POOL_RELOADS);
     logCommand("the pool of " + owner.id + " becomes " + pool);
     Map<SimSite, Long> reloadDelaysNanos = new LinkedHashMap<>();
     for (SimSite other : world.sitesWith(service)) {
@@ -132,11 +134,12 @@ final class SimOperator {
    * site.
    */
   void relaxRpoTemporarily() {
-    SimService service = world.random.pick(world.services);
-    SimSite site = world.sites[world.random.nextInt(world.deployment.dataSites())];
+    SimService service = random.pick(world.services);
+    SimSite site = world.sites[random.nextInt(world.deployment.dataSites())];
     for (SimSite other : world.sites) {
-      site = other.isActiveFor(service) && world.random.oneIn(2) ? other : site;
+      site = other.isActiveFor(service) && random.oneIn(2) ? other : site;
     }
+    world.exercised.add(Feature.RPO_CHANGES);
     SimSite chosenSite = site;
     setRpo(
         chosenSite,
@@ -144,7 +147,7 @@ final class SimOperator {
         false,
         () ->
             world.time.after(
-                world.random.nanosBetweenMillis(0, 20_000),
+                random.nanosBetweenMillis(0, 20_000),
                 () -> setRpo(chosenSite, service, true, () -> {})));
   }
 
@@ -180,8 +183,8 @@ final class SimOperator {
             service.name,
             "order-" + world.time.scheduledCount(),
             target.id,
-            world.random.nanosBetweenMillis(500, 10_000),
-            world.random.nextInt(4) > 0,
+            random.nanosBetweenMillis(500, 10_000),
+            random.nextInt(4) > 0,
             "ann",
             ""));
   }

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.ArrayList;
@@ -15,9 +16,6 @@ final class SimPairFaults {
   private static final long MS = SimWorld.MS;
   private static final long OPERATOR_GUARANTEE_NANOS = 62_000 * MS;
 
-  /** The duration of {@code runSitesAloneInTurn}, including the reconnection. */
-  static final long ALONE_IN_TURN_NANOS = 108_000 * MS;
-
   private final SimWorld world;
   private final SimFaults faults;
   private final SimPairLeaseStore pair;
@@ -25,9 +23,9 @@ final class SimPairFaults {
 
   SimPairFaults(SimWorld world, SimFaults faults, SimPairLeaseStore pair) {
     this.world = world;
+    this.random = world.randomStream("pair faults");
     this.faults = faults;
     this.pair = pair;
-    this.random = world.random;
   }
 
   List<Runnable> faultKinds() {
@@ -168,30 +166,27 @@ final class SimPairFaults {
   void runSitesAloneInTurn() {
     SimSite first = world.sites[world.sites[1].holdsLease(world.services.getFirst().name) ? 1 : 0];
     SimSite second = other(first);
+    world.exercised.add(Feature.ALONE_IN_TURN);
     faults.logFault("each site runs alone in turn:", second.id + ", " + first.id);
-    changeLinksFor(ALONE_IN_TURN_NANOS - 8_000 * MS, on -> world.net.isolate(0, on));
-    world.time.after(
-        random.nanosBetweenMillis(25_000, 30_000),
-        () -> {
-          powerOff(first, 28_000 * MS);
-          world.time.after(29_000 * MS, () -> faults.restart(first));
-        });
-    world.time.after(
-        56_000 * MS,
-        () -> {
-          world.serversAt(second).forEach(faults::crash);
-          world.time.after(30_000 * MS, () -> world.serversAt(second).forEach(faults::boot));
-        });
-    world.time.after(
-        60_000 * MS,
-        () ->
-            changeLinksFor(
-                ALONE_IN_TURN_NANOS - 76_000 * MS,
-                on -> world.uplinks.setUplinkDown(second.index, on)));
+    long turnNanos = world.uplinks.isolationDetectionNanos() + 21_000 * MS;
+    faults.changeLinks(() -> world.net.isolate(0, true));
+    world.advance(25_000 * MS);
+    powerOff(first, turnNanos);
+    world.time.after(turnNanos + 1_000 * MS, () -> faults.restart(first));
+    world.advance(turnNanos + random.nanosBetweenMillis(-2_000, 3_000));
+    world
+        .serversAt(second)
+        .forEach(server -> faults.crashFor(server, () -> turnNanos + 2_000 * MS));
+    world.advance(4_000 * MS);
+    changeLinksFor(turnNanos + 4_000 * MS, on -> world.uplinks.setUplinkDown(second.index, on));
+    world.advance(turnNanos + 8_000 * MS + world.deployment.holdDownNanos());
     if (random.oneIn(2)) { // A process that holds the role at reconnection would keep it.
-      world.time.after(ALONE_IN_TURN_NANOS - 9_000 * MS, () -> first.kill(false));
-      world.time.after(ALONE_IN_TURN_NANOS - 8_500 * MS, () -> faults.restart(first));
+      first.kill(false);
+      world.time.after(500 * MS, () -> faults.restart(first));
     }
+    world.advance(1_000 * MS);
+    faults.changeLinks(() -> world.net.isolate(0, false));
+    world.advance(8_000 * MS);
   }
 
   // Operators

@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -35,6 +36,7 @@ final class SimPairSide {
   private static final long FORCE_VALIDITY_NANOS = 60_000 * MS;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final SimPairLeaseStore pair;
   private final int index;
   private final Map<Long, Long> proposedAtNanos = new HashMap<>();
@@ -53,6 +55,7 @@ final class SimPairSide {
 
   SimPairSide(SimWorld world, SimPairLeaseStore pair, int index) {
     this.world = world;
+    this.random = world.randomStream("lease store");
     this.pair = pair;
     this.index = index;
   }
@@ -95,7 +98,7 @@ final class SimPairSide {
     nextTickNanos = Long.MAX_VALUE;
     lastInputNanos = 0;
     lastOutputNanos = 0;
-    tickPhaseNanos = world.random.nanosBetweenMillis(0, 50);
+    tickPhaseNanos = random.nanosBetweenMillis(0, 50);
     site.caughtUp = disk.everSynced();
     start();
   }
@@ -215,8 +218,7 @@ final class SimPairSide {
     if (world.bugs.isEnabled(InjectedBug.PAIR_NO_REACH) || world.uplinks.isDetailed()) {
       return;
     }
-    long last =
-        site().now() - (long) (world.random.nextDouble() * world.deployment.probeIntervalNanos());
+    long last = site().now() - (long) (random.nextDouble() * world.deployment.probeIntervalNanos());
     Map<ServiceName, Long> at = new HashMap<>();
     externalReachNanos.keySet().forEach(s -> at.put(s, last));
     externalReachNanos = at;
@@ -244,8 +246,7 @@ final class SimPairSide {
 
   /** Simulates the ordered hand-off from the controller's thread to the protocol's thread. */
   private void enqueueInput(Supplier<PairInput> input) {
-    lastInputNanos =
-        Math.max(lastInputNanos, world.time.now() + world.random.nanosBetweenMillis(0, 2));
+    lastInputNanos = Math.max(lastInputNanos, world.time.now() + random.nanosBetweenMillis(0, 2));
     site().at(lastInputNanos, () -> deliverInput(input.get()));
   }
 
@@ -350,20 +351,17 @@ final class SimPairSide {
   /** Writes the state to disk and notifies the protocol shortly afterwards. */
   private void persist(PairOutput.Persist p) {
     long durationNanos =
-        world.random.oneIn(20) && !world.faultsEnded
-            ? world.random.nanosBetweenMillis(30, 600)
-            : 5 * MS;
-    boolean forgotten = world.bugs.isEnabled(InjectedBug.PAIR_OLD_DISK) && world.random.oneIn(2);
+        random.oneIn(20) && !world.faultsEnded ? random.nanosBetweenMillis(30, 600) : 5 * MS;
+    boolean forgotten = world.bugs.isEnabled(InjectedBug.PAIR_OLD_DISK) && random.oneIn(2);
     Runnable written =
         () -> {
           disk = forgotten ? disk : p.stored();
           site().caughtUp = p.stored().everSynced();
           site()
               .after(
-                  world.random.nanosBetweenMillis(0, 5),
-                  () -> deliverInput(new PairInput.Persisted()));
+                  random.nanosBetweenMillis(0, 5), () -> deliverInput(new PairInput.Persisted()));
         };
-    site().after(durationNanos + world.random.nanosBetweenMillis(0, 10), written);
+    site().after(durationNanos + random.nanosBetweenMillis(0, 10), written);
   }
 
   private void onApplied(PairOutput.Applied a) {
@@ -393,7 +391,7 @@ final class SimPairSide {
    */
   private void schedulePeerProbes(boolean fence) {
     long startedAt = site().now();
-    site().after(world.random.nanosBetweenMillis(1, 60), () -> probeAllTargets(fence, startedAt));
+    site().after(random.nanosBetweenMillis(1, 60), () -> probeAllTargets(fence, startedAt));
   }
 
   /**
@@ -413,7 +411,7 @@ final class SimPairSide {
     long durationNanos =
         answers.containsValue(PeerProbeTarget.Response.SILENT)
             ? PROBE_TIMEOUT_NANOS
-            : world.random.nanosBetweenMillis(0, 60);
+            : random.nanosBetweenMillis(0, 60);
     site().after(durationNanos, () -> deliverInput(new PairInput.ProbeResults(startedAt, answers)));
   }
 

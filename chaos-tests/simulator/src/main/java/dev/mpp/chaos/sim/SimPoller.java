@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -18,6 +19,7 @@ final class SimPoller {
   private static final long TIMEOUT_NANOS = 700 * MS;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final SimSite site;
   final ServerAddress address;
   private final ServiceName service;
@@ -34,6 +36,7 @@ final class SimPoller {
 
   SimPoller(SimWorld world, SimSite site, ServerAddress address, ServiceName service) {
     this.world = world;
+    this.random = world.randomStream("polls");
     this.site = site;
     this.address = address;
     this.service = service;
@@ -49,7 +52,7 @@ final class SimPoller {
     pollInFlight = false;
     nextPollNanos = Long.MAX_VALUE;
     lastFacts = null;
-    pollWithin(world.random.nanosBetweenMillis(0, 20));
+    pollWithin(random.nanosBetweenMillis(0, 20));
   }
 
   void pollWithin(long delayNanos) {
@@ -82,16 +85,16 @@ final class SimPoller {
     boolean stateChanged = false;
     long delayNanos;
     if (!server.up || server.rejectsMpp) {
-      delayNanos = world.random.nanosBetweenMillis(0, 3);
+      delayNanos = random.nanosBetweenMillis(0, 3);
       answer = unreachable("Connection refused", true);
     } else if (server.frozen) {
       delayNanos = TIMEOUT_NANOS;
       answer = unreachable("no answer in 700 ms", false);
     } else if (accessDenied) {
-      delayNanos = world.random.nanosBetweenMillis(0, 3);
+      delayNanos = random.nanosBetweenMillis(0, 3);
       answer = accessDeniedEvent(server);
     } else {
-      delayNanos = world.random.nanosBetweenMillis(1, 12);
+      delayNanos = random.nanosBetweenMillis(1, 12);
       ServerFacts facts = server.facts();
       ServerFacts before = lastFacts;
       lastFacts = facts;

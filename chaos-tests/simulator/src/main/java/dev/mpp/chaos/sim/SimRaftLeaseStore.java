@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
@@ -62,6 +63,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   }
 
   private final SimWorld world;
+  private final SimRandom random;
   private final List<Proposal> uncommitted = new ArrayList<>();
   private final List<Entry> log = new ArrayList<>();
   private int leader;
@@ -70,6 +72,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   SimRaftLeaseStore(SimWorld world) {
     this.world = world;
+    this.random = world.randomStream("lease store");
   }
 
   int leader() {
@@ -122,8 +125,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   @Override
   public void onProcessStarting(SimSite site, boolean emptyDisk) {
     // The member recovers a snapshot plus the later entries on its disk.
-    site.appliedEntries =
-        emptyDisk ? 0 : Math.max(0, site.appliedEntries - world.random.nextInt(40));
+    site.appliedEntries = emptyDisk ? 0 : Math.max(0, site.appliedEntries - random.nextInt(40));
     site.caughtUp &= !emptyDisk || site.votingOnly;
   }
 
@@ -136,16 +138,16 @@ final class SimRaftLeaseStore implements SimLeaseStore {
       return;
     }
     int late = world.deployment.lateCommitOneIn();
-    if (late > 0 && !world.faultsEnded && world.random.oneIn(late)) {
+    if (late > 0 && !world.faultsEnded && random.oneIn(late)) {
       // The proposal reached the leader and is committed regardless of what happens to the
       // proposer.
       long delayNanos =
-          world.random.oneIn(8)
-              ? world.random.nanosBetweenMillis(1200, 9000)
-              : world.random.nanosBetweenMillis(20, 1200);
+          random.oneIn(8)
+              ? random.nanosBetweenMillis(1200, 9000)
+              : random.nanosBetweenMillis(20, 1200);
       Proposal reached = proposal.withLeaderArrival(world.time.now());
       world.time.after(delayNanos, () -> commitIfQuorum(reached));
-      if (world.random.oneIn(2)) {
+      if (random.oneIn(2)) {
         return;
       }
     }
@@ -154,7 +156,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   private long delayToLeaderNanos(int from) {
     return world.net.drawDelayNanos(from, leader == NO_LEADER ? from : leader)
-        + world.random.nanosBetweenMillis(1, 12);
+        + random.nanosBetweenMillis(1, 12);
   }
 
   private void arriveAfter(long delayNanos, Proposal proposal) {
@@ -183,8 +185,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
         && world.time.now() - proposal.proposedAtNanos < PROPOSAL_TIMEOUT_NANOS
         && !from.frozen) {
       scheduleElectionIfNeeded();
-      arriveAfter(
-          world.random.nanosBetweenMillis(80, 150) + delayToLeaderNanos(proposal.from), proposal);
+      arriveAfter(random.nanosBetweenMillis(80, 150) + delayToLeaderNanos(proposal.from), proposal);
     }
   }
 
@@ -273,7 +274,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   private void scheduleElectionIfNeeded() {
     if (!electing && (leader == NO_LEADER || !hasQuorum(leader))) {
       electing = true;
-      world.time.after(world.random.nanosBetweenMillis(1000, 3200), this::elect);
+      world.time.after(random.nanosBetweenMillis(1000, 3200), this::elect);
     }
   }
 
@@ -292,7 +293,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
     if (candidates.isEmpty()) {
       return; // The next topology change triggers another election.
     }
-    installLeader(world.random.pick(candidates).index);
+    installLeader(random.pick(candidates).index);
   }
 
   /** Starts a new Raft term led by the site with the given index. */
@@ -326,7 +327,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
       leader = NO_LEADER;
       electing = true;
       world.time.after(
-          world.random.nanosBetweenMillis(5, 300),
+          random.nanosBetweenMillis(5, 300),
           () -> {
             electing = false;
             installLeader(hasQuorum(site.index) ? site.index : from);
@@ -340,7 +341,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
     List<Proposal> waiting = List.copyOf(uncommitted);
     uncommitted.clear();
     for (Proposal proposal : waiting) {
-      if (!mayLose || world.random.oneIn(2)) {
+      if (!mayLose || random.oneIn(2)) {
         commit(proposal);
       }
     }

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
@@ -22,6 +23,7 @@ final class SimRestart {
   private static final long SHUTDOWN_TIMEOUT_NANOS = 4_000 * MS;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final SimSite site;
   private Map<ServiceName, InheritedLease> inheritedLeases = Map.of();
   private long graceNanos;
@@ -30,6 +32,7 @@ final class SimRestart {
 
   SimRestart(SimWorld world, SimSite site) {
     this.world = world;
+    this.random = world.randomStream("restarts");
     this.site = site;
   }
 
@@ -73,7 +76,7 @@ final class SimRestart {
             exitAndScheduleStart();
           }
         };
-    site.after(world.random.nanosBetweenMillis(0, 300), () -> site.whenAwake(written));
+    site.after(random.nanosBetweenMillis(0, 300), () -> site.whenAwake(written));
   }
 
   private void exitAndScheduleStart() {

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServiceName;
@@ -35,11 +36,13 @@ final class SimRouters {
   private record NodeRun(int site, long generation) {}
 
   private final SimWorld world;
+  private final SimRandom random;
   private final SimOperator operator;
   private final Map<NodeRun, Map<ServiceName, Router>> routers = new HashMap<>();
 
   SimRouters(SimWorld world, SimOperator operator) {
     this.world = world;
+    this.random = world.randomStream("routers");
     this.operator = operator;
   }
 
@@ -68,11 +71,11 @@ final class SimRouters {
     router.holdId = holdId;
     router.drained = false;
     site.after(0, () -> report(site));
-    if (holdId.isEmpty() || (!world.faultsEnded && world.random.oneIn(8))) {
+    if (holdId.isEmpty() || (!world.faultsEnded && random.oneIn(8))) {
       return;
     }
     site.after(
-        world.random.nanosBetweenMillis(1, world.faultsEnded ? 100 : 2_000),
+        random.nanosBetweenMillis(1, world.faultsEnded ? 100 : 2_000),
         () -> {
           router.drained |= router.holdId.equals(holdId);
           report(site);
@@ -112,7 +115,7 @@ final class SimRouters {
       return;
     }
     SimServer target =
-        world.random.pick(service.servers.stream().filter(server -> server != writer).toList());
+        random.pick(service.servers.stream().filter(server -> server != writer).toList());
     SimSite source = world.sites[writer.site];
     if (target.site == writer.site) {
       source.dispatch(

@@ -2,6 +2,7 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimClock;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.chaos.sim.base.SimTransactionLog;
 import dev.mpp.chaos.sim.base.WritePeriod;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
@@ -42,7 +43,7 @@ final class SimServer {
    * The time within which a running MPP node reacts to an unknown replica by removing the other
    * site from the in-sync set.
    */
-  private static final long UNKNOWN_REPLICA_DETECTION_NANOS = 5_000 * MS;
+  static final long UNKNOWN_REPLICA_DETECTION_NANOS = 5_000 * MS;
 
   final ServerAddress address;
 
@@ -54,6 +55,7 @@ final class SimServer {
   final SimService service;
   final SimTransactionLog log = new SimTransactionLog();
   private final SimWorld world;
+  private final SimRandom random;
   private final SimClock clock;
   private final long eventPhaseNanos;
 
@@ -223,6 +225,9 @@ final class SimServer {
   /** When an unknown replica began sending ACKs; {@code Long.MAX_VALUE} if there is none. */
   private long unknownReplicaSinceNanos = Long.MAX_VALUE;
 
+  /** When a configured replica last sent an ACK to this server. */
+  private long knownReplicaAckNanos;
+
   /** The number of managed semi-sync replicas at the last poll. */
   private int lastKnownReplicaCount;
 
@@ -268,13 +273,14 @@ final class SimServer {
     this.acksEnabledInOptionFile = acksEnabled;
     this.acksEnabled = acksEnabled;
     this.world = world;
+    this.random = world.randomStream("servers");
     this.service = service;
     this.address = address;
     this.name = address.toString();
     this.id = id;
     this.site = site;
     this.clock = world.newClock();
-    this.eventPhaseNanos = world.random.nanosBetweenMillis(0, 1000);
+    this.eventPhaseNanos = random.nanosBetweenMillis(0, 1000);
   }
 
   boolean isWritable() {
@@ -363,11 +369,11 @@ final class SimServer {
     resumedWritable = !readOnly && !world.bugs.isEnabled(InjectedBug.SERVER_FREEZES);
     if (world.time.now() - frozenAtNanos > 1000 * MS) {
       lockUntilNanos =
-          Math.min(lockUntilNanos, world.time.now() + world.random.nanosBetweenMillis(0, 100));
+          Math.min(lockUntilNanos, world.time.now() + random.nanosBetweenMillis(0, 100));
     }
     service.notifyChecker(this);
     if (fencePending) {
-      world.time.after(world.random.nanosBetweenMillis(0, 20), this::fence);
+      world.time.after(random.nanosBetweenMillis(0, 20), this::fence);
     }
     scheduleDeadManEvent(Math.max(world.time.now(), lockUntilNanos));
   }
@@ -479,6 +485,11 @@ final class SimServer {
     unknownReplicaSinceNanos = on ? world.time.now() : Long.MAX_VALUE;
   }
 
+  /** Returns since when all ACKs have come from the unknown replica, which must be attached. */
+  long onlyUnknownAcksSinceNanos() {
+    return Math.max(Math.max(knownReplicaAckNanos, promotedAtNanos), unknownReplicaSinceNanos);
+  }
+
   boolean hasUnknownReplica() {
     return unknownReplicaSinceNanos != Long.MAX_VALUE;
   }
@@ -500,6 +511,11 @@ final class SimServer {
         acked = log.total();
       }
     }
+  }
+
+  /** Strict mode is guaranteed only from the first promotion after it was configured. */
+  void onStrictModeChanged() {
+    promotedInStrictMode = false;
   }
 
   long promotedAtNanos() {
@@ -657,9 +673,7 @@ final class SimServer {
     } else if (!world.bugs.isEnabled(InjectedBug.DEAD_MAN_LIES)) {
       long boot = bootCount;
       long killSessionsNanos =
-          world.random.oneIn(4)
-              ? world.random.nanosBetweenMillis(0, 950)
-              : world.random.nanosBetweenMillis(0, 100);
+          random.oneIn(4) ? random.nanosBetweenMillis(0, 950) : random.nanosBetweenMillis(0, 100);
       long clockDelayNanos =
           world.bugs.isEnabled(InjectedBug.CLOCK_SET_BACK) ? CLOCK_SET_BACK_NANOS : 0;
       long replicaCheckNanos = continuityReplicas == null ? 0 : 2_000 * MS;
@@ -775,7 +789,7 @@ final class SimServer {
     ioThreadStarted = false;
     ioThreadConnected = false;
     writeGtidJump(inEpoch);
-    nextWriteNanos = world.time.now() + world.random.nanosBetweenMillis(0, 30);
+    nextWriteNanos = world.time.now() + random.nanosBetweenMillis(0, 30);
     service.notifyChecker(this);
     scheduleDeadManEvent(lockUntilNanos);
   }
@@ -998,7 +1012,7 @@ final class SimServer {
       if (s != null && up) {
         if (promotedInStrictMode && world.isStrict(this)) {
           world.checker.checkStrictAcknowledgement(
-              this, s.number(), log.countInPeriod(s.number(), upTo));
+              this, s.number(), log.countInPeriod(s.number(), upTo), world.time.now());
         }
         world.checker.recordAcknowledged(
             this, s.number(), log.countInPeriod(s.number(), upTo), world.time.now());
@@ -1159,22 +1173,40 @@ final class SimServer {
       return;
     }
     long from = s.log.positionOf(log);
-    long to = advanceArrivedPosition(s) - (world.random.oneIn(4) ? world.random.nextInt(3) : 0);
+    long to = advanceArrivedPosition(s) - (random.oneIn(4) ? random.nextInt(3) : 0);
     if (from >= 0 && to > from) {
       for (Map.Entry<Integer, Long> gap : s.firstUnlogged.entrySet()) {
         if (log.countInPeriod(gap.getKey(), log.total()) <= gap.getValue()) {
           inheritedGaps.merge(gap.getKey(), gap.getValue(), Math::min);
         }
       }
+      recordReusedGtid(s, from);
       log.append(s.log, from, to);
       received = to;
     } else {
       received = Math.max(from, 0);
     }
     if (sendsAcksTo(s) && s.semiSync && s.isWritable()) {
-      s.acknowledgeCommits(Math.min(received - (world.random.oneIn(4) ? 1 : 0), s.log.total()));
+      s.knownReplicaAckNanos = world.time.now();
+      s.acknowledgeCommits(Math.min(received - (random.oneIn(4) ? 1 : 0), s.log.total()));
     }
     apply();
+  }
+
+  /**
+   * Records missing rows if this server's last GTID denotes a different client transaction on the
+   * source, which replication then never sends.
+   */
+  private void recordReusedGtid(SimServer from, long position) {
+    if (position == 0 || log.total() == 0 || hasAmbiguousGtids) {
+      return;
+    }
+    int period = from.log.periodAt(position - 1);
+    long gapTransactions = world.bugs.isEnabled(InjectedBug.REUSED_GTIDS) ? 0 : 1;
+    if (period != log.periodAt(log.total() - 1)
+        && from.log.countInPeriod(period, position) > gapTransactions) {
+      firstMissingRows.put(period, 0L);
+    }
   }
 
   /**
@@ -1191,8 +1223,7 @@ final class SimServer {
         firstMissingRows.merge(period, log.countInPeriod(period, applied), Math::min);
         firstUnlogged.merge(period, log.countInPeriod(period, applied), Math::min);
       }
-      applied +=
-          world.random.nextInt(3) > 0 ? behind : world.random.nextInt((int) Math.min(behind, 9));
+      applied += random.nextInt(3) > 0 ? behind : random.nextInt((int) Math.min(behind, 9));
     }
   }
 
@@ -1227,7 +1258,7 @@ final class SimServer {
         ? ""
         : filterEnabled
             ? "replicate_ignore_db=shop"
-            : skipped ? "a transaction was skipped manually" : "";
+            : skipped || skipsNext ? "a transaction was skipped manually" : "";
   }
 
   /** Returns the facts that result from mistaking a server that denies access for a fenced one. */

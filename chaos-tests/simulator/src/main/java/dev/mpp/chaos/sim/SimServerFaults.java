@@ -1,8 +1,10 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ConsistencyRisk;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,48 +40,42 @@ final class SimServerFaults {
    * Each run uses few kinds of fault, so that each occurs often enough to meet its rare
    * preconditions.
    */
-  private final List<Consumer<SimServer>> enabledFaults;
+  private final Map<Feature, Consumer<SimServer>> enabledFaults = new EnumMap<>(Feature.class);
 
   /** Set for the final fault, which is not repaired. */
   private boolean repairsDisabled;
 
-  /**
-   * Selects the faults of a run. Large transactions and failing promotions use separate seeds, so
-   * that seeds that once found a bug keep their schedules.
-   */
-  SimServerFaults(
-      SimWorld world,
-      SimRandom selectionRandom,
-      boolean largeTransactions,
-      boolean failingPromotions) {
+  SimServerFaults(SimWorld world) {
     this.world = world;
-    this.random = world.random;
-    List<Consumer<SimServer>> all =
-        List.of(
-            this::hangDisk,
-            this::skipTransaction,
-            this::resetBinlog,
-            this::setReplicationFilter,
-            this::delayReplication,
-            this::corruptRow,
-            this::restoreBackup,
-            atActive(this::attachUnknownReplica),
-            this::revokePrivileges,
-            this::restartReplication);
-    enabledFaults =
-        largeTransactions
-            ? List.of(atActive(this::largeTransaction))
-            : failingPromotions
-                ? List.of(atActive(this::crashActiveWhilePromotionsFail))
-                : List.of(
-                    selectionRandom.pick(all),
-                    selectionRandom.pick(all),
-                    selectionRandom.pick(all));
+    this.random = world.randomStream("server faults");
+    enabledFaults.put(Feature.HUNG_DISKS, this::hangDisk);
+    enabledFaults.put(Feature.SKIPPED_TRANSACTIONS, this::skipTransaction);
+    enabledFaults.put(Feature.BINLOG_RESETS, this::resetBinlog);
+    enabledFaults.put(Feature.REPLICATION_FILTERS, this::setReplicationFilter);
+    enabledFaults.put(Feature.REPLICATION_DELAYS, this::delayReplication);
+    enabledFaults.put(Feature.CORRUPT_ROWS, this::corruptRow);
+    enabledFaults.put(Feature.RESTORED_BACKUPS, this::restoreBackup);
+    enabledFaults.put(Feature.UNKNOWN_REPLICAS, atActive(this::attachUnknownReplica));
+    enabledFaults.put(Feature.REVOKED_PRIVILEGES, this::revokePrivileges);
+    enabledFaults.put(Feature.REPLICATION_RESTARTS, this::restartReplication);
+    enabledFaults.put(Feature.LARGE_TRANSACTIONS, atActive(this::largeTransaction));
+    enabledFaults.put(Feature.FAILING_PROMOTIONS, atActive(this::crashActiveWhilePromotionsFail));
+    enabledFaults.keySet().retainAll(world.scenario.features());
   }
 
-  void injectRandomFault() {
+  /** Returns whether the scenario has any of these faults. */
+  boolean isEnabled() {
+    return !enabledFaults.isEmpty();
+  }
+
+  /** Injects each of the scenario's faults with a probability of one half. */
+  void injectRandomFaults() {
     SimService service = random.pick(world.services);
-    random.pick(enabledFaults).accept(random.pick(service.servers));
+    for (Consumer<SimServer> fault : enabledFaults.values()) {
+      if (random.oneIn(2)) {
+        fault.accept(random.pick(service.servers));
+      }
+    }
     world.time.after(random.nanosBetweenMillis(5_000, 60_000), () -> repair(service));
   }
 
@@ -104,6 +100,7 @@ final class SimServerFaults {
 
   private void hangDisk(SimServer server) {
     if (world.allowsServerHangs() && server.isResponsive()) {
+      world.exercised.add(Feature.HUNG_DISKS);
       logFault("the disk hangs at", server);
       server.hangDisk(random.nanosBetweenMillis(500, world.faultsEnded ? 60_000 : 20_000));
     }
@@ -111,6 +108,7 @@ final class SimServerFaults {
 
   private void skipTransaction(SimServer server) {
     if (isApplying(server)) {
+      world.exercised.add(Feature.SKIPPED_TRANSACTIONS);
       logFault("a transaction is skipped at", server);
       server.skipNextTransaction();
     }
@@ -134,6 +132,7 @@ final class SimServerFaults {
       advanceMillis(10_000);
       world.time.after(20_000 * MS, () -> world.faults.restart(stoppedSite));
     }
+    world.exercised.add(Feature.BINLOG_RESETS);
     logFault(disableBinlog ? "the binary log is off at" : "RESET MASTER at", active);
     active.resetBinlog(disableBinlog);
     lastResetServers.put(any.service, active);
@@ -158,6 +157,7 @@ final class SimServerFaults {
 
   private void setReplicationFilter(SimServer server) {
     if (isApplying(server)) {
+      world.exercised.add(Feature.REPLICATION_FILTERS);
       logFault("a filter is set at", server);
       server.setFilterEnabled(true);
       endFaultOnceDetected(
@@ -169,6 +169,7 @@ final class SimServerFaults {
   private void corruptRow(SimServer server) {
     if (isApplying(server) && findManagedActive(server.service).isPresent()) {
       ConsistencyRisk risk = DAMAGES.get((int) (server.applied % DAMAGES.size()));
+      world.exercised.add(Feature.CORRUPT_ROWS);
       logFault("a row differs, and polls show " + risk + " at", server);
       server.crashAndCorruptRow(risk);
       // The other risks are settings, whereas this one remains with the data.
@@ -195,6 +196,7 @@ final class SimServerFaults {
 
   private void delayReplication(SimServer server) {
     if (isApplying(server)) {
+      world.exercised.add(Feature.REPLICATION_DELAYS);
       logFault("a delay is set at", server);
       server.setDelayed(true);
     }
@@ -205,6 +207,7 @@ final class SimServerFaults {
    * and restarts meanwhile.
    */
   private void largeTransaction(SimServer active) {
+    world.exercised.add(Feature.LARGE_TRANSACTIONS);
     logFault("a transaction that takes long to apply is written at", active);
     active.service.servers.stream()
         .filter(SimServerFaults::isApplying)
@@ -217,6 +220,7 @@ final class SimServerFaults {
 
   /** Crashes the ACTIVE server briefly while every other server's promotion fails. */
   private void crashActiveWhilePromotionsFail(SimServer active) {
+    world.exercised.add(Feature.FAILING_PROMOTIONS);
     logFault("promotion fails on every server except", active);
     for (SimServer server : active.service.servers) {
       server.promotionFailsEarly = server != active && random.oneIn(2);
@@ -241,6 +245,7 @@ final class SimServerFaults {
         && (server != active
             || world.sites[server.site].hasObservedAsActiveFor(
                 server, DETECTABLE_BACKUP_AGE_NANOS + 10_000 * MS))) {
+      world.exercised.add(Feature.RESTORED_BACKUPS);
       logFault("a backup is restored at", server);
       server.restoreBackup(ageNanos / world.deployment.writeIntervalNanos());
       server.notifyLockLost();
@@ -248,6 +253,7 @@ final class SimServerFaults {
   }
 
   private void attachUnknownReplica(SimServer server) {
+    world.exercised.add(Feature.UNKNOWN_REPLICAS);
     logFault("an unknown replica sends ACKs to", server);
     server.setUnknownReplica(true);
     world.time.after(
@@ -255,6 +261,7 @@ final class SimServerFaults {
   }
 
   private void revokePrivileges(SimServer server) {
+    world.exercised.add(Feature.REVOKED_PRIVILEGES);
     logFault("MPP's privileges are revoked at", server);
     SimSite site = world.sites[server.site];
     Consumer<Boolean> deny =
@@ -265,6 +272,7 @@ final class SimServerFaults {
 
   private void restartReplication(SimServer server) {
     if (isApplying(server)) {
+      world.exercised.add(Feature.REPLICATION_RESTARTS);
       logFault("replication is restarted at", server);
       server.stopReplication();
       server.startReplication();
@@ -280,9 +288,11 @@ final class SimServerFaults {
     repairsDisabled = true;
     List<SimServer> others =
         active.service.servers.stream().filter(server -> server != active).toList();
-    switch (random.nextInt(8)) {
-      case 0 -> others.forEach(this::delayReplication);
-      case 1 -> {
+    switch (random.pick(List.copyOf(enabledFaults.keySet()))) {
+      case SKIPPED_TRANSACTIONS -> others.forEach(this::skipTransaction);
+      case CORRUPT_ROWS -> others.forEach(this::corruptRow);
+      case REPLICATION_DELAYS -> others.forEach(this::delayReplication);
+      case REPLICATION_FILTERS -> {
         others.forEach(this::setReplicationFilter);
         advanceMillis(5_000);
         // Also restart the ACTIVE site's node, which would otherwise remind its peers.
@@ -291,20 +301,20 @@ final class SimServerFaults {
         advanceMillis(20_000);
         return active.isWritable();
       }
-      case 2 -> {
+      case UNKNOWN_REPLICAS -> {
         findManagedActive(active.service).ifPresent(this::attachUnknownReplica);
         advanceMillis(5_000);
         world.net.degrade(active.site, 6_000, 0);
         advanceMillis(2_000);
         return true;
       }
-      case 3 -> resetBinlog(active);
-      case 4 -> {
+      case BINLOG_RESETS -> resetBinlog(active);
+      case REPLICATION_RESTARTS -> {
         advanceMillis(15_000);
         others.forEach(this::restartReplication);
         return false;
       }
-      case 5 -> {
+      case HUNG_DISKS -> {
         advanceMillis(15_000);
         hangDisk(active);
         return true;

@@ -1,8 +1,10 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.DecisionListener;
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimClock;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -93,6 +95,7 @@ final class SimSite {
   long lastViewSequence;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final boolean witness;
 
   private List<SiteSettings.Service> services;
@@ -133,6 +136,7 @@ final class SimSite {
 
   SimSite(SimWorld world, SiteId id, int index) {
     this.world = world;
+    this.random = world.randomStream("nodes");
     this.id = id;
     this.index = index;
     this.witness = index >= world.deployment.dataSites();
@@ -248,10 +252,10 @@ final class SimSite {
             first ? Map.of() : persisted,
             inheritedLeases,
             now());
-    if (world.selective) {
+    if (world.scenario.has(Feature.SELECTIVE_EVALUATION)) {
       controller.forceSelectiveEvaluation();
     }
-    nextViewNanos = now() + world.random.nanosBetweenMillis(0, 500);
+    nextViewNanos = now() + random.nanosBetweenMillis(0, 500);
     pollers.forEach(SimPoller::onProcessStarted);
     for (SiteEvent.ServerStateRestored stored : List.copyOf(disk.values())) {
       List<SiteCommand> commands =
@@ -494,7 +498,7 @@ final class SimSite {
     long due = Math.min(current.nextDeadlineNanos(), nextViewNanos);
     long at = clock.toTrueTime(Math.max(due, now()));
     if (at < wakeAtNanos) {
-      wakeAtNanos = at + (long) (world.random.nextDouble() * TICK_NANOS);
+      wakeAtNanos = at + (long) (random.nextDouble() * TICK_NANOS);
       setAlarm();
     }
   }
@@ -600,8 +604,8 @@ final class SimSite {
                 : world.bugInjector.distortPeerView(view));
     peer.after(
         world.net.drawDelayNanos(index, peer.index), () -> peer.receiveView(this, viewEvent));
-    if (world.random.oneIn(200)) {
-      peer.after(world.random.nanosBetweenMillis(0, 3000), () -> peer.receiveView(this, viewEvent));
+    if (random.oneIn(200)) {
+      peer.after(random.nanosBetweenMillis(0, 3000), () -> peer.receiveView(this, viewEvent));
     }
   }
 
@@ -688,7 +692,7 @@ final class SimSite {
     LeaseStoreState.Applied done = before.apply(command);
     fork = done.state();
     after(
-        world.random.nanosBetweenMillis(2, 20),
+        random.nanosBetweenMillis(2, 20),
         () -> {
           if (fork != null) {
             dispatch(new SiteEvent.LeaseCommandApplied(command, done.outcome(), done.state()));

@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.reachability.CheckpointSpec;
@@ -21,6 +22,7 @@ final class SimUplinks {
   private static final FailureThresholds THRESHOLDS = FailureThresholds.DEFAULT;
 
   private final SimWorld world;
+  private final SimRandom random;
   private final boolean independentPath;
   private final int[] uplinkFaults;
   private final int[] powerFaults;
@@ -38,6 +40,7 @@ final class SimUplinks {
 
   SimUplinks(SimWorld world, boolean independentPath) {
     this.world = world;
+    this.random = world.randomStream("uplinks");
     this.independentPath = independentPath;
     int members = world.deployment.memberCount();
     uplinkFaults = new int[members];
@@ -186,9 +189,7 @@ final class SimUplinks {
     if (!probing[site]) {
       probing[site] = true;
       SimSite s = world.sites[site];
-      s.after(
-          (long) (world.random.nextDouble() * world.deployment.probeIntervalNanos()),
-          () -> probe(s));
+      s.after((long) (random.nextDouble() * world.deployment.probeIntervalNanos()), () -> probe(s));
     }
   }
 
@@ -208,7 +209,7 @@ final class SimUplinks {
             || (detailed && world.bugs.isEnabled(InjectedBug.ISOLATION_IGNORED));
 
     long durationNanos =
-        ok ? world.random.nanosBetweenMillis(1, 60) : world.deployment.probeTimeoutNanos();
+        ok ? random.nanosBetweenMillis(1, 60) : world.deployment.probeTimeoutNanos();
     var result =
         new SiteEvent.CheckpointResult(SPEC.text(), ok, ok ? "" : "no answer", site.now(), 0);
     site.after(durationNanos, () -> site.dispatch(result));

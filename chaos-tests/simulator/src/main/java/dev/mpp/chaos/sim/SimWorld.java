@@ -2,7 +2,9 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.DecisionListener;
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimClock;
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.chaos.sim.base.SimNetwork;
@@ -20,12 +22,14 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +40,13 @@ final class SimWorld {
   static final long MS = 1_000_000L;
 
   final VirtualScheduler time = new VirtualScheduler(1_000 * MS);
-  final SimRandom random;
+  final Scenario scenario;
+  private final Map<String, SimRandom> randomStreams = new HashMap<>();
+  private final SimRandom random;
+
+  /** The scenario's features that have taken effect so far. */
+  final Set<Feature> exercised = EnumSet.noneOf(Feature.class);
+
   final SimDeployment deployment;
   final BugSelection bugs;
   final SimBugInjector bugInjector;
@@ -69,22 +79,12 @@ final class SimWorld {
 
   final DecisionListener listener;
 
-  /** Whether the nodes evaluate only the services that an event affects (ADR 55). */
-  final boolean selective;
-
   /** Once set, statements succeed and proposals are committed promptly. */
   boolean faultsEnded;
-
-  /** Whether operators temporarily switch sites to {@code rpo: availability}. */
-  boolean relaxesRpo;
-
-  /** Whether administrators run statements directly on the servers. */
-  boolean manualStatements;
 
   /** Whether the sites are configured with {@code semi-sync-strict}. */
   private boolean strict;
 
-  private final boolean fastCrashDetection;
   private long sessions;
 
   /**
@@ -93,31 +93,38 @@ final class SimWorld {
    * @param trace receives every decision and fault; null disables tracing
    */
   SimWorld(
-      SimDeployment deployment, SimRandom random, BugSelection bugs, @Nullable List<String> trace) {
-    this(deployment, random, bugs, trace, true, DecisionListener.NONE, true, false, true);
+      SimDeployment deployment,
+      long seed,
+      BugSelection bugs,
+      @Nullable List<String> trace,
+      Feature... features) {
+    this(
+        deployment,
+        new Scenario(seed, deployment.memberCount(), Set.of(features)),
+        bugs,
+        trace,
+        true,
+        DecisionListener.NONE);
   }
 
   SimWorld(
       SimDeployment deployment,
-      SimRandom random,
+      Scenario scenario,
       BugSelection bugs,
       @Nullable List<String> trace,
       boolean skipIdleTicks,
-      DecisionListener listener,
-      boolean independentPath,
-      boolean selective,
-      boolean fastCrashDetection) {
-    this.fastCrashDetection = fastCrashDetection;
-    this.selective = selective;
+      DecisionListener listener) {
+    this.scenario = scenario;
+    scenario.features().stream().filter(f -> !f.isConditional()).forEach(exercised::add);
     this.skipIdleTicks = skipIdleTicks;
     this.listener = listener;
     this.deployment = deployment;
-    this.random = random;
+    this.random = randomStream("hosts");
     this.bugs = bugs;
     this.trace = trace;
     bugInjector = new SimBugInjector(bugs);
-    net = new SimNetwork(deployment.memberCount(), deployment.pathCount(), random);
-    uplinks = new SimUplinks(this, independentPath);
+    net = new SimNetwork(deployment.memberCount(), deployment.pathCount(), randomStream("network"));
+    uplinks = new SimUplinks(this, !scenario.has(Feature.NO_INDEPENDENT_PATH));
     pair = deployment.isPair() ? new SimPairLeaseStore(this) : null;
     leaseStore = pair == null ? new SimRaftLeaseStore(this) : pair;
     sites = new SimSite[deployment.memberCount()];
@@ -169,7 +176,7 @@ final class SimWorld {
    * server from acknowledging commits.
    */
   boolean allowsServerHangs() {
-    return deployment.rpoZero() && !relaxesRpo;
+    return deployment.rpoZero() && !scenario.has(Feature.RPO_CHANGES);
   }
 
   /**
@@ -203,7 +210,7 @@ final class SimWorld {
         draft -> {
           draft.rpoZero = rpoZero;
           draft.semiSyncStrict = strict;
-          draft.fastCrashDetection = fastCrashDetection;
+          draft.fastCrashDetection = !scenario.has(Feature.SLOW_CRASH_DETECTION);
           draft.semiSync = deployment.rpoZero();
           draft.managedReplication = deployment.managed();
           draft.rpoBound =
@@ -211,13 +218,14 @@ final class SimWorld {
           draft.holdDownNanos = deployment.holdDownNanos();
           draft.siteFailback = deployment.siteFailback();
           draft.pollIntervalNanos = deployment.pollIntervalNanos();
-          draft.retryIntervalNanos = Math.min(200 * MS, deployment.pollIntervalNanos());
+          draft.retryIntervalNanos = deployment.pollIntervalNanos() / 4;
         });
   }
 
   /** Changes {@code semi-sync-strict} and reloads the configuration at every site. */
   void configureStrict(boolean on) {
     strict = on;
+    servers.values().forEach(SimServer::onStrictModeChanged);
     for (SimService service : services) {
       for (SimSite site : sitesWith(service)) {
         site.reload(
@@ -235,6 +243,11 @@ final class SimWorld {
   }
 
   // Shared utilities
+
+  /** Returns a subsystem's random stream. Draws from one stream never shift another stream. */
+  SimRandom randomStream(String subsystem) {
+    return randomStreams.computeIfAbsent(subsystem, name -> new SimRandom(scenario.seed(), name));
+  }
 
   void advance(long durationNanos) {
     time.runUntil(time.now() + durationNanos);
@@ -376,7 +389,9 @@ final class SimWorld {
       case LeaseCommand.ConfirmActive s ->
           checker.recordActiveConfirmed(service(s.service()).index, s.epoch(), proposer.index);
       case LeaseCommand.SetInSyncSites i -> {
-        if (relaxesRpo && i.writer().isPresent() && proposer.wasRpoRecentlyRelaxed(i.service())) {
+        if (scenario.has(Feature.RPO_CHANGES)
+            && i.writer().isPresent()
+            && proposer.wasRpoRecentlyRelaxed(i.service())) {
           checker.recordLossAccepted(service(i.service()).index, proposer.index);
         }
       }

@@ -8,13 +8,18 @@ import dev.mpp.chaos.sim.LeaseSimulation.Result;
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.DecisionDigest;
 import dev.mpp.chaos.sim.base.DecisionListener;
+import dev.mpp.chaos.sim.base.Feature;
+import dev.mpp.chaos.sim.base.FeatureCoverage;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.RoleTransitionChecker;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.DoubleAdder;
@@ -52,6 +57,7 @@ import picocli.CommandLine.Spec;
       "  mpp simulate lease --sites 1 --seeds 1000            a single site",
       "  mpp simulate lease --sites 5 --seeds 100000 --from 1 --json",
       "  mpp simulate lease --from 4711 --seeds 1 --story     trace one seed",
+      "  mpp simulate lease --with strict-mode,local-replicas",
       "  mpp simulate lease --digest --seeds 200 > before     baseline for a refactoring",
       "  mpp simulate lease --inject-bug late-fence           test the checkers"
     })
@@ -73,12 +79,10 @@ public final class SimulateLease implements Callable<Integer> {
       names = "--sites",
       paramLabel = "1|2|3|5",
       description = {
-        "1: a single site with one to three servers, or two to four with --local-replicas;",
-        "2: a pair without a witness, mostly under rpo: zero;",
-        "3: two data sites and a witness, mostly under rpo: zero (the default);",
-        "5: four data sites and a witness, or three data sites and two witnesses, under"
-            + " rpo: availability;",
-        "   or two data sites and three witnesses, under rpo: zero."
+        "1: a single site with up to four servers;",
+        "2: a pair without a witness;",
+        "3: two data sites and a witness (the default);",
+        "5: two to four data sites, and witnesses for the rest."
       })
   private int sites = 3;
 
@@ -101,27 +105,26 @@ public final class SimulateLease implements Callable<Integer> {
   private @Nullable String bugName;
 
   @Option(
-      names = "--local-replicas",
-      description =
-          "Use one to three servers per site even under rpo: zero, with replication: managed.")
-  private boolean localReplicas;
+      names = "--with",
+      paramLabel = "FEATURE",
+      split = ",",
+      description = "Enable these features in every seed.")
+  private Set<Feature> required = new HashSet<>();
 
   @Option(
-      names = "--routers",
-      description = "Register routers at every node, and inject faults while they drain traffic.")
-  private boolean routers;
+      names = "--without",
+      paramLabel = "FEATURE",
+      split = ",",
+      description = "Disable these features in every seed.")
+  private Set<Feature> forbidden = new HashSet<>();
+
+  @Option(names = "--features", description = "List the features that a seed can draw, and exit.")
+  private boolean listFeatures;
 
   @Option(
-      names = "--selective",
-      description =
-          "Evaluate only the services that an event affects, as a node with more than eight"
-              + " services does.")
-  private boolean selective;
-
-  @Option(
-      names = "--no-fast-crash-detection",
-      description = "Set poll.fast-crash-detection to false at all sites.")
-  private boolean noFastCrashDetection;
+      names = "--pairs",
+      description = "Print the number of seeds in which each pair of features took effect.")
+  private boolean printPairs;
 
   @Option(names = "--story", description = "Print the trace of the first seed even if it passes.")
   private boolean printTrace;
@@ -157,6 +160,12 @@ public final class SimulateLease implements Callable<Integer> {
       }
       return 0;
     }
+    if (listFeatures) {
+      for (Feature feature : Feature.values()) {
+        out.printf("%-22s 1 in %-2d  %s%n", feature, feature.oneIn(), feature.description());
+      }
+      return 0;
+    }
     SeedRangeRunner all = new SeedRangeRunner(plan(), firstSeed, seeds, threads);
     if (printTrace) {
       LeaseSimulation.run(all.plan(), firstSeed, true).print(out::println);
@@ -179,20 +188,21 @@ public final class SimulateLease implements Callable<Integer> {
     if (seeds < 1 || minutes < 1 || threads < 1) {
       throw usageError("--seeds, --minutes and --threads must be at least 1");
     }
-    if (routers && sites == 1 && !localReplicas) {
-      throw usageError("--routers with --sites 1 requires --local-replicas");
+    var plan =
+        new LeaseSimulation.Plan(
+            sites, minutes, BugSelection.NONE, required, forbidden, Optional.empty());
+    if (bugName != null) {
+      plan = plan.withBug(findBug(bugName));
     }
-    String name = bugName;
-    if (name == null) {
-      return new LeaseSimulation.Plan(
-          sites,
-          minutes,
-          BugSelection.NONE,
-          localReplicas,
-          routers,
-          selective,
-          !noFastCrashDetection);
+    try {
+      var _ = plan.drawScenario(firstSeed);
+    } catch (IllegalArgumentException e) {
+      throw usageError(e.getMessage() + "; change --with, --without or --sites");
     }
+    return plan;
+  }
+
+  private InjectedBug findBug(String name) {
     InjectedBug bug =
         InjectedBug.of(name)
             .orElseThrow(() -> usageError("unknown bug " + name + "; see --inject-bug list"));
@@ -203,14 +213,7 @@ public final class SimulateLease implements Callable<Integer> {
               : bug.supportsSiteCount(3) ? "3 or 5" : bug.supportsSiteCount(5) ? "5" : "2";
       throw usageError("--inject-bug %s requires --sites %s".formatted(name, other));
     }
-    return new LeaseSimulation.Plan(
-        sites,
-        minutes,
-        new BugSelection(bug),
-        localReplicas,
-        routers,
-        selective,
-        !noFastCrashDetection);
+    return bug;
   }
 
   private ParameterException usageError(String message) {
@@ -250,11 +253,13 @@ public final class SimulateLease implements Callable<Integer> {
   private void searchForFailures(SeedRangeRunner range, PrintWriter out) {
     List<Result> failures = new ArrayList<>();
     DoubleAdder seconds = new DoubleAdder();
+    FeatureCoverage coverage = new FeatureCoverage(sites);
     long before = cpuNanos();
     range.run(
         () -> DecisionListener.NONE,
         (result, _) -> {
           seconds.add(result.seconds());
+          coverage.recordRun(result.exercised());
           // Report immediately, so that the user need not wait for a long run to finish.
           if (!result.isSuccessful()) {
             failures.add(result);
@@ -268,12 +273,18 @@ public final class SimulateLease implements Callable<Integer> {
     double hours = seconds.sum() / 3600;
     hasFindings = !failures.isEmpty();
     if (json) {
-      out.println(toJson(failures, hours, cpuSeconds));
+      out.println(toJson(failures, coverage, hours, cpuSeconds));
       return;
     }
     if (hasFindings && !printTrace) {
       LeaseSimulation.run(range.plan(), failures.getFirst().seed(), true).print(out::println);
     }
+    if (printPairs) {
+      coverage.counts().forEach((pair, runs) -> out.printf("%-48s %d%n", pair, runs));
+    }
+    int pairs = coverage.counts().size();
+    out.printf(
+        "%d of %d possible feature pairs ran%n", pairs - coverage.missingPairs().size(), pairs);
     long unsafe = failures.stream().filter(r -> !r.violations().isEmpty()).count();
     out.printf(
         "%d seeds, %.0f simulated hours: %d with a violation, %d not healed; %.0f s"
@@ -281,7 +292,8 @@ public final class SimulateLease implements Callable<Integer> {
         seeds, hours, unsafe, failures.size() - unsafe, cpuSeconds, hours / cpuSeconds * 60);
   }
 
-  private ObjectNode toJson(List<Result> failures, double hours, double cpuSeconds) {
+  private ObjectNode toJson(
+      List<Result> failures, FeatureCoverage coverage, double hours, double cpuSeconds) {
     ObjectNode all = JsonNodeFactory.instance.objectNode().put("seeds", seeds);
     ArrayNode violations = all.putArray("violations");
     ArrayNode unhealed = all.putArray("unhealed");
@@ -289,6 +301,8 @@ public final class SimulateLease implements Callable<Integer> {
       ArrayNode list = result.violations().isEmpty() ? unhealed : violations;
       list.addObject().put("seed", result.seed()).put("what", result.firstFinding());
     }
+    ObjectNode pairs = all.putObject("featurePairs");
+    coverage.counts().forEach((pair, runs) -> pairs.put(pair.toString(), runs));
     all.put("simulatedHours", Math.round(hours * 1000) / 1000.0);
     return all.put("cpuSeconds", Math.round(cpuSeconds * 1000) / 1000.0);
   }

@@ -16,11 +16,15 @@ public final class SimulateMain {
     System.exit(commandLine(Terminal.system()).execute(args));
   }
 
-  /** Returns the full command tree with {@code simulate lease} added. */
+  /**
+   * Returns the full command tree with {@code simulate lease} and {@code simulate known-seeds}
+   * added.
+   */
   static CommandLine commandLine(Terminal terminal) {
     CommandLine root = Main.commandLine(terminal);
     Objects.requireNonNull(root.getSubcommands().get("simulate"))
-        .addSubcommand(new SimulateLease());
+        .addSubcommand(new SimulateLease())
+        .addSubcommand(new KnownSeeds());
     return root;
   }
 }

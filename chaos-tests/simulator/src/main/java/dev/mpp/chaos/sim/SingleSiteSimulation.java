@@ -2,7 +2,9 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.DecisionListener;
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.chaos.sim.base.VirtualScheduler;
 import dev.mpp.core.event.FenceOutcome;
@@ -108,6 +110,7 @@ final class SingleSiteSimulation {
   private final @Nullable List<String> trace;
   private final DecisionListener listener;
   private final boolean selective;
+  private final long holdDownNanos;
   private final List<Server> servers = new ArrayList<>();
   private final PoolConfig fullPool;
   private PoolConfig pool;
@@ -144,14 +147,17 @@ final class SingleSiteSimulation {
   private @Nullable Server mustStayWritable;
 
   private SingleSiteSimulation(
-      SimRandom random,
+      Scenario scenario,
       BugSelection bugs,
       @Nullable List<String> trace,
-      DecisionListener listener,
-      boolean selective) {
-    this.selective = selective;
+      DecisionListener listener) {
+    this.selective = scenario.has(Feature.SELECTIVE_EVALUATION);
+    this.holdDownNanos =
+        scenario.has(Feature.SHORT_TIMERS)
+            ? 3000 * MS
+            : new SiteSettings.ServiceOptions().holdDownNanos;
     this.listener = listener;
-    this.random = random;
+    this.random = new SimRandom(scenario.seed(), "single site");
     this.bugs = bugs;
     this.trace = trace;
     List<PoolConfig.Member> members = new ArrayList<>();
@@ -172,11 +178,10 @@ final class SingleSiteSimulation {
    * @param tracing whether to include an event log in the result
    */
   static LeaseSimulation.Result run(
-      LeaseSimulation.Plan plan, long seed, boolean tracing, DecisionListener listener) {
+      LeaseSimulation.Plan plan, Scenario scenario, boolean tracing, DecisionListener listener) {
     List<String> trace = new ArrayList<>();
     SingleSiteSimulation world =
-        new SingleSiteSimulation(
-            new SimRandom(seed), plan.bugs(), tracing ? trace : null, listener, plan.selective());
+        new SingleSiteSimulation(scenario, plan.bugs(), tracing ? trace : null, listener);
     world.startProcess();
     world.advance(15_000 * MS);
     long endNanos = world.nowNanos + plan.minutes() * 60_000L * MS;
@@ -187,7 +192,8 @@ final class SingleSiteSimulation {
     List<String> recoveryFailures =
         world.violations.isEmpty() ? world.healAndVerifyRecovery() : List.of();
     return new LeaseSimulation.Result(
-        seed,
+        scenario.seed(),
+        scenario.features(),
         List.copyOf(world.violations),
         recoveryFailures,
         0,
@@ -262,10 +268,8 @@ final class SingleSiteSimulation {
             pool,
             Map.of(SITE, pool.addresses()),
             draft -> {
-              draft.holdDownNanos = 3000 * MS;
+              draft.holdDownNanos = holdDownNanos;
               draft.managedReplication = true;
-              draft.pollIntervalNanos = 1000 * MS;
-              draft.retryIntervalNanos = 200 * MS;
             });
     Map<SiteId, SiteSettings.Member> members = Map.of(SITE, new SiteSettings.Member(false, 100));
     controller =

@@ -5,9 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.chaos.sim.base.BugSelection;
-import dev.mpp.chaos.sim.base.DecisionListener;
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimDeployment;
-import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.pool.PoolState;
@@ -24,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SuppressWarnings("NullAway.Init")
 final class CrashDetectionSimulationTest {
   /** Three retry intervals lie between the four failed polls. */
-  private static final long FULL_DETECTION_MILLIS = 600;
+  private static final long FULL_DETECTION_MILLIS = 750;
 
   private final List<String> trace = new ArrayList<>();
   private SimWorld world;
@@ -39,7 +38,7 @@ final class CrashDetectionSimulationTest {
   @ParameterizedTest
   @CsvSource({"1,2", "1,3", "2,1", "2,2", "3,1"})
   void detectsCrashWithinOneRetryInterval(int sites, int servers) {
-    deploy(sites, servers, true);
+    deploy(sites, servers);
     active.crash();
     assertTrue(measureDetectionMillis() < 200, this::trace);
     runUntil(() -> service.writer().isPresent());
@@ -47,7 +46,7 @@ final class CrashDetectionSimulationTest {
 
   @Test
   void keepsRetryIntervalWhenDisabled() {
-    deploy(2, 1, false);
+    deploy(2, 1, Feature.SLOW_CRASH_DETECTION);
     active.crash();
     assertFullDetection();
   }
@@ -55,23 +54,24 @@ final class CrashDetectionSimulationTest {
   @ParameterizedTest
   @CsvSource({"2,1", "3,1"})
   void keepsRetryIntervalWhileReplicaIsConnected(int sites, int servers) {
-    deploy(sites, servers, true);
+    deploy(sites, servers);
     active.rejectsMpp = true;
     assertFullDetection();
   }
 
   @Test
   void keepsRetryIntervalWithoutSemiSync() {
-    deploy(2, 1, true);
+    deploy(2, 1);
     world.faults.changeLinks(() -> active.rejectsReplicas = true);
     runUntil(() -> !active.semiSync);
+    world.advance(2_000 * SimWorld.MS); // MPP polls more often just after that change.
     active.crash();
     assertFullDetection();
   }
 
   @Test
   void keepsRetryIntervalWhenSemiSyncReplicaCannotBePolled() {
-    deploy(2, 2, true);
+    deploy(2, 2);
     semiSyncReplica().rejectsMpp = true;
     active.crash();
     assertFullDetection();
@@ -79,7 +79,7 @@ final class CrashDetectionSimulationTest {
 
   @Test
   void keepsRetryIntervalAfterTimeout() {
-    deploy(2, 1, true);
+    deploy(2, 1);
     active.crash();
     world.sites[active.site].dispatch(
         new SiteEvent.PollFailed(
@@ -92,7 +92,7 @@ final class CrashDetectionSimulationTest {
   @ParameterizedTest
   @CsvSource({"2,1", "2,2", "3,1"})
   void oldServerAcknowledgesNothingAfterFirewallAdmittedOnlyClients(int sites, int servers) {
-    deploy(sites, servers, true);
+    deploy(sites, servers);
     SimServer replica = semiSyncReplica();
     world.faults.changeLinks(() -> active.rejectsReplicas = true);
     active.rejectsMpp = true;
@@ -114,18 +114,10 @@ final class CrashDetectionSimulationTest {
         .removeIf(v -> v.contains("while server " + active.address + " was writable"));
   }
 
-  private void deploy(int sites, int serversPerSite, boolean fastCrashDetection) {
+  private void deploy(int sites, int serversPerSite, Feature... features) {
     world =
         new SimWorld(
-            SimDeployment.faultFree(sites, serversPerSite),
-            new SimRandom(1),
-            BugSelection.NONE,
-            trace,
-            true,
-            DecisionListener.NONE,
-            true,
-            false,
-            fastCrashDetection);
+            SimDeployment.faultFree(sites, serversPerSite), 1, BugSelection.NONE, trace, features);
     service = world.services.getFirst();
     world.advance(40_000 * SimWorld.MS);
     active = service.writer().orElseThrow();

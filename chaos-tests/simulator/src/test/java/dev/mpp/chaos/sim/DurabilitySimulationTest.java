@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.chaos.sim.base.BugSelection;
+import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimDeployment;
-import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.LossReport.Verdict;
@@ -17,11 +17,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scenarios that threaten acknowledged commits or the replicas, on simulated time. */
 @SuppressWarnings("NullAway.Init")
@@ -33,11 +36,7 @@ final class DurabilitySimulationTest {
 
   private void deploy(int sites, int serversPerSite) {
     world =
-        new SimWorld(
-            SimDeployment.faultFree(sites, serversPerSite),
-            new SimRandom(1),
-            BugSelection.NONE,
-            trace);
+        new SimWorld(SimDeployment.faultFree(sites, serversPerSite), 1, BugSelection.NONE, trace);
     awaitActive();
   }
 
@@ -175,6 +174,9 @@ final class DurabilitySimulationTest {
    * failover.
    */
   private List<Verdict> verdictsAfterPartition(Runnable fault) {
+    // A proposal that has reached a Raft leader may still be committed, and prevent the failover.
+    world.leaseStore.requestLeadership(world.sites[world.sites.length - 1]);
+    advanceSeconds(1);
     world.faults.changeLinks(() -> world.net.isolate(active.site, true));
     advanceSeconds(2);
     fault.run();
@@ -196,11 +198,7 @@ final class DurabilitySimulationTest {
 
   private void deployStrict(int sites, int serversPerSite) {
     world =
-        new SimWorld(
-            SimDeployment.faultFree(sites, serversPerSite),
-            new SimRandom(1),
-            BugSelection.NONE,
-            trace);
+        new SimWorld(SimDeployment.faultFree(sites, serversPerSite), 1, BugSelection.NONE, trace);
     world.configureStrict(true);
     awaitActive();
   }
@@ -258,6 +256,54 @@ final class DurabilitySimulationTest {
     awaitAcknowledgedWrite();
   }
 
+  @ParameterizedTest
+  @CsvSource({"2,1,0", "2,1,30", "1,2,30", "1,3,30", "2,2,30", "3,1,30"})
+  void strictModeSuspendsWritesThatOnlyUnknownReplicaAcknowledges(
+      int sites, int servers, int secondsUntilCrash) {
+    deployStrict(sites, servers);
+    long promotions = world.checker.promotions();
+    active.setUnknownReplica(true);
+    advanceSeconds(secondsUntilCrash);
+    assertTrue(active.isWritable(), "the configured replica still receives the commits");
+    assertEquals(promotions, world.checker.promotions(), this::trace);
+    service.servers.stream().filter(s -> s != active).forEach(world.faults::crash);
+    runUntil(13, () -> !active.isWritable());
+    advanceSeconds(30);
+    assertTrue(service.writer().isEmpty(), this::trace);
+    world.faults.heal();
+    awaitAcknowledgedWrite();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,1", "3,1"})
+  void strictModeSuspendsWritesWhenUnknownReplicaHidesHungReplica(int sites, int servers) {
+    deployStrict(sites, servers);
+    active.setUnknownReplica(true);
+    service.servers.stream()
+        .filter(s -> s != active)
+        .forEach(s -> s.hangDisk(60_000 * SimWorld.MS));
+    advanceSeconds(9);
+    assertTrue(active.isWritable(), "the second connection could still be a stale one");
+    advanceSeconds(20); // The checker enforces the deadline.
+  }
+
+  @Test
+  void overrideOfStrictModeAlsoAcceptsUnknownReplica() {
+    deployStrict(2, 1);
+    active.setUnknownReplica(true);
+    world.faults.crash(semiSyncReplica());
+    advanceSeconds(20);
+    world.sites[active.site].dispatch(
+        new SiteEvent.OperatorAllowAsync(service.name, "ann", "test"));
+    awaitAcknowledgedWrite();
+    long promotions = world.checker.promotions();
+    advanceSeconds(30);
+    assertTrue(active.isWritable(), this::trace);
+    assertEquals(promotions, world.checker.promotions(), this::trace);
+    // The checker does not know of the override.
+    assertTrue(world.checker.violations().removeIf(v -> v.contains("in strict mode")), this::trace);
+  }
+
   @Test
   void strictModeAllowsSwitchover() {
     deployStrict(2, 1);
@@ -292,6 +338,90 @@ final class DurabilitySimulationTest {
     world.faults.crash(replica);
     advanceSeconds(15);
     assertTrue(service.writer().isEmpty(), this::trace);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void losesNothingWhenSwitchoverTargetRestartsBetweenPolls(boolean strict) {
+    if (strict) {
+      deployStrict(2, 1);
+    } else {
+      deploy(2, 1);
+    }
+    SimServer target = semiSyncReplica();
+    SimSite targetSite = world.sites[target.site];
+    targetSite.applyLagNanos = 400 * SimWorld.MS;
+    new SimOperator(world).switchover(world.sites[active.site], service, targetSite);
+    runUntil(
+        10,
+        () ->
+            world
+                .leaseStore
+                .latestLease(service.name)
+                .writer()
+                .equals(Optional.of(target.address)));
+    assertEquals(2, world.leaseStore.latestLease(service.name).inSyncSites().size(), this::trace);
+    target.crash();
+    target.boot();
+    target.rejectsReplicas = true;
+    for (int millis = 0; millis < 5_000 && !target.isWritable(); millis++) {
+      world.advance(SimWorld.MS);
+    }
+    targetSite.kill(true);
+    advanceSeconds(1);
+    target.crash();
+    advanceSeconds(30); // The checker fails if the former site takes over without these commits.
+  }
+
+  /** The pair cannot shrink its in-sync set, and the count of connections returns to one. */
+  @Test
+  void strictModeSuspendsWritesWhenUnknownReplicaJoinsPartitionedPair() {
+    Scenario pair = new Scenario(1, 2, Set.of());
+    world = new SimWorld(SimDeployment.of(pair, BugSelection.NONE), 1, BugSelection.NONE, trace);
+    world.configureStrict(true);
+    awaitActive();
+    world.faults.changeLinks(() -> world.net.isolate(active.site, true));
+    advanceSeconds(2);
+    active.setUnknownReplica(true);
+    runUntil(13, () -> !active.isWritable());
+  }
+
+  @Test
+  void strictModeContinuesWhileNodeOfReplicaIsDown() {
+    deployStrict(2, 1);
+    world.sites[semiSyncReplica().site].kill(false);
+    advanceSeconds(30);
+    assertTrue(active.isWritable(), this::trace);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"skip", "replication restart", "server restart"})
+  void abortsPromotionWhenCandidateLosesPartOfItsRelayLog(String cause) {
+    deploy(2, 1);
+    SimServer replica = semiSyncReplica();
+    replica.startLargeTransaction(20_000 * SimWorld.MS);
+    advanceSeconds(2);
+    world.faults.crash(active);
+    advanceSeconds(5);
+    assertTrue(trace().contains("is applying its relay log"), this::trace);
+    // The promotion can finish before the next poll shows a restart.
+    world.sites[replica.site].poller(replica.address).orElseThrow().pollWithin(0);
+    world.advance(20 * SimWorld.MS);
+    switch (cause) {
+      case "skip" -> replica.skipNextTransaction();
+      case "replication restart" -> {
+        replica.stopReplication();
+        replica.startReplication();
+      }
+      default -> {
+        replica.crash();
+        replica.boot();
+      }
+    }
+    advanceSeconds(30);
+    assertFalse(replica.isWritable(), this::trace);
+    world.faults.boot(active);
+    awaitAcknowledgedWrite();
   }
 
   private void awaitAcknowledgedWrite() {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.SimDeployment;
-import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
@@ -58,8 +57,7 @@ final class FailoverForecastTest {
   private static Optional<String> findForecastMismatch(
       long seed, Map<FailoverPlan.Outcome, Integer> outcomeCounts) {
     List<String> trace = new ArrayList<>();
-    SimWorld world =
-        new SimWorld(SimDeployment.faultFree(), new SimRandom(seed), BugSelection.NONE, trace);
+    SimWorld world = new SimWorld(SimDeployment.faultFree(), seed, BugSelection.NONE, trace);
     Random random = new Random(seed * 17 + 3);
     advanceMillis(world, 10_000 + random.nextInt(2_000));
     SimSite active = activeSite(world).orElse(null);

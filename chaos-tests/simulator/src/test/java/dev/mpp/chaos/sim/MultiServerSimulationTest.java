@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.chaos.sim.base.BugSelection;
+import dev.mpp.chaos.sim.base.Feature;
+import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimDeployment;
-import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteMaintenance;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -39,7 +41,7 @@ final class MultiServerSimulationTest {
   private SimServer initialReplica;
 
   private void deploy(SimDeployment shape, long seed) {
-    world = new SimWorld(shape, new SimRandom(seed), BugSelection.NONE, trace);
+    world = new SimWorld(shape, seed, BugSelection.NONE, trace);
     service = world.services.getFirst();
     runUntil(30_000, () -> writableServer().isPresent());
     advanceMillis(10_000);
@@ -47,9 +49,7 @@ final class MultiServerSimulationTest {
   }
 
   private void deploy(int sites, int servers, long seed) {
-    world =
-        new SimWorld(
-            SimDeployment.faultFree(sites, servers), new SimRandom(seed), BugSelection.NONE, trace);
+    world = new SimWorld(SimDeployment.faultFree(sites, servers), seed, BugSelection.NONE, trace);
     service = world.services.getFirst();
     runUntil(30_000, () -> inSyncReplica().isPresent());
     advanceMillis(10_000);
@@ -514,6 +514,78 @@ final class MultiServerSimulationTest {
     advanceMillis(10_000);
     assertFalse(site.lastCommandAccepted, this::traceText);
     assertEquals(Optional.of(active), writableServer());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void takeoverDelayedByLargeTransactionYieldsToReturningSite(int sites) {
+    deploy(SimDeployment.faultFree(sites, 1), 1);
+    service.servers.stream()
+        .filter(s -> s != active)
+        .forEach(s -> s.startLargeTransaction(90_000 * MS));
+    advanceMillis(500);
+    world.sites[active.site].kill(false);
+    advanceMillis(15_000);
+    assertFalse(active.isWritable(), this::traceText);
+    world.faults.heal();
+    runUntil(60_000, active::isWritable);
+    assertTrue(traceText().contains("is applying its relay log, which"), this::traceText);
+  }
+
+  /** The target site's first server briefly accepts writes even though its promotion fails. */
+  @Test
+  void doesNotClaimZeroLossAfterPartialPromotion() {
+    deploy(asynchronousShapeWith(Feature.LOCAL_REPLICAS), 1);
+    SimServer target = serversAt(1 - active.site).getFirst();
+    target.promotionFailsLate = true;
+    switchOverTo(world.sites[target.site]);
+    runUntil(10_000, () -> target.hasClients());
+    advanceMillis(20_000);
+    assertTrue(traceText().contains("was being promoted"), this::traceText);
+  }
+
+  /**
+   * The source is promoted again after a failed handover, commits, and crashes before its next
+   * poll.
+   */
+  @Test
+  void reportsPossibleLossAfterUnobservedPromotion() {
+    deploy(asynchronousShapeWith(Feature.SHORT_TIMERS), 1);
+    SimServer target = serversAt(1 - active.site).getFirst();
+    target.promotionFailsEarly = true;
+    switchOverTo(world.sites[target.site]);
+    runUntil(10_000, () -> !active.isWritable());
+    for (int i = 0; !active.isWritable(); i++) {
+      assertTrue(i < 200_000, this::traceText);
+      world.advance(MS / 10);
+    }
+    active.rejectsMpp = true;
+    active.rejectsReplicas = true;
+    advanceMillis(200);
+    world.faults.crash(active);
+    target.promotionFailsEarly = false;
+    runUntil(90_000, target::isWritable); // The checker compares the journal with the actual loss.
+  }
+
+  @Test
+  void isolatedSiteSwitchesOverToSiteWhoseLastPromotionFailed() {
+    deploy(SimDeployment.faultFree(), 1);
+    world.uplinks.enableDetailedModel();
+    SimServer target = serversAt(1 - active.site).getFirst();
+    target.promotionFailsEarly = true;
+    switchOverTo(world.sites[target.site]);
+    runUntil(10_000, () -> !active.isWritable());
+    runUntil(4_000, active::isWritable);
+    target.promotionFailsEarly = false;
+    advanceMillis(60_000);
+    world.uplinks.setUplinkDown(active.site, true);
+    runUntil(60_000, target::isWritable);
+  }
+
+  private static SimDeployment asynchronousShapeWith(Feature feature) {
+    return SimDeployment.of(
+        new Scenario(1, 3, Set.of(Feature.RPO_AVAILABILITY, Feature.OBSERVING_WITNESSES, feature)),
+        BugSelection.NONE);
   }
 
   private static SimDeployment shapeWithRpoBound() {

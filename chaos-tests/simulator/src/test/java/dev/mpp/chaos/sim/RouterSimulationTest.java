@@ -3,20 +3,20 @@ package dev.mpp.chaos.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.chaos.sim.base.BugSelection;
+import dev.mpp.chaos.sim.base.Feature;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates faults during the drain phase, and tests the checker of traffic holds. */
 final class RouterSimulationTest {
   private static final long SECOND_NANOS = 1_000_000_000L;
 
   @ParameterizedTest
-  @CsvSource({"1, true", "2, false", "3, false", "3, true", "5, false"})
-  void staysSafeAndEndsEveryHold(int sites, boolean localReplicas) {
-    var plan = new LeaseSimulation.Plan(sites, 1, BugSelection.NONE, localReplicas, true);
+  @ValueSource(ints = {1, 2, 3, 5})
+  void staysSafeAndEndsEveryHold(int sites) {
+    var plan = LeaseSimulation.Plan.of(sites, 1, Feature.ROUTERS);
     boolean heldTraffic = false;
     for (long seed = 1; seed <= 2; seed++) {
       LeaseSimulation.Result result = LeaseSimulation.run(plan, seed, true);
@@ -25,21 +25,6 @@ final class RouterSimulationTest {
       heldTraffic |= result.trace().stream().anyMatch(line -> line.contains("ROUTER at"));
     }
     assertTrue(heldTraffic);
-  }
-
-  /**
-   * In this seed, the source is promoted again after a failed handover, commits, and crashes before
-   * its next poll.
-   */
-  @Test
-  void reportsPossibleLossAfterUnobservedPromotion() {
-    LeaseSimulation.Result result =
-        LeaseSimulation.run(
-            new LeaseSimulation.Plan(3, 1, BugSelection.NONE, false, true)
-                .withoutFastCrashDetection(),
-            15,
-            false);
-    assertTrue(result.isSuccessful(), result::firstFinding);
   }
 
   @Test

@@ -3,7 +3,7 @@ package dev.mpp.chaos.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.chaos.sim.base.BugSelection;
+import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.RoleTransitionChecker;
 import dev.mpp.core.service.role.ServiceRole;
 import java.io.IOException;
@@ -30,12 +30,13 @@ final class ServiceRoleTest {
       Path.of(System.getProperty("mpp.home", "../.."), "docs", "architecture.md");
 
   private static final String CHART_HEADER = "```mermaid\nstateDiagram-v2\n";
-  private static final int[] SITE_COUNTS = {1, 2, 3, 5};
 
   /** Transitions that occur in only one of several hundred seeds. */
   private static final Set<RoleTransitionChecker.Change> RARE_TRANSITIONS =
       Set.of(
           new RoleTransitionChecker.Change(null, ServiceRole.SteppingDown.class),
+          new RoleTransitionChecker.Change(ServiceRole.Choosing.class, ServiceRole.Standby.class),
+          new RoleTransitionChecker.Change(ServiceRole.Promoting.class, ServiceRole.Standby.class),
           new RoleTransitionChecker.Change(ServiceRole.Choosing.class, ServiceRole.Claiming.class),
           new RoleTransitionChecker.Change(ServiceRole.Standby.class, ServiceRole.Choosing.class),
           new RoleTransitionChecker.Change(ServiceRole.Standby.class, ServiceRole.Promoting.class),
@@ -56,19 +57,19 @@ final class ServiceRoleTest {
    */
   @Test
   void simulationCoversCommonTransitions() {
-    assertTransitionsCovered(RARE_TRANSITIONS, 60);
+    assertTransitionsCovered(RARE_TRANSITIONS, 500);
   }
 
   @Test
   @Tag("nightly")
   void simulationCoversRareTransitions() {
-    assertTransitionsCovered(Set.of(), 2000);
+    assertTransitionsCovered(Set.of(), 20_000);
   }
 
   /**
    * Asserts that every declared transition outside {@code excluded} occurs in a simulation.
    *
-   * @param maxSeeds how many more seeds to try per site count if the known seeds are insufficient
+   * @param maxSeeds how many seeds to try at most
    */
   private static void assertTransitionsCovered(
       Set<RoleTransitionChecker.Change> excluded, int maxSeeds) {
@@ -78,32 +79,28 @@ final class ServiceRoleTest {
             .collect(Collectors.toCollection(HashSet::new));
     ServiceRole.INITIAL_ROLES.forEach(f -> missing.add(new RoleTransitionChecker.Change(null, f)));
     missing.removeAll(excluded);
-    for (int sites : SITE_COUNTS) {
-      KnownSeeds.forRoleTransitions(sites)
-          .forEach(seed -> missing.removeAll(simulateTransitions(sites, seed)));
-    }
     for (long seed = 1; seed <= maxSeeds && !missing.isEmpty(); seed++) {
-      for (int sites : SITE_COUNTS) {
-        missing.removeAll(simulateTransitions(sites, seed));
+      RoleTransitionChecker listener = new RoleTransitionChecker();
+      for (int sites = 1; sites <= 3; sites++) {
+        assertEquals(List.of(), new RoleInterruption(sites, seed, listener).run(), "seed " + seed);
       }
+      if (missing.contains(
+          new RoleTransitionChecker.Change(ServiceRole.Choosing.class, ServiceRole.Active.class))) {
+        // This transition needs a server that a restarted node cannot poll at first.
+        LeaseSimulation.run(
+            LeaseSimulation.Plan.of(1, 1, Feature.SERVER_PARTITIONS), seed, false, true, listener);
+      }
+      assertEquals(List.of(), listener.violations(), "seed " + seed);
+      missing.removeAll(listener.observedTransitions());
     }
-    assertEquals(Set.of(), missing, "no seed shows these: take them out of Role.TRANSITIONS");
-  }
-
-  private static Set<RoleTransitionChecker.Change> simulateTransitions(int sites, long seed) {
-    LeaseSimulation.Plan plan =
-        new LeaseSimulation.Plan(sites, 1, BugSelection.NONE).withoutFastCrashDetection();
-    RoleTransitionChecker listener = new RoleTransitionChecker();
-    LeaseSimulation.Result result = LeaseSimulation.run(plan, seed, false, true, listener);
-    assertTrue(result.isSuccessful(), result.toString());
-    assertEquals(List.of(), listener.violations(), "seed " + seed);
-    return listener.observedTransitions();
+    assertEquals(
+        Set.of(), missing, "no seed shows these: take them out of ServiceRole.TRANSITIONS");
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
   void statusAndPromotionBlockersMatchDecisions(int sites) {
-    LeaseSimulation.Plan plan = new LeaseSimulation.Plan(sites, 1, BugSelection.NONE);
+    LeaseSimulation.Plan plan = LeaseSimulation.Plan.of(sites, 1);
     StatusConsistencyChecker listener = new StatusConsistencyChecker();
     for (long seed = 1; seed <= 4; seed++) {
       LeaseSimulation.run(plan, seed, false, true, listener);

@@ -27,6 +27,7 @@ final class SimulateLeaseTest {
   void printsStatisticsAsJson() throws Exception {
     assertEquals(0, run("--seeds", "4", "--from", "100", "--minutes", "1", "--json"));
     JsonNode json = new ObjectMapper().readTree(out.toString());
+    assertTrue(json.get("featurePairs").has("strict-mode + unknown-replicas"));
     assertEquals(4, json.get("seeds").asLong());
     assertTrue(json.get("violations").isEmpty());
     assertTrue(json.get("unhealed").isEmpty());
@@ -57,6 +58,21 @@ final class SimulateLeaseTest {
     assertTrue(err.toString().contains("requires --sites 2"), err.toString());
     assertEquals(2, run("--inject-bug", "forked-lease-store", "--sites", "2"));
     assertTrue(err.toString().contains("requires --sites 3 or 5"), err.toString());
+  }
+
+  @Test
+  void countsPairOfRequiredFeatures() {
+    assertEquals(
+        0, run("--with", "strict-mode,routers", "--pairs", "--seeds", "1", "--minutes", "1"));
+    assertTrue(
+        out.toString().lines().anyMatch(line -> line.matches("strict-mode \\+ routers +1")),
+        out.toString());
+  }
+
+  @Test
+  void explainsWhyFeaturesExcludeEachOther() {
+    assertEquals(2, run("--with", "strict-mode,rpo-availability"));
+    assertTrue(err.toString().contains("requires rpo: zero"), err.toString());
   }
 
   @Test

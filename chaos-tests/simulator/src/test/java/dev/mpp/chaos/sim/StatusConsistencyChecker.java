@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Checks that the status line, the promotion blockers of {@code mpp why-not} and the reasons of
@@ -20,6 +21,10 @@ final class StatusConsistencyChecker implements DecisionListener {
 
   /** In pair mode, {@code mpp why-not} appends the risk of a manual takeover. */
   private static final String RISK_SUFFIX_PATTERN = "; a takeover would put at risk: .*";
+
+  /** An ACTIVE site reports suspended writes and, if it is the only site, a missing successor. */
+  private static final Set<PromotionBlocker.Kind> ACTIVE_SITE_BLOCKERS =
+      Set.of(PromotionBlocker.Kind.WRITES_SUSPENDED, PromotionBlocker.Kind.NOT_IN_SYNC);
 
   private final Map<String, ServiceRole> lastRoles = new HashMap<>();
   private final List<String> mismatches = new ArrayList<>();
@@ -53,7 +58,11 @@ final class StatusConsistencyChecker implements DecisionListener {
     PoolView view = step.controller().view(step.nowNanos(), Map.of()).pool(service).orElseThrow();
     List<PromotionBlocker> blockers = view.blockers();
     boolean active = role instanceof ServiceRole.Active;
-    if (active != statusLine.contains(" is ACTIVE in epoch ") || active && !blockers.isEmpty()) {
+    if (active != statusLine.contains(" is ACTIVE in epoch ")
+        || (active
+            && !blockers.stream()
+                .map(PromotionBlocker::kind)
+                .allMatch(ACTIVE_SITE_BLOCKERS::contains))) {
       recordMismatch(step, service, role, statusLine, blockers, "ACTIVE or not");
     }
     boolean awaitingLease =

@@ -66,6 +66,7 @@ public sealed interface ServiceRole {
               Choosing.class,
               Active.class,
               "a single-site node found the server that it left writable"),
+          new Transition(Choosing.class, Standby.class, "a lease store snapshot arrived"),
           new Transition(
               Choosing.class,
               Claiming.class,
@@ -83,6 +84,8 @@ public sealed interface ServiceRole {
               Promoting.class,
               Choosing.class,
               "the promotion was cancelled before any server became writable"),
+          new Transition(
+              Promoting.class, Standby.class, "a lease store snapshot arrived during an adoption"),
           new Transition(Promoting.class, Claiming.class, "an adoption lost its lease"),
           new Transition(
               Promoting.class, SwitchingOver.class, "a switchover fences the promoted server"),
@@ -106,6 +109,10 @@ public sealed interface ServiceRole {
               SteppingDown.class,
               SwitchingOver.class,
               "the lease was renewed, and a switchover continues"),
+          new Transition(
+              SteppingDown.class,
+              Active.class,
+              "a single-site node restarted, keeps its writable server and fences another"),
           new Transition(
               SteppingDown.class,
               Promoting.class,

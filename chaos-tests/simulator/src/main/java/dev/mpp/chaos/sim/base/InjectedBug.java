@@ -2,6 +2,7 @@ package dev.mpp.chaos.sim.base;
 
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Deliberate bugs, each of which violates one assumption or rule of docs/safety.md. They are
@@ -168,7 +169,10 @@ public enum InjectedBug {
       case HASTY_ALONE -> sites == 1;
       // These need a third site with servers.
       case MISDATED_RENEWAL, UNLISTED_ACKNOWLEDGES -> sites > 3;
-      case FORKED_LEASE_STORE,
+      case CLOCK_STOPS,
+          NO_BOUND,
+          UNDATED_VIEWS,
+          FORKED_LEASE_STORE,
           BLIND_CLAIM,
           COUNT_FROM_APPLY,
           COUNT_BEFORE,
@@ -203,43 +207,36 @@ public enum InjectedBug {
     };
   }
 
-  /** Whether finding the bug takes a lasting failure of an uplink or a private link. */
-  public boolean needsNetworkScenario() {
+  /** Returns the topology, options and faults that the bug's rule concerns. */
+  public Set<Feature> neededFeatures() {
     return switch (this) {
-      case PAIR_TRUSTS_LINK,
-          PAIR_BROKEN_PATH,
-          ISOLATION_IGNORED,
-          STALE_CHECKPOINTS,
-          ISOLATED_TARGET,
-          NO_ISOLATION_HOLD_DOWN ->
-          true;
-      default -> false;
-    };
-  }
+      case CLOCK_STOPS -> Set.of(Feature.SUSPENDED_NODE);
+      case SERVER_FREEZES, PAIR_FALSE_EVIDENCE, PAIR_NO_EVIDENCE, PAIR_HASTY, PAIR_NO_REACH ->
+          Set.of(Feature.RPO_AVAILABILITY);
+      case PAIR_OVERLAPS -> Set.of(Feature.ALONE_IN_TURN);
+      case SKIP_UNSEEN -> Set.of(Feature.SKIPPED_TRANSACTIONS, Feature.SITE_LOSS);
+      case RESET_UNSEEN -> Set.of(Feature.BINLOG_RESETS, Feature.SITE_LOSS);
+      case FILTER_FORGOTTEN -> Set.of(Feature.REPLICATION_FILTERS, Feature.SITE_LOSS);
+      case DELAY_UNSEEN -> Set.of(Feature.REPLICATION_DELAYS, Feature.SITE_LOSS);
+      case DAMAGE_UNSEEN -> Set.of(Feature.CORRUPT_ROWS, Feature.SITE_LOSS);
+      case OLDER_UNSEEN -> Set.of(Feature.RESTORED_BACKUPS);
+      case UNKNOWN_REPLICA_UNSEEN, PAIR_LETS_GO ->
+          Set.of(Feature.UNKNOWN_REPLICAS, Feature.SITE_LOSS);
+      case PENDING_FENCE_LEAKS -> Set.of(Feature.HUNG_DISKS, Feature.SITE_LOSS);
+      case LOST_RELAY_UNSEEN -> Set.of(Feature.REPLICATION_RESTARTS, Feature.SITE_LOSS);
+      case COUNT_FROM_APPLY, STALE_RENEWAL, BLIND_CLAIM -> Set.of(Feature.LATE_COMMITS);
+      case PAIR_TRUSTS_LINK -> Set.of(Feature.NETWORK_SCENARIO, Feature.NO_INDEPENDENT_PATH);
+      case PAIR_BROKEN_PATH, ISOLATION_IGNORED, STALE_CHECKPOINTS, ISOLATED_TARGET ->
+          Set.of(Feature.NETWORK_SCENARIO);
+      case NO_ISOLATION_HOLD_DOWN -> Set.of(Feature.NETWORK_SCENARIO, Feature.SITE_FAILBACK);
+      case DENIED_IS_FENCED -> Set.of(Feature.ONBOARDING);
+      case HASTY_ALONE -> Set.of(Feature.SERVER_PARTITIONS);
+      case NO_BOUND, UNDATED_VIEWS -> Set.of(Feature.RPO_BOUNDED);
+      case ALL_REPLICAS_ACKNOWLEDGE, UNLISTED_ACKNOWLEDGES, IO_THREAD_CONTINUES, READ_BEFORE_STOP ->
+          Set.of(Feature.LOCAL_REPLICAS);
+      case REFUSAL_IS_FENCE -> Set.of(Feature.FIREWALL);
 
-  /** Returns whether finding the bug requires several servers per site. */
-  public boolean needsLocalReplicas() {
-    return rule.equals("R19") || rule.equals("R20");
-  }
-
-  /**
-   * Returns whether finding the bug requires administrator mistakes or disk faults, which are
-   * disabled for other bugs.
-   */
-  public boolean needsServerFaults() {
-    return switch (this) {
-      case SKIP_UNSEEN,
-          RESET_UNSEEN,
-          FILTER_FORGOTTEN,
-          DELAY_UNSEEN,
-          DAMAGE_UNSEEN,
-          OLDER_UNSEEN,
-          UNKNOWN_REPLICA_UNSEEN,
-          LOST_RELAY_UNSEEN,
-          PAIR_LETS_GO,
-          PENDING_FENCE_LEAKS ->
-          true;
-      default -> false;
+      default -> Set.of();
     };
   }
 

@@ -1,7 +1,9 @@
 package dev.mpp.chaos.sim.base;
 
 import dev.mpp.core.event.RpoBound;
+import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseTiming;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -46,6 +48,11 @@ public record SimDeployment(
     long probeTimeoutNanos) {
   private static final long MS = 1_000_000L;
   private static final double DRIFT = 0.001;
+  private static final LeaseTiming FAST_LEASE = lease(4000, 400, 1000, 200, 3500);
+  private static final LeaseTiming DEFAULT_LEASE = lease(6000, 500, 1500, 300, 4000);
+  private static final LeaseTiming WAN_LEASE = lease(12_000, 1000, 3000, 600, 6000);
+  private static final long DEFAULT_PROBE_INTERVAL_NANOS = 2000 * MS;
+  private static final long DEFAULT_PROBE_TIMEOUT_NANOS = 4000 * MS;
 
   /** Returns whether there are two sites and no witness. */
   public boolean isPair() {
@@ -57,69 +64,46 @@ public record SimDeployment(
   }
 
   /**
-   * Draws a random deployment.
-   *
-   * @param localReplicas whether sites have several servers even under {@code rpo: zero}
-   * @param replicationRandom a separate generator for replication settings, which leaves the main
-   *     random sequence unchanged
+   * Draws the sizes and values that the scenario leaves open. Other settings have their defaults.
    */
-  public static SimDeployment of(
-      int sites,
-      boolean localReplicas,
-      SimRandom random,
-      SimRandom replicationRandom,
-      BugSelection bugs) {
-    boolean atMostThreeSites = sites <= 3;
-    boolean twoDataSites =
-        !atMostThreeSites
-            && replicationRandom.oneIn(4)
-            && !bugs.isEnabled(InjectedBug.SERVER_FREEZES); // The other three sites are witnesses.
-    boolean rpoZero =
-        (atMostThreeSites && !bugs.isEnabled(InjectedBug.SERVER_FREEZES) && random.nextInt(4) > 0)
-            || twoDataSites;
-    rpoZero |= sites == 1;
-    int dataSites = atMostThreeSites ? Math.min(2, sites) : random.oneIn(2) ? 4 : 3;
-    boolean managed = localReplicas || replicationRandom.oneIn(3);
-    rpoZero |=
-        !atMostThreeSites
-            && managed
-            && !bugs.isEnabled(InjectedBug.SERVER_FREEZES)
-            && replicationRandom.oneIn(2);
-    int servers = (sites == 1 ? 2 : 1) + replicationRandom.nextInt(3);
-    int services = random.oneIn(4) ? 2 : 1;
-    int serversPerPool = !rpoZero && random.oneIn(4) ? 2 : 1;
-    Optional<RpoBound> rpoBound =
-        rpoZero || !replicationRandom.oneIn(3)
-            ? Optional.empty()
-            : Optional.of(randomRpoBound(replicationRandom));
-    dataSites = twoDataSites ? 2 : dataSites;
+  public static SimDeployment of(Scenario scenario, BugSelection bugs) {
+    SimRandom random = new SimRandom(scenario.seed(), "deployment");
+    int sites = scenario.sites();
+    boolean managed = !scenario.has(Feature.CIRCULAR_REPLICATION);
+    boolean onlyTwoServers = scenario.isRpoZero() && !managed;
+    int dataSites = sites <= 3 || onlyTwoServers ? Math.min(2, sites) : 2 + random.nextInt(3);
+    int mostServers = sites == 1 ? 4 : managed ? 3 : 2;
+    boolean shortTimers = scenario.has(Feature.SHORT_TIMERS);
+    var defaults = new SiteSettings.ServiceOptions();
     return new SimDeployment(
         dataSites,
         sites - dataSites,
-        services,
-        managed && (localReplicas || !rpoZero) ? servers : serversPerPool,
-        random.oneIn(4),
-        rpoZero,
+        scenario.has(Feature.TWO_SERVICES) ? 2 : 1,
+        scenario.has(Feature.LOCAL_REPLICAS) ? 2 + random.nextInt(mostServers - 1) : 1,
+        scenario.has(Feature.OBSERVING_WITNESSES),
+        scenario.isRpoZero(),
         managed,
-        sites == 2 ? Optional.empty() : rpoBound,
-        randomTiming(random),
+        scenario.has(Feature.RPO_BOUNDED) ? Optional.of(randomRpoBound(random)) : Optional.empty(),
+        scenario.has(Feature.LEASE_PROFILE)
+            ? random.pick(List.of(FAST_LEASE, WAN_LEASE))
+            : DEFAULT_LEASE,
         bugs.isEnabled(InjectedBug.CLOCK_DRIFT) ? 0.33 : DRIFT,
-        random.oneIn(3) ? 500 * MS : 1000 * MS,
-        random.oneIn(2) ? 3000 * MS : 8000 * MS,
+        shortTimers && random.oneIn(3) ? 500 * MS : defaults.pollIntervalNanos,
+        shortTimers ? random.pick(List.of(3000, 8000)) * MS : defaults.holdDownNanos,
         random.nanosBetweenMillis(20, 300),
-        random.oneIn(2) ? 4 : random.oneIn(2) ? 40 : 0,
-        random.oneIn(3) ? 4 : random.oneIn(2) ? 30 : 0,
-        random.oneIn(3),
-        random.oneIn(4),
+        scenario.has(Feature.LATE_COMMITS) ? random.pick(List.of(4, 4, 40)) : 0,
+        scenario.has(Feature.FAILING_STATEMENTS) ? random.pick(List.of(4, 30)) : 0,
+        scenario.has(Feature.SLOW_FENCES),
+        scenario.has(Feature.SITE_FAILBACK),
         sites == 2 ? 1 + random.nextInt(3) : 1,
-        sites == 2 && random.oneIn(2) ? 500 * MS : 1000 * MS,
-        500 * MS);
+        shortTimers ? random.pick(List.of(500, 1000)) * MS : DEFAULT_PROBE_INTERVAL_NANOS,
+        shortTimers ? 500 * MS : DEFAULT_PROBE_TIMEOUT_NANOS);
   }
 
-  private static RpoBound randomRpoBound(SimRandom replicationRandom) {
-    OptionalLong nanos = OptionalLong.of(replicationRandom.nanosBetweenMillis(1_000, 20_000));
-    OptionalLong transactions = OptionalLong.of(replicationRandom.nextInt(200));
-    return switch (replicationRandom.nextInt(3)) {
+  private static RpoBound randomRpoBound(SimRandom random) {
+    OptionalLong nanos = OptionalLong.of(random.nanosBetweenMillis(1_000, 20_000));
+    OptionalLong transactions = OptionalLong.of(random.nextInt(200));
+    return switch (random.nextInt(3)) {
       case 0 -> new RpoBound(nanos, OptionalLong.empty());
       case 1 -> new RpoBound(OptionalLong.empty(), transactions);
       default -> new RpoBound(nanos, transactions);
@@ -142,7 +126,7 @@ public record SimDeployment(
         true,
         dataSites * serversPerPool > 2 || dataSites == 1,
         Optional.empty(),
-        lease(6000, 500, 1500, 300, 4000),
+        DEFAULT_LEASE,
         DRIFT,
         1000 * MS,
         3000 * MS,
@@ -154,15 +138,6 @@ public record SimDeployment(
         1,
         1000 * MS,
         500 * MS);
-  }
-
-  /** Picks one of the {@code lease.profile} values fast, default and wan. */
-  private static LeaseTiming randomTiming(SimRandom random) {
-    return switch (random.nextInt(3)) {
-      case 0 -> lease(4000, 400, 1000, 200, 3500);
-      case 1 -> lease(6000, 500, 1500, 300, 4000);
-      default -> lease(12_000, 1000, 3000, 600, 6000);
-    };
   }
 
   private static LeaseTiming lease(

@@ -1,16 +1,22 @@
 package dev.mpp.chaos.sim.base;
 
-/**
- * The seeded random number generator of a run: SplitMix64 (Steele, Lea, Flood: OOPSLA 2014). Not
- * thread-safe.
- */
+/** One stream of random numbers: SplitMix64 (Steele, Lea, Flood: OOPSLA 2014). Not thread-safe. */
 public final class SimRandom {
   private static final double UNIT = 0x1.0p-53;
 
   private long state;
 
-  public SimRandom(long seed) {
-    state = seed * 0x9E3779B97F4A7C15L + 0x632BE59BD9B4E019L;
+  /**
+   * Creates the named stream of a seed. Both are hashed, because SplitMix64 states that differ by a
+   * small multiple of the increment yield the same sequence with an offset.
+   */
+  public SimRandom(long seed, String stream) {
+    state = seed;
+    state = next();
+    for (int i = 0; i < stream.length(); i++) {
+      state ^= stream.charAt(i);
+      state = next();
+    }
   }
 
   /** Returns the next 64 random bits of the SplitMix64 sequence. */

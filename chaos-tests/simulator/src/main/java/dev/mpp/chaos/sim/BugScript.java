@@ -1,0 +1,115 @@
+package dev.mpp.chaos.sim;
+
+import dev.mpp.chaos.sim.base.InjectedBug;
+import dev.mpp.chaos.sim.base.SimRandom;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Fixed fault schedules for the injected bugs that random faults rarely expose. A script starts
+ * from a healthy deployment; the seed still decides delays and sizes. Simulation thread only.
+ */
+final class BugScript {
+  private static final long MS = SimWorld.MS;
+
+  private final SimWorld world;
+  private final SimRandom random;
+  private final SimServer active;
+  private final SimSite activeSite;
+  private final SimSite otherSite;
+
+  BugScript(SimWorld world, SimServer active) {
+    this.world = world;
+    this.random = world.randomStream("script");
+    this.active = active;
+    this.activeSite = world.sites[active.site];
+    this.otherSite = world.sites[(active.site + 1) % world.deployment.dataSites()];
+  }
+
+  /** Returns the bug's script, or empty if random faults expose the bug quickly. */
+  static Optional<Consumer<BugScript>> find(InjectedBug bug) {
+    return Optional.ofNullable(
+        switch (bug) {
+          case DEAD_MAN_LIES, CLOCK_SET_BACK -> BugScript::killAndIsolateActiveNode;
+          case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
+          case UNCONDITIONAL_PROMOTION -> BugScript::killNodeDuringPromotion;
+          case OLDER_UNSEEN -> BugScript::restoreBackupOnOnlyServer;
+          case PAIR_FALSE_EVIDENCE -> BugScript::partitionPair;
+          case PAIR_FALSE_WORD -> BugScript::forceTakeoverDuringPartition;
+          case PAIR_NO_REACH, PAIR_DESERTS, PAIR_HASTY -> BugScript::cutLinkAndUplink;
+          case COUNT_FROM_APPLY -> BugScript::isolateLeaderThatAppliesLate;
+          case UNDATED_VIEWS -> script -> script.world.faults.delayViewsAtFrozenSite();
+          case IO_THREAD_CONTINUES -> BugScript::resumeActiveDuringLocalFailover;
+          case REUSED_GTIDS ->
+              script ->
+                  new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);
+          default -> null;
+        });
+  }
+
+  private void killAndIsolateActiveNode() {
+    activeSite.kill(true);
+    isolate(activeSite);
+  }
+
+  private void isolateDuringPlannedRestart() {
+    activeSite.restart.request(5_000 * MS, 50_000 * MS, true);
+    world.advance(2_000 * MS);
+    isolate(activeSite);
+  }
+
+  private void killNodeDuringPromotion() {
+    world.faults.crash(active);
+    world.advance(2_000 * MS);
+    otherSite.kill(true);
+  }
+
+  private void restoreBackupOnOnlyServer() {
+    world.serversAt(otherSite).forEach(world.faults::crash);
+    world.advance(70_000 * MS);
+    active.restoreBackup(60_000 * MS / world.deployment.writeIntervalNanos());
+    active.notifyLockLost();
+  }
+
+  private void isolateLeaderThatAppliesLate() {
+    world.leaseStore.requestLeadership(activeSite);
+    world.advance(2_000 * MS);
+    activeSite.applyLagNanos = random.nanosBetweenMillis(2_000, 4_000);
+    world.advance(600 * MS);
+    isolate(activeSite);
+  }
+
+  private void partitionPair() {
+    isolate(activeSite);
+    if (world.bugs.isEnabled(InjectedBug.PAIR_FALSE_EVIDENCE)) {
+      world.uplinks.setIndependentPathDown(true);
+    }
+  }
+
+  private void forceTakeoverDuringPartition() {
+    isolate(activeSite);
+    if (!world.bugs.isEnabled(InjectedBug.PAIR_FALSE_WORD)) {
+      world.faults.loseSite(activeSite, true);
+    }
+    world.advance(20_000 * MS);
+    otherSite.requestTakeover(active.service.name, "the other site is down");
+  }
+
+  private void cutLinkAndUplink() {
+    isolate(activeSite);
+    world.faults.setUplinkDown(activeSite, true);
+  }
+
+  private void resumeActiveDuringLocalFailover() {
+    active.freeze();
+    for (int millis = 0; millis < 20_000 && active.service.writer().isEmpty(); millis++) {
+      world.advance(MS);
+    }
+    active.thaw();
+  }
+
+  private void isolate(SimSite site) {
+    world.faults.logFault("isolate", site.id);
+    world.faults.changeLinks(() -> world.net.isolate(site.index, true));
+  }
+}

@@ -5,6 +5,7 @@ import dev.mpp.core.check.Finding;
 import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -104,7 +105,7 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
             false,
             false,
             Optional.empty(),
-            true,
+            ServiceKind.CLUSTER,
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,
             List.of());

@@ -3,6 +3,7 @@ package dev.mpp.cli.init;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.config.yaml.AddressSyntax;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.DiscoveredServer;
@@ -265,7 +266,7 @@ record SurveyedTopologyCheck(
         rpoZero,
         false,
         login,
-        false,
+        ServiceKind.FAILOVER,
         servers,
         use,
         allowedUntestedSeries);

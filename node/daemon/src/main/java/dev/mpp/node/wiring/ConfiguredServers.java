@@ -146,10 +146,7 @@ public final class ConfiguredServers {
                   r ->
                       new ServerCheck.ReplicationLogin(
                           r.credentials().withEncryption(connectionSecurity()), replicaHosts)),
-          switch (service.kind()) {
-            case FAILOVER -> false;
-            case CLUSTER -> true;
-          },
+          service.kind(),
           Set.copyOf(service.servers()),
           intendedUse(),
           service.allowedUntestedSeries());

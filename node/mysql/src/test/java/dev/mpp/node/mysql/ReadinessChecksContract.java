@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.ServerProfile;
@@ -68,7 +69,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             true,
             false,
             Optional.empty(),
-            false,
+            ServiceKind.FAILOVER,
             Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA),
             ServerCheck.ServerUsage.CANDIDATE,
             List.of());

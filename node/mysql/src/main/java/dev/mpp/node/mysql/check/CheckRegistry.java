@@ -59,7 +59,10 @@ final class CheckRegistry {
       if (requirements.usage() == ServerUsage.EXTERNAL_REPLICA) {
         return EXTERNAL_REPLICA;
       }
-      return requirements.cluster() ? GALERA_MEMBER : POOL_MEMBER;
+      return switch (requirements.kind()) {
+        case FAILOVER -> POOL_MEMBER;
+        case CLUSTER -> GALERA_MEMBER;
+      };
     }
   }
 

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.check;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -37,7 +38,7 @@ public final class ServerCheck {
    * @param rpoZero whether no acknowledged commit may be lost
    * @param blocksAccounts whether a fence locks accounts
    * @param replication the replication account, if MPP configures replication
-   * @param cluster whether the service is a Galera cluster
+   * @param kind the kind of the server's service
    * @param servers all servers in the service's pools
    * @param allowedUntestedSeries the untested release series to accept, such as {@code 12.3}
    */
@@ -47,7 +48,7 @@ public final class ServerCheck {
       boolean rpoZero,
       boolean blocksAccounts,
       Optional<ReplicationLogin> replication,
-      boolean cluster,
+      ServiceKind kind,
       Set<ServerAddress> servers,
       ServerUsage usage,
       List<String> allowedUntestedSeries) {

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.PrepareSql;
@@ -191,7 +192,7 @@ public final class ServerPreparation {
     requireSupportedServer(requirements);
     List<String> existing = accounts.accountHosts(manager.user());
     List<String> hosts = ServerAccounts.desiredManagerHosts(existing, choices);
-    if (requirements.cluster()) {
+    if (!requirements.kind().usesFencing()) {
       planClusterAccounts(manager, existing, hosts, managerLoginWorks, choices.narrow());
       return;
     }
@@ -333,7 +334,7 @@ public final class ServerPreparation {
           "the server is a member of %s. Nothing was changed; MPP supports ordinary replication and Galera"
               .formatted(cluster.get()));
     }
-    if (requirements.cluster()) {
+    if (requirements.kind() == ServiceKind.CLUSTER) {
       List<Finding> errors = GaleraCheck.findErrors(context);
       if (!errors.isEmpty()) {
         throw new SQLException(

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.StandInVariable;
 import dev.mpp.node.mysql.sql.ServerCallException;
@@ -82,7 +83,7 @@ class ServerSupportCheckIT {
             true,
             false,
             Optional.empty(),
-            false,
+            ServiceKind.FAILOVER,
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,
             List.of(allowed));

@@ -299,24 +299,43 @@ tests:
           - exp_labels: {severity: warning, job: mpp}
             exp_annotations:
               summary: The MPP nodes run different configurations. Run mpp reload --all --dry-run.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md#configuration-differs
       - {alertname: MppConfigurationDiffers, eval_time: 22m, exp_alerts: []}
 
-  - name: MppNodeWarning reports lasting warnings
+  - name: MppNodeWarning reports each lasting warning separately
     interval: 1m
     input_series:
-      - series: 'mpp_alarms{job="mpp", instance="a"}'
-        values: 0+0x4 2+0x11 0
+      - series: 'mpp_node_warnings{job="mpp", instance="a", code="checkpoint-failing", subject="site1"}'
+        values: 0+0x4 1+0x26 stale
+      - series: 'mpp_node_warnings{job="mpp", instance="a", code="checkpoint-failing", subject="site2"}'
+        values: _x20 1+0x11 stale
+      - series: 'mpp_node_warnings{job="mpp", instance="a", code="restart-pending"}'
+        values: 0+0x19 1+0x11 0
     alert_rule_test:
       - {alertname: MppNodeWarning, eval_time: 14m45s, exp_alerts: []}
       - alertname: MppNodeWarning
         eval_time: 15m
         exp_alerts:
-          - exp_labels: {severity: warning, job: mpp, instance: a}
+          - exp_labels: {severity: warning, job: mpp, instance: a, code: checkpoint-failing, subject: site1}
             exp_annotations:
-              summary: The MPP node a has warnings. Run mpp status --all on its host.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md
-      - {alertname: MppNodeWarning, eval_time: 17m, exp_alerts: []}
+              summary: The MPP node a has the warning checkpoint-failing for site1. Run mpp status on its host.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md#checkpoint-failing
+      - alertname: MppNodeWarning
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mpp, instance: a, code: checkpoint-failing, subject: site1}
+            exp_annotations:
+              summary: The MPP node a has the warning checkpoint-failing for site1. Run mpp status on its host.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md#checkpoint-failing
+          - exp_labels: {severity: warning, job: mpp, instance: a, code: checkpoint-failing, subject: site2}
+            exp_annotations:
+              summary: The MPP node a has the warning checkpoint-failing for site2. Run mpp status on its host.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md#checkpoint-failing
+          - exp_labels: {severity: warning, job: mpp, instance: a, code: restart-pending}
+            exp_annotations:
+              summary: The MPP node a has the warning restart-pending. Run mpp status on its host.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md#restart-pending
+      - {alertname: MppNodeWarning, eval_time: 32m, exp_alerts: []}
 
   - name: MppTargetOutOfDate fires after a minute and resolves
     interval: 1m

@@ -186,13 +186,14 @@ groups:
           severity: warning
         annotations:
           summary: 'The MPP nodes run different configurations. Run mpp reload --all --dry-run.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-warnings.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-warnings.md#configuration-differs'
 
+      # Each code and subject is a separate alert, so a lasting warning cannot hide the next.
       - alert: MppNodeWarning
-        expr: mpp_alarms > 0
+        expr: mpp_node_warnings > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: 'The MPP node {{ $labels.instance }} has warnings. Run mpp status --all on its host.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-warnings.md'
+          summary: 'The MPP node {{ $labels.instance }} has the warning {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}. Run mpp status on its host.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-warnings.md#{{ $labels.code }}'

@@ -55,7 +55,7 @@ class PublishSitesIT extends LoopbackSitesTestBase {
         TIMEOUT,
         "observe mode can end",
         () -> cliAt("a").run("observe end --dry-run").exitCode() == 0);
-    // The alarm takes 5 seconds, in which the other publishers check their targets repeatedly.
+    // The warning takes 5 seconds, in which the other publishers check their targets repeatedly.
     reload(config + entryYaml("dead", "kind: etcd, address: 127.0.0.1:" + FreePorts.next()));
     awaitStatus("target-out-of-date");
     assertContains(

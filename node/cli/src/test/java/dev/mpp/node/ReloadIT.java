@@ -195,7 +195,7 @@ final class ReloadIT {
         done.out().replaceAll("(?s)^.*(Changed:.*)Restart required.*", "$1"));
     done.assertOutContains("  lease.duration: 6s -> 12s\n");
     awaitCondition("DNS has it", () -> address().equals("192.0.2.7") && ttl() <= 1);
-    assertTrue(mpp("status").out().contains("restart MPP to apply lease.profile"), "an alarm");
+    assertTrue(mpp("status").out().contains("restart MPP to apply lease.profile"), "a warning");
 
     editConfig("hold-down: 30s", "hold-dwon: 10s");
     editConfig("ttl: 1s", "ttl: 90s");

@@ -13,7 +13,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 /**
  * The server certificate for browsers, issued by any CA. Handshakes pick up changed files within
  * {@value SiteTls#RECHECK_MILLIS} ms. While the files are unusable, the previous certificate stays
- * in use and {@link #warning} gives the reason. Thread-safe.
+ * in use and {@link #reloadWarning} gives the reason. Thread-safe.
  */
 public final class HttpsCertificate {
   private record LoadedCertificate(PrivateKey key, List<X509Certificate> chain)
@@ -70,17 +70,18 @@ public final class HttpsCertificate {
     return loaded;
   }
 
-  /**
-   * Returns a status warning if new files were rejected or the certificate expires within 14 days.
-   */
-  public Optional<String> warning() {
-    Optional<String> problem = keyManager.reloadProblem();
-    if (problem.isPresent()) {
-      return problem.map(
-          ("https: the new certificate files were rejected: %s; the previous"
-                  + " certificate stays in use")
-              ::formatted);
-    }
+  /** Returns a message if new files were rejected. */
+  public Optional<String> reloadWarning() {
+    return keyManager
+        .reloadProblem()
+        .map(
+            ("https: the new certificate files were rejected: %s; the previous"
+                    + " certificate stays in use")
+                ::formatted);
+  }
+
+  /** Returns a message if the certificate in use expires within 14 days. */
+  public Optional<String> expiryWarning() {
     Instant expiry = keyManager.current().chain().getFirst().getNotAfter().toInstant();
     return clock.instant().plus(EXPIRY_WARNING_PERIOD).isBefore(expiry)
         ? Optional.empty()

@@ -203,7 +203,7 @@ public record Daemon(
         .ifPresent(
             tls -> facts.accept("certificates of " + tls.identity() + " until " + tls.expiresAt()));
     CertificateMonitor.openHttpsCertificate(config)
-        .flatMap(HttpsCertificate::warning)
+        .flatMap(HttpsCertificate::expiryWarning)
         .ifPresent(w -> warnings.accept("warning: " + w));
     warnAboutUnverifiedServers(config, warnings);
     if (config.dns().isPresent() && !config.localSite().witness()) {

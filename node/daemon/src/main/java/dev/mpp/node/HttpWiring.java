@@ -1,6 +1,7 @@
 package dev.mpp.node;
 
 import dev.mpp.access.TokenFile;
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.api.OperatorService;
@@ -60,7 +61,7 @@ final class HttpWiring implements AutoCloseable {
   /** Backs the HTTP API and the dashboard; null until {@link #attachNodeControl} is called. */
   private volatile @Nullable OperatorService operatorService;
 
-  private volatile Supplier<List<String>> alarms = List::of;
+  private volatile Supplier<List<NodeWarning>> warnings = List::of;
 
   HttpWiring(
       RunningNode node,
@@ -82,7 +83,7 @@ final class HttpWiring implements AutoCloseable {
   }
 
   void attachNodeControl(LocalNodeControl control) {
-    alarms = control::alarms;
+    warnings = control::warnings;
     operatorService =
         new OperatorService(control, node::nanos, node.time()::wallMillis, Runnable::run);
   }
@@ -123,12 +124,7 @@ final class HttpWiring implements AutoCloseable {
     sources.add(new RoutingWatchers(node.routers(), time::nanos));
     var health =
         new HealthSource(
-            snapshots,
-            time::nanos,
-            lease,
-            outageHistory,
-            serverProfiles,
-            () -> alarms.get().size());
+            snapshots, time::nanos, lease, outageHistory, serverProfiles, () -> warnings.get());
     sources.add(health);
     metricSources.add(health);
     sources.add(new NodeMetrics(snapshots, time::nanos, metricSources));

@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.socket.DnsBindException;
@@ -115,11 +116,11 @@ final class NodeDns implements AutoCloseable {
   }
 
   /** Returns the current warnings about outbound DNS updates and DNSSEC keys. */
-  List<String> alarms() {
-    List<String> alarms = new ArrayList<>();
-    outbound.ifPresent(o -> alarms.addAll(o.alarms()));
-    keyMonitor.ifPresent(k -> alarms.addAll(k.warnings()));
-    return alarms;
+  List<NodeWarning> warnings() {
+    List<NodeWarning> warnings = new ArrayList<>();
+    outbound.ifPresent(o -> warnings.addAll(o.warnings()));
+    keyMonitor.ifPresent(k -> warnings.addAll(k.warnings()));
+    return warnings;
   }
 
   /** Returns one status line per external name server. */

@@ -1,6 +1,8 @@
 package dev.mpp.node;
 
 import dev.mpp.checkpoints.CheckpointRunner;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.CheckpointResult;
@@ -106,7 +108,7 @@ final class NodeProcess implements AutoCloseable {
   private static final Duration STAND_DOWN_TIMEOUT = Duration.ofSeconds(4);
 
   /**
-   * The alarm threshold. If the lease store and journal run out of space, MPP fences its servers
+   * The warning threshold. If the lease store and journal run out of space, MPP fences its servers
    * and exits.
    */
   private static final long MIN_FREE_DISK_BYTES = 256L << 20;
@@ -251,7 +253,7 @@ final class NodeProcess implements AutoCloseable {
           }
         };
     ServerProfileRegistry serverProfiles = new ServerProfileRegistry(node);
-    Notifier notifier = registerForClose(createNotifier(store, tls, leaseStore, serverProfiles));
+    Notifier notifier = registerForClose(createNotifier(store, leaseStore, serverProfiles));
     PeerExchange exchange =
         peers.createPeerExchange(transport, leaseStore, serverProfiles, notifier);
     ServerProfileCollector profileMonitor =
@@ -378,20 +380,20 @@ final class NodeProcess implements AutoCloseable {
             exchange::fetchPeerConfigurations);
     ConfigReloader reloader = new ConfigReloader(configSource, node, reloadTargets);
     configReloader = reloader;
-    Supplier<List<String>> alarms =
+    Supplier<List<NodeWarning>> warnings =
         () -> {
-          List<String> messages = new ArrayList<>(leaseStore.warnings());
-          messages.addAll(externalReplicas.alarms());
-          messages.addAll(rejoins.alarms());
-          messages.addAll(notifier.warnings());
-          messages.addAll(hooks.alarms());
-          messages.addAll(publishers.alarms());
-          reloader.warning().ifPresent(messages::add);
-          dns.ifPresent(d -> messages.addAll(d.alarms()));
-          tls.flatMap(site -> CertificateMonitor.warning(site, time)).ifPresent(messages::add);
-          httpsCertificate.flatMap(HttpsCertificate::warning).ifPresent(messages::add);
-          messages.addAll(SnapshotAlarms.of(node.requireSnapshot(), time.nanos()));
-          return messages;
+          List<NodeWarning> all = new ArrayList<>(leaseStore.warnings());
+          all.addAll(externalReplicas.warnings());
+          all.addAll(rejoins.warnings());
+          all.addAll(notifier.warnings());
+          all.addAll(hooks.warnings());
+          all.addAll(publishers.warnings());
+          all.addAll(reloader.warnings());
+          dns.ifPresent(d -> all.addAll(d.warnings()));
+          tls.ifPresent(site -> all.addAll(CertificateMonitor.warnings(site, time)));
+          httpsCertificate.map(CertificateMonitor::warnings).ifPresent(all::addAll);
+          all.addAll(SnapshotWarnings.of(node.requireSnapshot(), time.nanos()));
+          return all;
         };
     LocalNodeControl control =
         new LocalNodeControl(
@@ -400,7 +402,7 @@ final class NodeProcess implements AutoCloseable {
             store,
             checkpoints,
             timingRecorder,
-            alarms,
+            warnings,
             () ->
                 Stream.concat(
                         publishers.statusLines().stream(),
@@ -422,7 +424,7 @@ final class NodeProcess implements AutoCloseable {
     if (!witness) {
       profileMonitor.start();
     }
-    notifier.start(exchange::publish);
+    notifier.start(exchange::publish, control::warnings);
     http.awaitStarted();
     registerForClose(http); // Close HTTP first, so that load balancers notice the shutdown early.
     registerForClose(SystemdNotifier.of(System.getenv()).notifyReady(node::snapshot, time::nanos));
@@ -459,10 +461,7 @@ final class NodeProcess implements AutoCloseable {
   }
 
   private Notifier createNotifier(
-      NodeStore store,
-      Optional<SiteTls> tls,
-      LeaseStore leaseStore,
-      ServerProfileRegistry serverProfiles)
+      NodeStore store, LeaseStore leaseStore, ServerProfileRegistry serverProfiles)
       throws StoreException {
     Supplier<List<SiteId>> sites =
         () -> node.config().sites().stream().map(SiteConfig::id).toList();
@@ -476,37 +475,46 @@ final class NodeProcess implements AutoCloseable {
             text -> {
               var _ = store.put("delivered-notifications", text);
             },
-            () -> tls.flatMap(site -> CertificateMonitor.warning(site, node.time())),
             () ->
-                findDiskProblem(config.dataDir(), leaseStore)
-                    .or(() -> storeMonitor.probeAndGetProblem(store, node.nanos())),
+                Stream.concat(
+                        findDiskProblem(config.dataDir(), leaseStore).stream(),
+                        storeMonitor.probeAndGetProblem(store, node.nanos()).stream())
+                    .toList(),
             serverProfiles);
     return new Notifier(config.deployment(), config.site(), sites, config.messages(), environment);
   }
 
-  /**
-   * Returns an alarm message if the data disk is stalled, failing or nearly full, otherwise empty.
-   */
-  private static Optional<String> findDiskProblem(Path dataDir, LeaseStore leaseStore) {
+  /** Returns a warning if the data disk is stalled, failing or nearly full, otherwise empty. */
+  private static Optional<NodeWarning> findDiskProblem(Path dataDir, LeaseStore leaseStore) {
     if (leaseStore.pendingDiskWriteTime().toSeconds() >= LeaseStore.DISK_STALL_SECONDS) {
       return Optional.of(
-          "disk writes to %s are stalled, so this site cannot vote or take over; see dmesg"
-              .formatted(dataDir));
+          new NodeWarning(
+              WarningCode.DISK_STALLED,
+              "disk writes to %s are stalled, so this site cannot vote or take over; see dmesg"
+                  .formatted(dataDir)));
     }
     String disk = leaseStore.health().diskProblem();
     if (!disk.isEmpty()) {
-      return Optional.of("this site " + disk + ", and cannot vote: see df -i, dmesg, ulimit -n");
+      return Optional.of(
+          new NodeWarning(
+              WarningCode.DISK_FAILING,
+              "this site " + disk + ", and cannot vote: see df -i, dmesg, ulimit -n"));
     }
     try {
       long freeBytes = Files.getFileStore(dataDir).getUsableSpace();
       return freeBytes >= MIN_FREE_DISK_BYTES
           ? Optional.empty()
           : Optional.of(
-              ("only %d MB are left for MPP's data in %s: free some space. If the disk"
-                      + " fills up, MPP fences its servers and exits")
-                  .formatted(freeBytes >> 20, dataDir));
+              new NodeWarning(
+                  WarningCode.DISK_NEARLY_FULL,
+                  ("only %d MB are left for MPP's data in %s: free some space. If the disk"
+                          + " fills up, MPP fences its servers and exits")
+                      .formatted(freeBytes >> 20, dataDir)));
     } catch (IOException e) {
-      return Optional.of("the disk of " + dataDir + " cannot be read: " + e.getMessage());
+      return Optional.of(
+          new NodeWarning(
+              WarningCode.DISK_FAILING,
+              "the disk of " + dataDir + " cannot be read: " + e.getMessage()));
     }
   }
 
@@ -696,10 +704,10 @@ final class NodeProcess implements AutoCloseable {
     private long lastProbeNanos = LeaseClock.NEVER;
 
     /**
-     * Issues a periodic test write and returns an alarm if it has not succeeded within the
+     * Issues a periodic test write and returns a warning if it has not succeeded within the
      * interval. An idle node would otherwise discover a broken disk only during failover.
      */
-    synchronized Optional<String> probeAndGetProblem(NodeStore store, long nowNanos) {
+    synchronized Optional<NodeWarning> probeAndGetProblem(NodeStore store, long nowNanos) {
       if (lastProbe.state() == Future.State.SUCCESS
           && nowNanos >= lastProbeNanos + PROBE_INTERVAL_NANOS) {
         lastProbeNanos = nowNanos;
@@ -709,8 +717,10 @@ final class NodeProcess implements AutoCloseable {
               || nowNanos < lastProbeNanos + PROBE_INTERVAL_NANOS
           ? Optional.empty()
           : Optional.of(
-              "mpp.db cannot be written (see the log and dmesg): this site may fail to"
-                  + " take over, and a restart would lose overrides and recorded consistency risks");
+              new NodeWarning(
+                  WarningCode.JOURNAL_UNWRITABLE,
+                  "mpp.db cannot be written (see the log and dmesg): this site may fail to"
+                      + " take over, and a restart would lose overrides and recorded consistency risks"));
     }
 
     @Override

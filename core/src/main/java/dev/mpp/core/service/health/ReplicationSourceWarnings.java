@@ -1,5 +1,7 @@
 package dev.mpp.core.service.health;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -24,7 +26,7 @@ public final class ReplicationSourceWarnings {
    *
    * @param servers the service's servers from all available views
    */
-  public static List<String> of(ServiceName service, List<ServerView> servers) {
+  public static List<NodeWarning> of(ServiceName service, List<ServerView> servers) {
     List<ServerView> active =
         servers.stream().filter(server -> server.state() == ServerState.ACTIVE).toList();
     if (active.size() != 1) {
@@ -33,12 +35,18 @@ public final class ReplicationSourceWarnings {
     String activeAddress = active.getFirst().address().toString();
     Map<String, Optional<String>> sources = new HashMap<>();
     servers.forEach(server -> sources.put(server.address().toString(), connectedSource(server)));
-    List<String> warnings = new ArrayList<>();
+    List<NodeWarning> warnings = new ArrayList<>();
     for (ServerView server : servers) {
       if (!server.address().toString().equals(activeAddress)
           && server.state() != ServerState.FAILED_OFFLINE) {
         checkSourceChain(server.address().toString(), activeAddress, sources)
-            .ifPresent(warning -> warnings.add("%s: %s".formatted(service, warning)));
+            .ifPresent(
+                warning ->
+                    warnings.add(
+                        new NodeWarning(
+                            WarningCode.REPLICATION_SOURCE_WRONG,
+                            server.address().toString(),
+                            "%s: %s".formatted(service, warning))));
       }
     }
     return warnings;

@@ -2,6 +2,7 @@ package dev.mpp.core.service.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.model.ServerAddress;
@@ -25,7 +26,10 @@ final class ReplicationSourceWarningsTest {
   }
 
   private static List<String> warnings(ServerView... servers) {
-    return ReplicationSourceWarnings.of(new ServiceName("orders.example.com"), List.of(servers));
+    return ReplicationSourceWarnings.of(new ServiceName("orders.example.com"), List.of(servers))
+        .stream()
+        .map(NodeWarning::message)
+        .toList();
   }
 
   @Test

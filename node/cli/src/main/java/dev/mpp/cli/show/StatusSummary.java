@@ -9,6 +9,7 @@ import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.StatusWarning;
 import dev.mpp.proto.v1.Verdict;
 import dev.mpp.proto.v1.Verdict.Level;
 import java.util.ArrayList;
@@ -160,7 +161,9 @@ public final class StatusSummary {
     reply.getPeersList().stream()
         .filter(p -> !p.getConnected())
         .forEach(p -> warnings.add(describeUnreachablePeer(p)));
-    warnings.addAll(reply.getAlarmsList());
+    for (StatusWarning warning : reply.getWarningsList()) {
+      warnings.add(warning.getMessage() + " [" + warning.getCode() + "]");
+    }
     for (var o : reply.getSiteMaintenanceList()) {
       warnings.add(
           "%s cannot be promoted: %s by %s: %s (until mpp site return %1$s)"

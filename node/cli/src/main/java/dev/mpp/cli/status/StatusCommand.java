@@ -36,6 +36,7 @@ import picocli.CommandLine.Option;
         DOWN      not writable, as far as the queried node knows
 
         A service that is not OK shows a fault code and the path of its runbook.
+        The codes of warnings, in brackets, are explained in docs/runbooks/node-warnings.md.
         SOURCE is the server's replication source, and LAG is its replication lag. \
         SEMI-SYNC shows which server waits for ACKs (source) and which sends them (replica). \
         Each site reports its own servers; ? marks unknown or outdated values. \

@@ -265,8 +265,7 @@ public final class InProcessSite implements AutoCloseable {
                     j -> {},
                     "",
                     kept -> {},
-                    Optional::empty,
-                    Optional::empty,
+                    List::of,
                     StandbyReadiness.ProfileSource.NONE)),
             new RoleHooks(config.site(), List.of(), () -> null, j -> {}));
     api =

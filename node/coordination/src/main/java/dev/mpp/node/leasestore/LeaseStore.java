@@ -1,5 +1,6 @@
 package dev.mpp.node.leasestore;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -131,7 +132,7 @@ public interface LeaseStore extends AutoCloseable {
   record Member(SiteId site, String id, String address) {}
 
   /** Returns warnings for operators about the members and their versions. */
-  default List<String> warnings() {
+  default List<NodeWarning> warnings() {
     return List.of();
   }
 

@@ -37,7 +37,8 @@ final class LeaseStoreFormatTest {
           ExecutionException.class,
           () -> refused.get(10, TimeUnit.SECONDS),
           "site3 reads lease store format 4, but this version writes 5");
-      assertContains(leaseStore.warnings().getFirst(), "unavailable until all nodes are upgraded");
+      assertContains(
+          leaseStore.warnings().getFirst().message(), "unavailable until all nodes are upgraded");
       cluster.commitNoOp(SITE1);
 
       leaseStore.recordSupportedFormat(SITE3, "", LeaseStoreCodec.FORMAT + 1);

@@ -4,6 +4,7 @@ import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
@@ -38,6 +39,7 @@ import dev.mpp.proto.v1.ServerReadiness;
 import dev.mpp.proto.v1.ServiceReadiness;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.StatusWarning;
 import dev.mpp.proto.v1.Verdict;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -97,7 +99,8 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setStale(nowNanos - snapshot.takenAtNanos() > NodeSnapshot.STALE_AFTER_NANOS)
             .setLocal(encodeView(snapshot.localView()))
             .setInsecure(snapshot.insecure())
-            .addAllAlarms(control.alarms())
+            .addAllWarnings(
+                control.warnings().stream().map(SnapshotReports::encodeWarning).toList())
             .addAllNodes(control.nodes())
             .addAllPublishers(control.publisherStatus())
             .setLastEventSequence(snapshot.lastEventSequence());
@@ -666,5 +669,14 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setCompared(s.compared());
     s.findings().forEach(d -> builder.addFindings(ViewCodec.encode(d)));
     return builder.build();
+  }
+
+  private static StatusWarning encodeWarning(NodeWarning warning) {
+    return StatusWarning.newBuilder()
+        .setCode(warning.code().externalName())
+        .setSubject(warning.subject())
+        .setMessage(warning.message())
+        .setRunbook(warning.code().runbook())
+        .build();
   }
 }

@@ -42,7 +42,9 @@ public record NotifyConfig(
     /** A site's certificate expires soon. */
     CERTIFICATE,
     /** MPP's data disk is nearly full or stalled, or has recovered. */
-    DISK
+    DISK,
+    /** Any other node warning has lasted for ten minutes, or has cleared. */
+    WARNING
   }
 
   /**

@@ -1500,8 +1500,9 @@ final class SchemaKeys {
                     "isolated",
                     "split-brain",
                     "certificate",
-                    "disk")),
-            new Derived("all events, except switchover for pagerduty"),
+                    "disk",
+                    "warning")),
+            new Derived("all events, except switchover and warning for pagerduty"),
             Restart.NO,
             "the events to send (docs/reference/events.md)"),
         key(

@@ -1,5 +1,6 @@
 package dev.mpp.node.dns;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.dns.transfer.TransferZones;
@@ -133,10 +134,11 @@ public final class DnsOutbound implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the alarms of failing workers. */
-  public List<String> alarms() {
+  /** Returns the warnings of failing workers. */
+  public List<NodeWarning> warnings() {
     return Stream.concat(
-            workers.stream().map(OutboundDnsWorker::alarm), pushes.stream().map(PushWorker::alarm))
+            workers.stream().map(OutboundDnsWorker::warning),
+            pushes.stream().map(PushWorker::warning))
         .flatMap(Optional::stream)
         .toList();
   }

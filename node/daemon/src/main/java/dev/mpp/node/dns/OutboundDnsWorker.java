@@ -1,5 +1,6 @@
 package dev.mpp.node.dns;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.http.MetricSamples;
 import dev.mpp.scheduling.PeriodicWorker;
@@ -27,7 +28,7 @@ abstract class OutboundDnsWorker extends PeriodicWorker {
   abstract long step();
 
   /** Returns a problem that needs an operator's attention. Thread-safe. */
-  abstract Optional<String> alarm();
+  abstract Optional<NodeWarning> warning();
 
   @Override
   protected final Duration runOnce() {

@@ -118,6 +118,11 @@ final class PushWorker extends Reconciler<PushPlan.Desired> {
   }
 
   @Override
+  protected String warningSubject() {
+    return target.name().toString(true) + "@" + server();
+  }
+
+  @Override
   protected String description() {
     return "DNS push of " + rule.service() + " to " + server();
   }
@@ -128,9 +133,7 @@ final class PushWorker extends Reconciler<PushPlan.Desired> {
         "Dynamic updates of other servers by result",
         samples.withLabel("server", server()));
     collectOutOfDateGauge(
-        samples
-            .withLabel("service", rule.service().name())
-            .withLabel("target", target.name().toString(true) + "@" + server()));
+        samples.withLabel("service", rule.service().name()).withLabel("target", warningSubject()));
   }
 
   private String server() {

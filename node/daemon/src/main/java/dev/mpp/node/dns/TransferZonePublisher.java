@@ -1,5 +1,7 @@
 package dev.mpp.node.dns;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -21,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class TransferZonePublisher extends OutboundDnsWorker {
   private static final Logger LOG = LoggerFactory.getLogger(TransferZonePublisher.class);
 
-  private static final String STUCK_SERIAL_ALARM =
+  private static final String STUCK_SERIAL_WARNING =
       "zone transfers are disabled in observe mode, because with dnssec or"
           + " addresses: servers, secondaries would keep a stale zone. Remove"
           + " dns.secondaries until MPP manages a service";
@@ -88,8 +90,13 @@ final class TransferZonePublisher extends OutboundDnsWorker {
   }
 
   @Override
-  Optional<String> alarm() {
-    return Optional.of(serialStuck ? STUCK_SERIAL_ALARM : signingError).filter(t -> !t.isEmpty());
+  Optional<NodeWarning> warning() {
+    if (serialStuck) {
+      return Optional.of(new NodeWarning(WarningCode.DNS_TRANSFERS_DISABLED, STUCK_SERIAL_WARNING));
+    }
+    return Optional.of(signingError)
+        .filter(error -> !error.isEmpty())
+        .map(error -> new NodeWarning(WarningCode.DNSSEC_SIGNING_FAILED, error));
   }
 
   /**

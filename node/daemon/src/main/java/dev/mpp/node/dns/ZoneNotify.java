@@ -1,6 +1,8 @@
 package dev.mpp.node.dns;
 
 import dev.mpp.checkpoints.dns.DnsClient;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -65,7 +67,7 @@ public final class ZoneNotify extends OutboundDnsWorker {
     wake();
   }
 
-  /** Retries indefinitely with backoff, so that the alarm clears once the problem is fixed. */
+  /** Retries indefinitely with backoff, so that the warning clears once the problem is fixed. */
   @Override
   long step() {
     long serial = latestSerial;
@@ -129,9 +131,10 @@ public final class ZoneNotify extends OutboundDnsWorker {
   }
 
   @Override
-  Optional<String> alarm() {
+  Optional<NodeWarning> warning() {
     return acknowledgedSerial != latestSerial && !lastError.isEmpty()
-        ? Optional.of(statusLine())
+        ? Optional.of(
+            new NodeWarning(WarningCode.DNS_NOTIFY_FAILING, formatServer(server), statusLine()))
         : Optional.empty();
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.node.hook;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
@@ -95,7 +97,7 @@ public final class RoleHooks extends PeriodicWorker {
   private final Map<ServiceName, Approval> lateApprovals = new ConcurrentHashMap<>();
 
   /** Hook failures from each service's latest role change. */
-  private final Map<ServiceName, String> failureAlarms = new ConcurrentSkipListMap<>();
+  private final Map<ServiceName, NodeWarning> failureWarnings = new ConcurrentSkipListMap<>();
 
   private volatile List<HookConfig> hooks;
 
@@ -116,15 +118,15 @@ public final class RoleHooks extends PeriodicWorker {
     previouslyActive.put(service, server);
   }
 
-  /** Replaces the hooks and clears the failure alarms. */
+  /** Replaces the hooks and clears the failure warnings. */
   public void configure(List<HookConfig> newHooks) {
     hooks = List.copyOf(newHooks);
-    failureAlarms.clear();
+    failureWarnings.clear();
   }
 
-  /** Returns one alarm per service whose latest role change had a failed hook. */
-  public List<String> alarms() {
-    return List.copyOf(failureAlarms.values());
+  /** Returns one warning per service whose latest role change had a failed hook. */
+  public List<NodeWarning> warnings() {
+    return List.copyOf(failureWarnings.values());
   }
 
   /**
@@ -323,7 +325,7 @@ public final class RoleHooks extends PeriodicWorker {
     try {
       concurrencyLimit.acquire();
       try {
-        failureAlarms.remove(service);
+        failureWarnings.remove(service);
         before
             .server()
             .ifPresent(s -> runAfterHooks(When.AFTER_DEMOTION, service, s, before.epoch()));
@@ -341,8 +343,8 @@ public final class RoleHooks extends PeriodicWorker {
   }
 
   /**
-   * Runs the hooks that follow a promotion or demotion, and raises an alarm if one fails. Remaining
-   * promotion hooks are skipped once the server is no longer ACTIVE.
+   * Runs the hooks that follow a promotion or demotion, and raises a warning if one fails.
+   * Remaining promotion hooks are skipped once the server is no longer ACTIVE.
    */
   private void runAfterHooks(When when, ServiceName service, ServerAddress server, long epoch) {
     Map<String, String> env = new HashMap<>();
@@ -356,13 +358,16 @@ public final class RoleHooks extends PeriodicWorker {
         // The hook could take back a resource that the next site's hook has just moved.
         return;
       }
-      // Omit the hook's output, because anyone who can read the status sees this alarm.
+      // Omit the hook's output, because anyone who can read the status sees this warning.
       if (runHook(hook, service, env).isPresent()) {
-        failureAlarms.put(
+        failureWarnings.put(
             service,
-            ("%s: the hook %s failed at %s (mpp journal --kind hook): run it manually,"
-                    + " then run mpp reload at that site to clear this warning")
-                .formatted(service, hook.command().getFirst(), localSite));
+            new NodeWarning(
+                WarningCode.HOOK_FAILED,
+                service.name(),
+                ("%s: the hook %s failed at %s (mpp journal --kind hook): run it manually,"
+                        + " then run mpp reload at that site to clear this warning")
+                    .formatted(service, hook.command().getFirst(), localSite)));
       }
     }
   }

@@ -1,6 +1,8 @@
 package dev.mpp.node.http;
 
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -13,9 +15,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nanoClock the monotonic clock used by snapshots
  * @param lease the maximum healthy age of the snapshot and the lease state
- * @param alarmCount the number of other alarms; their texts mention files and commands and are
- *     withheld from unauthenticated clients
+ * @param nodeWarnings the node's current warnings; their messages mention files and commands and
+ *     are withheld from unauthenticated clients
  */
 public record HealthSource(
     Supplier<NodeSnapshot> snapshot,
@@ -33,14 +35,14 @@ public record HealthSource(
     Duration lease,
     OutageHistory outageHistory,
     StandbyReadiness.ProfileSource serverProfiles,
-    IntSupplier alarmCount)
+    Supplier<List<NodeWarning>> nodeWarnings)
     implements MetricSamples.Source {
 
   @Override
   public void collectMetrics(MetricSamples samples) {
     NodeSnapshot current = snapshot.get();
     long nowNanos = nanoClock.getAsLong();
-    samples.gauge("mpp_alarms", "Number of warnings shown by mpp status", alarmCount.getAsInt());
+    collectWarningMetrics(samples);
     for (NodeSnapshot.Service v : current.services()) {
       Readiness readiness = current.readiness(v.name(), nowNanos, serverProfiles);
       samples
@@ -54,6 +56,27 @@ public record HealthSource(
       samples
           .withLabel("service", v.name().name())
           .gauge("mpp_service_status", "Service status: 0 OK, 1 DEGRADED, 2 DOWN", level);
+    }
+  }
+
+  /** Emits one series per code and subject, and a zero for each code without a warning. */
+  private void collectWarningMetrics(MetricSamples samples) {
+    Map<WarningCode, Map<String, Long>> counts =
+        nodeWarnings.get().stream()
+            .collect(
+                Collectors.groupingBy(
+                    NodeWarning::code,
+                    Collectors.groupingBy(NodeWarning::subject, Collectors.counting())));
+    for (WarningCode code : WarningCode.values()) {
+      for (var count : counts.getOrDefault(code, Map.of("", 0L)).entrySet()) {
+        samples
+            .withLabel("code", code.externalName())
+            .withLabel("subject", count.getKey())
+            .gauge(
+                "mpp_node_warnings",
+                "Number of current node warnings",
+                count.getValue().doubleValue());
+      }
     }
   }
 
@@ -82,7 +105,12 @@ public record HealthSource(
               + " ms ago: quorum is lost or this node is isolated");
     }
     List<String> warnings = new ArrayList<>();
-    if (alarmCount.getAsInt() > 0) {
+    List<String> warningCodes =
+        nodeWarnings.get().stream()
+            .map(warning -> warning.code().externalName())
+            .distinct()
+            .toList();
+    if (!warningCodes.isEmpty()) {
       warnings.add("there are active warnings: see mpp status");
     }
     current
@@ -106,6 +134,7 @@ public record HealthSource(
     health.put("acting", current.otherInstance().map(t -> !current.localView().passive()));
     health.put("problems", problems);
     health.put("warnings", warnings);
+    health.put("warning_codes", warningCodes);
     health.put("loop_age_ms", loopAgeMillis);
     health.put("lease_store_age_ms", leaseStoreAgeMillis < 0 ? null : leaseStoreAgeMillis);
     health.put("insecure", current.insecure());

@@ -1,6 +1,7 @@
 package dev.mpp.node.notify;
 
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
@@ -46,7 +47,19 @@ record Notification(
       Optional<ServiceName> service,
       List<SiteId> senderSites,
       String diagnosticCommand,
-      Optional<FaultCode> faultCode) {
+      Optional<FaultCode> faultCode,
+      Optional<WarningCode> warningCode) {
+
+    /** Creates a topic that is not about a node warning. */
+    Topic(
+        String subject,
+        Event event,
+        Optional<ServiceName> service,
+        List<SiteId> senderSites,
+        String diagnosticCommand,
+        Optional<FaultCode> faultCode) {
+      this(subject, event, service, senderSites, diagnosticCommand, faultCode, Optional.empty());
+    }
 
     /** Creates a topic with the event's general fault code. */
     Topic(
@@ -58,9 +71,33 @@ record Notification(
       this(subject, event, service, senderSites, diagnosticCommand, faultCodeOf(event));
     }
 
+    /** Returns the topic of a node warning, which only the node that has the warning reports. */
+    static Topic ofWarning(String subject, WarningCode code, SiteId site) {
+      Event event =
+          switch (code) {
+            case CERTIFICATE_EXPIRING, CERTIFICATE_REJECTED -> Event.CERTIFICATE;
+            case DISK_FAILING, DISK_NEARLY_FULL, DISK_STALLED, JOURNAL_UNWRITABLE -> Event.DISK;
+            default -> Event.WARNING;
+          };
+      String command =
+          switch (event) {
+            case CERTIFICATE -> "mpp certs check /etc/mpp/tls";
+            case DISK -> "df -h; dmesg";
+            default -> "mpp status";
+          };
+      return new Topic(
+          subject,
+          event,
+          Optional.empty(),
+          List.of(site),
+          command,
+          faultCodeOf(event),
+          Optional.of(code));
+    }
+
     private static Optional<FaultCode> faultCodeOf(Event event) {
       return switch (event) {
-        case FAILOVER, SWITCHOVER -> Optional.empty();
+        case FAILOVER, SWITCHOVER, WARNING -> Optional.empty();
         case DOWN -> Optional.of(FaultCode.NO_ACTIVE_SITE);
         case NO_FAILOVER_TARGET -> Optional.of(FaultCode.NO_FAILOVER_TARGET);
         case NOT_READY -> Optional.of(FaultCode.READINESS_CHECK_FAILED);
@@ -244,6 +281,18 @@ record Notification(
   /** Returns the fault code if this notification reports the start of a problem. */
   Optional<FaultCode> faultCode() {
     return topic.faultCode().filter(_ -> phase == Phase.BEGINS);
+  }
+
+  /** Returns the external name of the node warning that starts or ends, if any. */
+  Optional<String> warningCode() {
+    return topic.warningCode().map(WarningCode::externalName);
+  }
+
+  /** Returns the runbook if this notification reports the start of a problem. */
+  Optional<String> runbook() {
+    return faultCode()
+        .map(FaultCode::runbook)
+        .or(() -> topic.warningCode().filter(_ -> phase == Phase.BEGINS).map(WarningCode::runbook));
   }
 
   Optional<String> service() {

@@ -188,7 +188,7 @@ final class NotificationChannels implements AutoCloseable {
       return switch (event) {
         case DOWN, DATA_LOSS, NO_QUORUM, SPLIT_BRAIN -> "critical";
         case FAILOVER, SERVER_FAILED, NO_FAILOVER_TARGET, ISOLATED, DISK -> "error";
-        case CERTIFICATE, NOT_READY -> "warning";
+        case CERTIFICATE, NOT_READY, WARNING -> "warning";
         case SWITCHOVER -> "info";
       };
     }
@@ -356,6 +356,7 @@ final class NotificationChannels implements AutoCloseable {
     env.put("MPP_TO", details.to().orElse(""));
     env.put("MPP_EPOCH", details.epoch().map(Object::toString).orElse(""));
     env.put("MPP_REASON", details.reason().orElse(""));
+    env.put("MPP_WARNING_CODE", first.warningCode().orElse(""));
     env.replaceAll((name, value) -> PlainText.sanitizeLine(value));
     HookProcess.Result result =
         HookProcess.run(commandLine, env, message.toJson() + "\n", deadline);

@@ -59,13 +59,9 @@ record NotificationMessage(String deployment, String site, List<Notification> no
         LOCAL_TIME.format(
             Instant.ofEpochMilli(notification.wallMillis()).atZone(ZoneId.systemDefault())));
     facts.put("Diagnostic command", notification.topic().diagnosticCommand());
-    notification
-        .faultCode()
-        .ifPresent(
-            code -> {
-              facts.put("Fault code", code.externalName());
-              facts.put("Runbook", code.runbook());
-            });
+    notification.faultCode().ifPresent(code -> facts.put("Fault code", code.externalName()));
+    notification.warningCode().ifPresent(code -> facts.put("Warning code", code));
+    notification.runbook().ifPresent(runbook -> facts.put("Runbook", runbook));
     return facts;
   }
 
@@ -107,7 +103,8 @@ record NotificationMessage(String deployment, String site, List<Notification> no
     json.put("service", notification.service());
     json.put("headline", notification.headline());
     json.put("fault_code", notification.faultCode().map(FaultCode::externalName));
-    json.put("runbook", notification.faultCode().map(FaultCode::runbook));
+    json.put("warning_code", notification.warningCode());
+    json.put("runbook", notification.runbook());
     json.put("from", notification.details().from());
     json.put("to", notification.details().to());
     json.put("epoch", notification.details().epoch());

@@ -1,6 +1,8 @@
 package dev.mpp.node.notify;
 
 import dev.mpp.core.diagnosis.Fault;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -9,6 +11,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.notify.Notification.Topic;
@@ -44,8 +47,11 @@ final class NotificationPlanner {
   private final Supplier<List<SiteId>> sites;
   private final OutageHistory outageHistory;
   private final StandbyReadiness.ProfileSource inspections;
-  private final Supplier<Optional<String>> certificateProblem;
-  private final Supplier<Optional<String>> diskProblem;
+  private final Supplier<List<NodeWarning>> nodeWarnings;
+
+  /** The code of each warning that this process has had or has found open, by topic subject. */
+  private final Map<String, WarningCode> knownWarnings = new LinkedHashMap<>();
+
   private Map<String, ObservedCondition> observedBySubject = new HashMap<>();
   private List<ObservedCondition> stableConditions = List.of();
 
@@ -58,22 +64,19 @@ final class NotificationPlanner {
   /**
    * @param sites all of them
    * @param outageHistory of this node
-   * @param certificateProblem what is the matter with this site's
-   * @param diskProblem what is the matter with the one that has this node's data
+   * @param nodeWarnings supplies this node's current warnings
    * @param inspections the latest inspection of every server, for the readiness evaluation
    */
   NotificationPlanner(
       DeliveryWatermarks watermarks,
       Supplier<List<SiteId>> sites,
       OutageHistory outageHistory,
-      Supplier<Optional<String>> certificateProblem,
-      Supplier<Optional<String>> diskProblem,
+      Supplier<List<NodeWarning>> nodeWarnings,
       StandbyReadiness.ProfileSource inspections) {
     this.watermarks = watermarks;
     this.sites = sites;
     this.outageHistory = outageHistory;
-    this.certificateProblem = certificateProblem;
-    this.diskProblem = diskProblem;
+    this.nodeWarnings = nodeWarnings;
     this.inspections = inspections;
   }
 
@@ -296,6 +299,8 @@ final class NotificationPlanner {
         case ISOLATED, SPLIT_BRAIN -> Duration.ofSeconds(problem.isPresent() ? 0 : 10);
         // Report immediately, because MPP may exit as a result.
         case DISK -> Duration.ofSeconds(problem.isPresent() ? 0 : 10);
+        // Routine work, such as a rolling reload, raises warnings for a few minutes.
+        case WARNING -> Duration.ofMinutes(problem.isPresent() ? 10 : 1);
         // A failover takes less than this after the lease expires.
         default -> Duration.ofSeconds(10);
       };
@@ -425,18 +430,44 @@ final class NotificationPlanner {
       }
     }
     result.addAll(resolvedForRemovedServers(snapshot));
-    result.add(
-        new Condition(
-            localTopic(
-                self, "certificate/" + host, Event.CERTIFICATE, "mpp certs check /etc/mpp/tls"),
-            certificateProblem.get().map(description -> host + ": " + description),
-            "the certificate problem at " + host + " is resolved"));
-    result.add(
-        new Condition(
-            localTopic(self, "disk/" + host, Event.DISK, "df -h; dmesg"),
-            diskProblem.get().map(description -> host + ": " + description),
-            "the disk problem at " + host + " is resolved"));
+    result.addAll(warningConditions(self, host));
     return result;
+  }
+
+  /**
+   * Returns one condition per warning code and subject, so that a lasting warning cannot hide
+   * another. Cleared warnings are included, also those that an earlier process reported.
+   */
+  private List<Condition> warningConditions(SiteId self, String host) {
+    String prefix = "warning/" + host + "/";
+    Map<String, List<String>> openSubjects = watermarks.openSubjectsByPrefix();
+    for (WarningCode code : WarningCode.values()) {
+      openSubjects
+          .getOrDefault(prefix + code.externalName(), List.of())
+          .forEach(subject -> knownWarnings.put(subject, code));
+    }
+    Map<String, String> headlines = new HashMap<>();
+    for (NodeWarning warning : nodeWarnings.get()) {
+      String affected =
+          warning.subject().isEmpty()
+              ? host
+              : PlainText.sanitizeLine(warning.subject()).replace('/', '_');
+      String subject = prefix + warning.code().externalName() + "/" + affected;
+      knownWarnings.put(subject, warning.code());
+      headlines.put(subject, host + ": " + warning.message());
+    }
+    List<Condition> conditions = new ArrayList<>();
+    knownWarnings.forEach(
+        (subject, code) -> {
+          String affected = subject.substring(subject.lastIndexOf('/') + 1);
+          conditions.add(
+              new Condition(
+                  Topic.ofWarning(subject, code, self),
+                  Optional.ofNullable(headlines.get(subject)),
+                  "%s: the warning %s has cleared for %s"
+                      .formatted(host, code.externalName(), affected)));
+        });
+    return conditions;
   }
 
   private List<Condition> networkConditions(SiteId site, SiteView.PoolView pool) {

@@ -1,5 +1,7 @@
 package dev.mpp.node.notify;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.OperatorResult;
@@ -54,8 +56,7 @@ public final class Notifier extends PeriodicWorker {
    * @param snapshot supplies the latest snapshot, or null before the first
    * @param persistedWatermarks the last value that the previous process passed to {@code
    *     persistWatermarks}
-   * @param certificateProblem supplies the problem with this site's certificate, if any
-   * @param diskProblem supplies the problem with this node's data disk, if any
+   * @param diskWarnings checks this node's data disk
    * @param inspections the latest inspection of every server, for the readiness evaluation
    */
   public record Dependencies(
@@ -65,8 +66,7 @@ public final class Notifier extends PeriodicWorker {
       Consumer<SiteCommand.AppendJournal> journal,
       String persistedWatermarks,
       Consumer<String> persistWatermarks,
-      Supplier<Optional<String>> certificateProblem,
-      Supplier<Optional<String>> diskProblem,
+      Supplier<List<NodeWarning>> diskWarnings,
       StandbyReadiness.ProfileSource inspections) {}
 
   private final String deployment;
@@ -81,8 +81,10 @@ public final class Notifier extends PeriodicWorker {
   /** The last error of each unreachable target. */
   private final Map<String, String> failuresByTarget = new ConcurrentSkipListMap<>();
 
-  /** The data disk's problem as of the last check. */
-  private volatile Optional<String> diskProblem = Optional.empty();
+  /** The data disk's warnings as of the last check. */
+  private volatile List<NodeWarning> diskWarnings = List.of();
+
+  private volatile Supplier<List<NodeWarning>> nodeWarnings = List::of;
 
   /** Confined to the notifier's thread. */
   private int rounds;
@@ -109,12 +111,7 @@ public final class Notifier extends PeriodicWorker {
     this.outageHistory = new OutageHistory(dependencies.journal());
     this.planner =
         new NotificationPlanner(
-            watermarks,
-            sites,
-            outageHistory,
-            dependencies.certificateProblem(),
-            dependencies.diskProblem(),
-            dependencies.inspections());
+            watermarks, sites, outageHistory, () -> nodeWarnings.get(), dependencies.inspections());
     this.senders = createSenders(config);
   }
 
@@ -122,8 +119,11 @@ public final class Notifier extends PeriodicWorker {
    * Starts sending notifications.
    *
    * @param publisher tells the other sites which events were delivered
+   * @param allWarnings supplies the node's warnings, including {@link #warnings}; must not block
    */
-  public Notifier start(Consumer<DeliveryState> publisher) {
+  public Notifier start(
+      Consumer<DeliveryState> publisher, Supplier<List<NodeWarning>> allWarnings) {
+    nodeWarnings = allWarnings;
     peerPublisher = publisher;
     senders.start();
     publishDeliveries();
@@ -192,16 +192,19 @@ public final class Notifier extends PeriodicWorker {
   }
 
   /** Returns warnings about a full or stalled disk and about unreachable targets. */
-  public List<String> warnings() {
+  public List<NodeWarning> warnings() {
     List<String> targetNames = senders.targetNames();
 
-    List<String> warnings = new ArrayList<>(diskProblem.stream().toList());
+    List<NodeWarning> warnings = new ArrayList<>(diskWarnings);
     for (var failure : failuresByTarget.entrySet()) {
       if (targetNames.contains(failure.getKey())) {
         warnings.add(
-            ("notify: this node cannot deliver to %s (%s); fix the problem, then run: mpp"
-                    + " notify test %1$s")
-                .formatted(failure.getKey(), failure.getValue()));
+            new NodeWarning(
+                WarningCode.NOTIFICATION_FAILING,
+                failure.getKey(),
+                ("notify: this node cannot deliver to %s (%s); fix the problem, then run: mpp"
+                        + " notify test %1$s")
+                    .formatted(failure.getKey(), failure.getValue())));
       }
     }
     return warnings;
@@ -337,9 +340,13 @@ public final class Notifier extends PeriodicWorker {
 
   /** Updates the disk problem and journals changes, while there is still space to do so. */
   private void checkDisk() {
-    Optional<String> before = diskProblem;
-    diskProblem = dependencies.diskProblem().get();
-    if (diskProblem.isPresent() != before.isPresent()) {
+    List<WarningCode> before = diskWarnings.stream().map(NodeWarning::code).toList();
+    diskWarnings = dependencies.diskWarnings().get();
+    if (!diskWarnings.stream().map(NodeWarning::code).toList().equals(before)) {
+      Optional<String> diskProblem =
+          diskWarnings.stream()
+              .map(NodeWarning::message)
+              .reduce((first, next) -> first + "; " + next);
       String text = diskProblem.orElse("the data directory's disk problem is resolved");
       LOG.warn("{}", text);
       journal(JournalKind.DISK, self.name(), diskProblem.isPresent() ? "FAULT" : "OK", text);

@@ -1,6 +1,7 @@
 package dev.mpp.node.operator;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
@@ -60,7 +61,7 @@ public record LocalNodeControl(
     NodeStore store,
     CheckpointControl checkpoints,
     FailoverTimingRecorder timings,
-    Supplier<List<String>> otherWarnings,
+    Supplier<List<NodeWarning>> otherWarnings,
     Supplier<List<String>> publishers,
     RaftMembershipManager membership,
     ShutdownCoordinator shutdown,
@@ -256,7 +257,7 @@ public record LocalNodeControl(
   }
 
   @Override
-  public List<String> alarms() {
+  public List<NodeWarning> warnings() {
     return Stream.concat(membership.warnings().stream(), otherWarnings.get().stream()).toList();
   }
 

@@ -1,5 +1,7 @@
 package dev.mpp.node.operator;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.OperatorResult;
@@ -102,19 +104,31 @@ public record RaftMembershipManager(
    * Returns warnings about sites that lost their Raft storage, with the command that restores their
    * vote.
    */
-  List<String> warnings() {
+  List<NodeWarning> warnings() {
     if (isWaitingToJoin()) {
       return List.of(
-          ("%s has a new lease store and does not vote yet. At %s: %s (for a new site:"
-                  + " mpp member add %s)")
-              .formatted(self, UNKNOWN_LEADER_TEXT, replaceCommand(self), self));
+          new NodeWarning(
+              WarningCode.LEASE_STORE_LOST,
+              self.name(),
+              ("%s has a new lease store and does not vote yet. At %s: %s (for a new site:"
+                      + " mpp member add %s)")
+                  .formatted(self, UNKNOWN_LEADER_TEXT, replaceCommand(self), self)));
     }
     String leader = leaseStore.health().leader();
     String instruction =
         " lost its lease store and does not vote. At %s: "
             .formatted(leader.isEmpty() ? UNKNOWN_LEADER_TEXT : leader);
-    var perSite = sitesWithLostStorage().stream().map(s -> s + instruction + replaceCommand(s));
-    return quorumLostWarning().map(List::of).orElseGet(perSite::toList);
+    var perSite =
+        sitesWithLostStorage().stream()
+            .map(
+                s ->
+                    new NodeWarning(
+                        WarningCode.LEASE_STORE_LOST,
+                        s.name(),
+                        s + instruction + replaceCommand(s)));
+    return quorumLostWarning()
+        .map(text -> List.of(new NodeWarning(WarningCode.LEASE_STORE_QUORUM_LOST, text)))
+        .orElseGet(perSite::toList);
   }
 
   /** Returns the voters that have returned with a different storage. */

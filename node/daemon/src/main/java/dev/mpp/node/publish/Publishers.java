@@ -1,5 +1,6 @@
 package dev.mpp.node.publish;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.MppConfig;
@@ -68,9 +69,11 @@ public final class Publishers implements AutoCloseable {
   }
 
   /** Returns the warnings about targets that are out of date or cannot hold traffic. */
-  public List<String> alarms() {
+  public List<NodeWarning> warnings() {
     return publishers()
-        .flatMap(publisher -> publisher.alarm().or(publisher::drainWarning).stream())
+        .flatMap(
+            publisher ->
+                Stream.concat(publisher.warning().stream(), publisher.drainWarning().stream()))
         .toList();
   }
 

@@ -1,6 +1,8 @@
 package dev.mpp.node.publish;
 
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.SiteId;
@@ -241,9 +243,13 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
   }
 
   /** Returns a warning if the proxy is configured to hold traffic but cannot. Thread-safe. */
-  Optional<String> drainWarning() {
+  Optional<NodeWarning> drainWarning() {
     return holdObstacle.map(
-        reason -> config.name() + " cannot hold traffic during a switchover: " + reason);
+        reason ->
+            new NodeWarning(
+                WarningCode.TARGET_CANNOT_HOLD,
+                warningSubject(),
+                config.name() + " cannot hold traffic during a switchover: " + reason));
   }
 
   @Override
@@ -254,6 +260,11 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
   @Override
   protected String describeIdleReason() {
     return "nothing to publish, because MPP only observes the service or knows no writable server";
+  }
+
+  @Override
+  protected String warningSubject() {
+    return config.name();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.mpp.node.reconcile;
 
-import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.logging.LogSanitizer;
 import dev.mpp.node.http.MetricSamples;
@@ -28,7 +29,7 @@ public abstract class Reconciler<D> extends PeriodicWorker {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(5);
   private static final Duration STANDBY_CHECK_INTERVAL = Duration.ofMinutes(1);
-  private static final long ALARM_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long WARNING_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
   private static final int MAX_UNCONFIRMED_UPDATES = 3;
   private static final int MAX_ERROR_LENGTH = 500;
 
@@ -114,6 +115,9 @@ public abstract class Reconciler<D> extends PeriodicWorker {
 
   /** Names the service and the target. Called from any thread. */
   protected abstract String description();
+
+  /** Returns the name of the target as in its metrics. Called from any thread. */
+  protected abstract String warningSubject();
 
   /** Explains why {@link #currentDesired} is empty. Called from any thread. */
   protected abstract String describeIdleReason();
@@ -239,12 +243,12 @@ public abstract class Reconciler<D> extends PeriodicWorker {
     }
   }
 
-  /** Emits whether the {@link #alarm} is raised. */
+  /** Emits whether the {@link #warning} is raised. */
   public final void collectOutOfDateGauge(MetricSamples samples) {
     samples.gauge(
         "mpp_publish_out_of_date",
         "1 if this node cannot confirm that the target has the current routing",
-        alarm().isPresent() ? 1 : 0);
+        warning().isPresent() ? 1 : 0);
   }
 
   /** Describes the desired state and whether the target has confirmed it. */
@@ -260,11 +264,11 @@ public abstract class Reconciler<D> extends PeriodicWorker {
     return description() + ": " + describe(current.desired().get()) + ", " + state;
   }
 
-  /** Returns an alarm once the target has been unconfirmed for more than 5 seconds. */
-  public final Optional<String> alarm() {
+  /** Returns a warning once the target has been unconfirmed for more than 5 seconds. */
+  public final Optional<NodeWarning> warning() {
     Progress<D> current = progress;
     if (current.confirmed()
-        || nanoClock.getAsLong() - current.sinceNanos() <= ALARM_DELAY_NANOS
+        || nanoClock.getAsLong() - current.sinceNanos() <= WARNING_DELAY_NANOS
         || (current.desired().isEmpty() && current.error().isEmpty())) {
       return Optional.empty();
     }
@@ -273,7 +277,10 @@ public abstract class Reconciler<D> extends PeriodicWorker {
             ? " has been unconfirmed for " + secondsSince(current.sinceNanos()) + " s"
             : " would fail here after a failover";
     return Optional.of(
-        FaultCode.TARGET_OUT_OF_DATE.appendTo(description() + state + current.errorSuffix()));
+        new NodeWarning(
+            WarningCode.TARGET_OUT_OF_DATE,
+            warningSubject(),
+            description() + state + current.errorSuffix()));
   }
 
   private long secondsSince(long sinceNanos) {

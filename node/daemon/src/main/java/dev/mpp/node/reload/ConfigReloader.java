@@ -1,5 +1,7 @@
 package dev.mpp.node.reload;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -42,6 +44,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,7 +95,8 @@ public final class ConfigReloader implements ConfigControl {
   private final Source source;
   private final RunningNode node;
   private final Components components;
-  private volatile Optional<String> warning = Optional.empty();
+  private volatile Optional<NodeWarning> rejection = Optional.empty();
+  private volatile Optional<NodeWarning> pendingRestart = Optional.empty();
 
   public ConfigReloader(Source source, RunningNode node, Components components) {
     this.source = source;
@@ -100,9 +104,9 @@ public final class ConfigReloader implements ConfigControl {
     this.components = components;
   }
 
-  /** Returns a warning if the last reload failed or left changes that need a restart. */
-  public Optional<String> warning() {
-    return warning;
+  /** Returns warnings if the last reload failed, or if reloaded changes need a restart. */
+  public List<NodeWarning> warnings() {
+    return Stream.concat(rejection.stream(), pendingRestart.stream()).toList();
   }
 
   @Override
@@ -229,8 +233,11 @@ public final class ConfigReloader implements ConfigControl {
     if (!problems.isEmpty()) {
       String first = formatFinding(problems.getFirst());
       String more = problems.size() == 1 ? "" : "; and " + (problems.size() - 1) + " more";
-      warning =
-          Optional.of("mpp.yml was rejected on reload; correct it before restarting MPP: " + first);
+      rejection =
+          Optional.of(
+              new NodeWarning(
+                  WarningCode.RELOAD_REJECTED,
+                  "mpp.yml was rejected on reload; correct it before restarting MPP: " + first));
       LOG.error("reload rejected, nothing was changed: {} problems", problems.size());
       return "ERROR: configuration reload rejected, nothing was changed: " + first + more;
     }
@@ -246,7 +253,11 @@ public final class ConfigReloader implements ConfigControl {
             change -> change.getKey() + " " + change.getBefore() + " -> " + change.getAfter());
     String waiting = summarize(deferred, ConfigChange::getKey);
     String remedy = "restart pending: restart MPP to apply " + waiting;
-    warning = deferred.isEmpty() ? Optional.empty() : Optional.of(remedy);
+    rejection = Optional.empty();
+    pendingRestart =
+        deferred.isEmpty()
+            ? Optional.empty()
+            : Optional.of(new NodeWarning(WarningCode.RESTART_PENDING, remedy));
     LOG.info(
         "configuration reloaded: {} keys changed, {} require a restart",
         immediate.size(),

@@ -1,6 +1,8 @@
 package dev.mpp.node.resolve;
 
 import dev.mpp.checkpoints.dns.DnsClient;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.dns.dnssec.ZoneSigner;
@@ -63,7 +65,7 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
 
   private long rounds;
   private Set<String> lastMismatches = Set.of();
-  private volatile Map<String, String> confirmedMismatches = Map.of();
+  private volatile Map<String, NodeWarning> confirmedMismatches = Map.of();
   private Set<String> reportedWarnings = Set.of();
 
   /**
@@ -95,8 +97,8 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
 
   /** Compares the keys with the other servers' and confirms mismatches seen twice in a row. */
   void compareKeys() {
-    Map<String, String> current = findKeyMismatches();
-    Map<String, String> confirmed = new TreeMap<>(current);
+    Map<String, NodeWarning> current = findKeyMismatches();
+    Map<String, NodeWarning> confirmed = new TreeMap<>(current);
     confirmed.keySet().retainAll(lastMismatches);
     lastMismatches = Set.copyOf(current.keySet());
     confirmedMismatches = confirmed;
@@ -105,40 +107,52 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
   /** Clears fixed mismatches between comparisons, so that an operator sees the effect promptly. */
   void clearResolvedMismatches() {
     if (!confirmedMismatches.isEmpty()) {
-      Map<String, String> remaining = findKeyMismatches();
+      Map<String, NodeWarning> remaining = findKeyMismatches();
       remaining.keySet().retainAll(confirmedMismatches.keySet());
       confirmedMismatches = remaining;
     }
   }
 
   /** Returns a warning for each server that publishes different keys. */
-  private Map<String, String> findKeyMismatches() {
+  private Map<String, NodeWarning> findKeyMismatches() {
     Set<Integer> localTags = new TreeSet<>(signer.publishedTags());
-    Map<String, String> result = new TreeMap<>();
+    Map<String, NodeWarning> result = new TreeMap<>();
     for (var other : publishedKeyTags.get().entrySet()) {
       Set<Integer> tags = new TreeSet<>(other.getValue());
       if (!tags.equals(localTags)) {
         result.put(
             "keys of " + other.getKey(),
-            ("%s publishes the DNSSEC keys %s for %s, but this site publishes %s: copy"
-                    + " the key directory to every site, and compare the clocks")
-                .formatted(other.getKey(), tags, signer.zone(), localTags));
+            new NodeWarning(
+                WarningCode.DNSSEC_KEYS_DIFFER,
+                other.getKey(),
+                ("%s publishes the DNSSEC keys %s for %s, but this site publishes %s: copy"
+                        + " the key directory to every site, and compare the clocks")
+                    .formatted(other.getKey(), tags, signer.zone(), localTags)));
       }
     }
     return result;
   }
 
   /** Returns the current warnings for status output. */
-  public List<String> warnings() {
+  public List<NodeWarning> warnings() {
     return List.copyOf(warningsBySubject().values());
   }
 
   /** Keyed by subject because a warning's text may change over time. */
-  private Map<String, String> warningsBySubject() {
-    Map<String, String> result = new LinkedHashMap<>();
-    Optional.ofNullable(signer.clockProblem()).ifPresent(problem -> result.put("clock", problem));
+  private Map<String, NodeWarning> warningsBySubject() {
+    Map<String, NodeWarning> result = new LinkedHashMap<>();
+    Optional.ofNullable(signer.clockProblem())
+        .ifPresent(
+            problem ->
+                result.put("clock", new NodeWarning(WarningCode.DNSSEC_CLOCK_WRONG, problem)));
     String filesPrefix = "changed DNSSEC keys of " + signer.zone() + " are not used: ";
-    signer.reloadProblem().ifPresent(problem -> result.put("files", filesPrefix + problem));
+    signer
+        .reloadProblem()
+        .ifPresent(
+            problem ->
+                result.put(
+                    "files",
+                    new NodeWarning(WarningCode.DNSSEC_KEYS_REJECTED, filesPrefix + problem)));
     long endEpochSeconds = signer.ring().projectedZskSeriesEnd().orElse(Long.MAX_VALUE);
     long remainingSeconds = endEpochSeconds - wallClock.instant().getEpochSecond();
     if (remainingSeconds <= SERIES_END_WARNING.toSeconds()) {
@@ -146,10 +160,12 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
       LocalDate day = LocalDate.ofInstant(Instant.ofEpochSecond(endEpochSeconds), ZoneOffset.UTC);
       result.put(
           verb,
-          ("the ZSK rollover schedule of %s %s on %s, and the last key keeps signing:"
-                  + " generate more keys (mpp dns keygen %s --dir DIR --zsk --count N) and copy"
-                  + " them to every site")
-              .formatted(signer.zone(), verb, day, signer.zone()));
+          new NodeWarning(
+              WarningCode.DNSSEC_ROLLOVER_ENDING,
+              ("the ZSK rollover schedule of %s %s on %s, and the last key keeps signing:"
+                      + " generate more keys (mpp dns keygen %s --dir DIR --zsk --count N) and copy"
+                      + " them to every site")
+                  .formatted(signer.zone(), verb, day, signer.zone())));
     }
     result.putAll(confirmedMismatches);
     return result;
@@ -158,10 +174,11 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
   /** Logs and journals the warnings that were not present in the last round. */
   void reportNewWarnings() {
     String zone = signer.zone().toString();
-    Map<String, String> current = warningsBySubject();
+    Map<String, NodeWarning> current = warningsBySubject();
     current.forEach(
-        (subject, text) -> {
+        (subject, warning) -> {
           if (!reportedWarnings.contains(subject)) {
+            String text = warning.message();
             LOG.warn("{}", text);
             journal.accept(
                 new SiteCommand.AppendJournal("", JournalKind.DNSSEC, zone, "", "", 0, text));

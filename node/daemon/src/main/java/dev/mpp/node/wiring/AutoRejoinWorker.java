@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
@@ -22,6 +24,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,11 +55,16 @@ public final class AutoRejoinWorker extends PeriodicWorker {
   }
 
   /** Returns the reasons for failed rejoins, for {@code mpp status}. Thread-safe. */
-  public List<String> alarms() {
-    return attempts.values().stream()
-        .map(Attempt::problem)
-        .filter(p -> !p.isEmpty())
-        .sorted()
+  public List<NodeWarning> warnings() {
+    return attempts.entrySet().stream()
+        .filter(attempt -> !attempt.getValue().problem().isEmpty())
+        .map(
+            attempt ->
+                new NodeWarning(
+                    WarningCode.AUTO_REJOIN_FAILED,
+                    attempt.getKey().server().toString(),
+                    attempt.getValue().problem()))
+        .sorted(Comparator.comparing(NodeWarning::message))
         .toList();
   }
 

@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.node.config.HttpsConfig;
@@ -14,9 +16,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -139,18 +143,32 @@ public final class CertificateMonitor extends PeriodicWorker {
             .formatted(expiry, remainingText, remedy);
   }
 
-  /**
-   * Returns a status warning if new files were rejected or the certificates expire within 30 days.
-   */
-  public static Optional<String> warning(SiteTls tls, InstantSource clock) {
-    Optional<String> problem = tls.reloadProblem();
-    if (problem.isPresent()) {
-      return problem.map(p -> "the new certificate files were rejected: " + p);
-    }
+  /** Returns warnings if new files were rejected or the certificates expire within 30 days. */
+  public static List<NodeWarning> warnings(SiteTls tls, InstantSource clock) {
+    List<NodeWarning> warnings = new ArrayList<>();
+    tls.reloadProblem()
+        .map(problem -> "the new certificate files were rejected: " + problem)
+        .ifPresent(text -> warnings.add(new NodeWarning(WarningCode.CERTIFICATE_REJECTED, text)));
     Duration remaining = Duration.between(clock.instant(), tls.expiresAt());
-    return remaining.compareTo(EXPIRY_WARNING_THRESHOLDS.getLast()) <= 0
-        ? Optional.of(expiryMessage(remaining, tls.expiresAt()))
-        : Optional.empty();
+    if (remaining.compareTo(EXPIRY_WARNING_THRESHOLDS.getLast()) <= 0) {
+      warnings.add(
+          new NodeWarning(
+              WarningCode.CERTIFICATE_EXPIRING, expiryMessage(remaining, tls.expiresAt())));
+    }
+    return warnings;
+  }
+
+  /** Returns warnings if new files were rejected or the certificate expires within 14 days. */
+  public static List<NodeWarning> warnings(HttpsCertificate certificate) {
+    return Stream.of(
+            certificate
+                .reloadWarning()
+                .map(text -> new NodeWarning(WarningCode.HTTPS_CERTIFICATE_REJECTED, text)),
+            certificate
+                .expiryWarning()
+                .map(text -> new NodeWarning(WarningCode.HTTPS_CERTIFICATE_EXPIRING, text)))
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   private void logAndJournal(String text) {

@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerAddress;
@@ -12,6 +14,7 @@ import dev.mpp.node.mysql.admin.ExternalReplica;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,10 +40,14 @@ public final class ExternalReplicaMonitor extends PeriodicWorker {
      * Returns the warning prefixed with the service and replica, or an empty stream if the warning
      * is empty.
      */
-    Stream<String> alarm(String warning) {
+    Stream<NodeWarning> warning(String warning) {
       return warning.isEmpty()
           ? Stream.of()
-          : Stream.of(service + ": external replica " + server + ": " + warning);
+          : Stream.of(
+              new NodeWarning(
+                  WarningCode.EXTERNAL_REPLICA_FAILING,
+                  server.toString(),
+                  service + ": external replica " + server + ": " + warning));
     }
   }
 
@@ -56,10 +63,10 @@ public final class ExternalReplicaMonitor extends PeriodicWorker {
   /**
    * Returns, for {@code mpp status}, the external replicas that are not replicating, with remedies.
    */
-  public List<String> alarms() {
+  public List<NodeWarning> warnings() {
     return replicas.entrySet().stream()
-        .flatMap(e -> e.getKey().alarm(e.getValue().warning()))
-        .sorted()
+        .flatMap(e -> e.getKey().warning(e.getValue().warning()))
+        .sorted(Comparator.comparing(NodeWarning::message))
         .toList();
   }
 

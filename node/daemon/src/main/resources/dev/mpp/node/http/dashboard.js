@@ -129,7 +129,7 @@ function renderPage() {
   const services = model.listServices(status, sites);
   renderHeader(services);
   renderServicesAndControls(sites, services);
-  renderIfChanged("alarms", model.listAlarms(status, services), alarms => alarms.map(text => h("li", {}, text)));
+  renderIfChanged("warnings", model.listWarnings(status, services), warnings => warnings.map(text => h("li", {}, text)));
   const narrow = byId("topology").clientWidth < 480;
   renderIfChanged("topology", {...model.buildTopology(sites, servers), narrow}, views.renderTopology);
   renderIfChanged("timeline", timelineEvents.map(event => model.describeEvent(event, status.local.site)), views.renderTimeline);

@@ -158,12 +158,13 @@ export function buildTopology(sites, servers) {
   };
 }
 
-/** Returns the node's alarms, plus any site maintenance that no service description mentions. */
-export function listAlarms(status, services) {
+/** Returns the node's warnings, plus any site maintenance that no service description mentions. */
+export function listWarnings(status, services) {
   const maintenance = status.siteMaintenance
     .filter(({reason}) => !services.some(service => service.texts.description.includes(reason)))
     .map(({site, mode, requestedBy, reason}) => `${site}: ${mode}, requested by ${requestedBy}: ${reason}`);
-  return [...status.alarms, ...maintenance];
+  const warnings = status.warnings.map(({message, code, runbook}) => `${message} [${code}, ${runbook}]`);
+  return [...warnings, ...maintenance];
 }
 
 /** Determines for each reachable database site whether the dashboard offers to drain it. */

@@ -3,6 +3,7 @@ package dev.mpp.node.api;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
@@ -14,7 +15,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.StandbyReadiness;
-import dev.mpp.node.SnapshotAlarms;
+import dev.mpp.node.SnapshotWarnings;
 import dev.mpp.node.api.control.CheckpointControl;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
@@ -224,8 +225,8 @@ public final class FakeNodeControl implements NodeControl {
   }
 
   @Override
-  public List<String> alarms() {
-    return SnapshotAlarms.of(snapshot(), snapshot().takenAtNanos());
+  public List<NodeWarning> warnings() {
+    return SnapshotWarnings.of(snapshot(), snapshot().takenAtNanos());
   }
 
   @Override

@@ -219,8 +219,9 @@ class DynamicUpdateIT {
     List<PushWorker> standbys = List.of(worker(NAME, false, KEY), worker(NAME, false, wrong));
     standbys.forEach(PushWorker::runOnce);
     nowNanos += 6 * SECOND_NANOS;
-    assertEquals(Optional.empty(), standbys.getFirst().alarm());
-    assertContains(standbys.getLast().alarm().orElseThrow(), "would fail here after a failover");
+    assertEquals(Optional.empty(), standbys.getFirst().warning());
+    assertContains(
+        standbys.getLast().warning().orElseThrow().message(), "would fail here after a failover");
     assertEquals("NXDOMAIN", server.lookup(NAME, Type.A), "a standby only reads");
   }
 

@@ -194,7 +194,7 @@ class SecondariesIT extends DnsPrimaryTestBase {
       assertTrue(
           outbound.statusLines().getFirst().endsWith(": acknowledged serial 1026"),
           outbound.statusLines().toString());
-      assertEquals(List.of(), outbound.alarms());
+      assertEquals(List.of(), outbound.warnings());
       DnsCounters counters = responder.counters();
       assertTrue(counters.events(DnsCounters.Event.TRANSFER_WHOLE) >= 3, secondary.log());
       assertEquals(0, counters.events(DnsCounters.Event.TSIG_REFUSED));

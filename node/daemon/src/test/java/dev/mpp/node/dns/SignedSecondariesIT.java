@@ -182,15 +182,15 @@ class SignedSecondariesIT extends DnsPrimaryTestBase {
   }
 
   @Test
-  void raisesAlarmWhileNoRenewalsCanRefreshSignatures() throws Exception {
+  void raisesWarningWhileNoRenewalsCanRefreshSignatures() throws Exception {
     try (DnsOutbound outbound = outbound(List.of())) {
       outbound.start();
       publish(outbound, active(SITE1, 7).observed());
-      Awaitility.await("an alarm")
+      Awaitility.await("a warning")
           .atMost(TIMEOUT)
-          .until(() -> outbound.alarms().toString().contains("disabled in observe mode"));
+          .until(() -> outbound.warnings().toString().contains("disabled in observe mode"));
       publish(outbound, active(SITE1, 8));
-      Awaitility.await("its end").atMost(TIMEOUT).until(() -> outbound.alarms().isEmpty());
+      Awaitility.await("its end").atMost(TIMEOUT).until(() -> outbound.warnings().isEmpty());
     }
   }
 

@@ -10,12 +10,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.xbill.DNS.Rcode;
 
-/** Tests the alarm raised when a secondary refuses NOTIFY. */
+/** Tests the warning raised when a secondary refuses NOTIFY. */
 final class ZoneNotifyTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @Test
-  void clearsAlarmWhenSecondaryAcceptsNotify() throws Exception {
+  void clearsWarningWhenSecondaryAcceptsNotify() throws Exception {
     try (var secondary = new DatagramSocket(0, InetAddress.getLoopbackAddress());
         var notify =
             new ZoneNotify(
@@ -33,7 +33,7 @@ final class ZoneNotifyTest {
         secondary.send(packet);
         Awaitility.await(Rcode.string(rcode))
             .atMost(TIMEOUT)
-            .until(() -> notify.alarm().isEmpty() == (rcode == Rcode.NOERROR));
+            .until(() -> notify.warning().isEmpty() == (rcode == Rcode.NOERROR));
       }
     }
   }

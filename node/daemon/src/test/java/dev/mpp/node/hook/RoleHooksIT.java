@@ -5,6 +5,8 @@ import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
@@ -86,11 +88,14 @@ class RoleHooksIT {
       hooks.close();
       assertEquals(
           List.of(
-              "mysql.eraser.com: the hook /bin/sh failed at site1 (mpp journal --kind"
-                  + " hook): run it manually, then run mpp reload at that site to clear this warning"),
-          hooks.alarms());
+              new NodeWarning(
+                  WarningCode.HOOK_FAILED,
+                  "mysql.eraser.com",
+                  "mysql.eraser.com: the hook /bin/sh failed at site1 (mpp journal --kind"
+                      + " hook): run it manually, then run mpp reload at that site to clear this warning")),
+          hooks.warnings());
       hooks.configure(List.of());
-      assertEquals(List.of(), hooks.alarms());
+      assertEquals(List.of(), hooks.warnings());
     }
   }
 

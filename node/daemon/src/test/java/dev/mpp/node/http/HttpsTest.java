@@ -94,7 +94,7 @@ final class HttpsTest {
                 Duration.ofSeconds(6),
                 CONTROL.outageHistory,
                 StandbyReadiness.ProfileSource.NONE,
-                () -> 0),
+                List::of),
             new RoutingWatchers(routers, System::nanoTime),
             RawHttp.operatorGateway(CONTROL),
             ApiControllerTest.dashboardData(),

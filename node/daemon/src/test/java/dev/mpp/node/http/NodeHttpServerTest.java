@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.CloseableStack;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -32,8 +34,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,7 +49,8 @@ final class NodeHttpServerTest {
   private static final FakeNodeControl CONTROL = new FakeNodeControl();
   private static final AtomicLong NOW_NANOS = new AtomicLong();
   private static final AtomicLong QUERIES = new AtomicLong();
-  private static final AtomicInteger ALARMS = new AtomicInteger();
+  private static final AtomicReference<List<NodeWarning>> WARNINGS =
+      new AtomicReference<>(List.of());
   private static final HealthSource HEALTH =
       new HealthSource(
           CONTROL::snapshot,
@@ -55,7 +58,7 @@ final class NodeHttpServerTest {
           LEASE,
           CONTROL.outageHistory,
           StandbyReadiness.ProfileSource.NONE,
-          ALARMS::get);
+          WARNINGS::get);
   @AutoClose private static HttpClient client;
   @AutoClose private static NodeHttpServer httpServer;
 
@@ -134,7 +137,7 @@ final class NodeHttpServerTest {
 
   @BeforeEach
   void resetState() {
-    ALARMS.set(0);
+    WARNINGS.set(List.of());
     QUERIES.set(41);
     NOW_NANOS.set(SnapshotFixtures.NOW_NANOS);
     CONTROL.snapshot = SnapshotFixtures.standard();
@@ -316,7 +319,7 @@ final class NodeHttpServerTest {
         ServiceVerdict.of(
                 snapshot, snapshot.services().getFirst(), CONTROL.outageHistory, NOW_NANOS.get())
             .toSingleLine();
-    assertHealth(200, "\"warnings\":[\"mysql.eraser.com: " + status + "\"],\"loop_age_ms\"");
+    assertHealth(200, "\"warnings\":[\"mysql.eraser.com: " + status + "\"],\"warning_codes\":[]");
     NOW_NANOS.set(SnapshotFixtures.NOW_NANOS + LEASE.toNanos());
     assertHealth(
         503,
@@ -368,10 +371,21 @@ final class NodeHttpServerTest {
   }
 
   @Test
-  void exposesAlarmsInHealthAndMetrics() throws Exception {
-    ALARMS.set(1);
+  void exposesWarningsInHealthAndMetrics() throws Exception {
+    WARNINGS.set(
+        List.of(
+            new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "site2", "withheld"),
+            new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "site3", "withheld"),
+            new NodeWarning(WarningCode.DISK_STALLED, "withheld")));
+    assertHealth(200, "\"warning_codes\":[\"configuration-differs\",\"disk-stalled\"]");
     assertHealth(200, "\"warnings\":[\"there are active warnings");
-    assertContains(get("/metrics").body(), "\nmpp_alarms 1.0\n");
+    assertContains(
+        get("/metrics").body(),
+        "mpp_node_warnings{code=\"configuration-differs\",subject=\"site2\"} 1.0",
+        "mpp_node_warnings{code=\"configuration-differs\",subject=\"site3\"} 1.0",
+        "mpp_node_warnings{code=\"disk-stalled\",subject=\"\"} 1.0",
+        "mpp_node_warnings{code=\"hook-failed\",subject=\"\"} 0.0");
+    assertFalse((get("/metrics").body() + get("/health").body()).contains("withheld"));
   }
 
   @Test

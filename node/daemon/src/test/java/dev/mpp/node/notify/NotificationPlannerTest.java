@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
@@ -24,7 +26,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.readiness.ServerProfile;
-import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Event;
@@ -90,6 +91,7 @@ class NotificationPlannerTest {
 
   private final Set<SiteId> sitesFailingDelivery = new HashSet<>();
   private final Map<SiteId, ServerProfile> inspections = new HashMap<>();
+  private final List<NodeWarning> warningsOfA = new ArrayList<>();
   private boolean passive;
   private boolean serving = true;
   private int hostOctetOfB = 2;
@@ -107,8 +109,7 @@ class NotificationPlannerTest {
         watermarks,
         () -> SITES,
         new OutageHistory(entry -> {}),
-        Optional::empty,
-        Optional::empty,
+        () -> watermarks.equals(sites.get(A).watermarks) ? warningsOfA : List.of(),
         (site, _, _) -> Optional.ofNullable(inspections.get(site)));
   }
 
@@ -446,17 +447,41 @@ class NotificationPlannerTest {
   }
 
   @Test
+  void lastingWarningDoesNotHideTheNext() {
+    warningsOfA.add(new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "b", "b differs"));
+    advanceSeconds(590);
+    assertEquals(List.of(), events());
+    warningsOfA.add(new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "w", "w differs"));
+    advanceSeconds(610);
+    warningsOfA.removeFirst();
+    advanceSeconds(70);
+    assertEquals(
+        List.of(
+            "a: a: b differs",
+            "a: a: w differs",
+            "a: a: the warning configuration-differs has cleared for b"),
+        headlines());
+    assertContains(
+        new NotificationMessage("demo", "a", List.of(deliveries.getFirst().notice())).toJson(),
+        "\"event\":\"warning\"",
+        "\"warning_code\":\"configuration-differs\"",
+        "node-warnings.md#configuration-differs");
+  }
+
+  @Test
+  void reportsEndOfWarningThatClearedDuringRestart() {
+    warningsOfA.add(new NodeWarning(WarningCode.CERTIFICATE_EXPIRING, "expires"));
+    advanceSeconds(15);
+    warningsOfA.clear();
+    restartAllSites();
+    advanceSeconds(15);
+    assertEquals(List.of("a certificate BEGINS", "a certificate ENDS"), events());
+  }
+
+  @Test
   void passiveInstanceReportsOnlyLocalProblemsAndDiskImmediately() {
     passive = true;
-    Site a = sites.get(A);
-    a.planner =
-        new NotificationPlanner(
-            a.watermarks,
-            () -> SITES,
-            new OutageHistory(_ -> {}),
-            Optional::empty,
-            () -> Optional.of("full"),
-            StandbyReadiness.ProfileSource.NONE);
+    warningsOfA.add(new NodeWarning(WarningCode.DISK_NEARLY_FULL, "full"));
     advanceSeconds(1);
     assertEquals(List.of("a: a.two: full"), headlines());
     downSites.addAll(Set.of(B, W));

@@ -15,6 +15,8 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.mpp.CloseableStack;
 import dev.mpp.TestProcesses;
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServiceName;
@@ -105,21 +107,22 @@ class NotificationTargetsIT {
   }
 
   private @Nullable NodeSnapshot snapshot;
-  private Optional<String> diskProblem = Optional.empty();
+  private List<NodeWarning> diskWarnings = List.of();
 
   /** This also applies when no notification targets are configured. */
   @Test
   void reportsFullNodeDiskInStatusAndJournal() throws Exception {
     snapshot = SnapshotFixtures.standard();
-    diskProblem = Optional.of("only 3 MB are left for MPP's data");
-    Notifier notifier = notifier("[]").start(d -> {});
+    diskWarnings =
+        List.of(new NodeWarning(WarningCode.DISK_NEARLY_FULL, "only 3 MB are left for MPP's data"));
+    Notifier notifier = notifier("[]").start(d -> {}, List::of);
     SiteCommand.AppendJournal entry;
     do { // Skip the unrelated problems that the snapshot contains.
       entry = Objects.requireNonNull(journal.poll(20, TimeUnit.SECONDS));
     } while (entry.kind().equals("fault"));
     assertEquals("disk", entry.kind());
-    assertEquals(diskProblem, Optional.of(entry.reason()));
-    assertEquals(diskProblem.stream().toList(), notifier.warnings());
+    assertEquals(diskWarnings.getFirst().message(), entry.reason());
+    assertEquals(diskWarnings, notifier.warnings());
   }
 
   private Notifier notifier(String targets) throws Exception {
@@ -138,8 +141,7 @@ class NotificationTargetsIT {
                 journal::add,
                 "",
                 watermarks -> {},
-                Optional::empty,
-                () -> diskProblem,
+                () -> diskWarnings,
                 StandbyReadiness.ProfileSource.NONE));
     resources.add(notifier);
     return notifier;

@@ -6,6 +6,8 @@ import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
@@ -153,27 +155,30 @@ final class RaftMembershipManagerTest {
     assertRefused(Kind.REPLACE, THREE, "still has its voting storage");
   }
 
-  /** The alarm is what an operator sees before knowing what happened. */
+  /** The warning is what an operator sees before knowing what happened. */
   @Test
   void reportsLostStorageWithRemedy() {
     assertEquals(List.of(), membership.warnings());
     versions.onHello(THREE, "site3", "h", "site3~00000001");
     assertEquals(
         List.of(
-            "site3 lost its lease store and does not vote. At site1: mpp member replace"
-                + " site3 --reason \"disk lost\""),
+            new NodeWarning(
+                WarningCode.LEASE_STORE_LOST,
+                "site3",
+                "site3 lost its lease store and does not vote. At site1: mpp member replace"
+                    + " site3 --reason \"disk lost\"")),
         membership.warnings());
     versions.onHello(TWO, "site2", "h", "site2~00000002");
-    String majorityLostAlarm = membership.warnings().getFirst();
-    assertStartsWith(majorityLostAlarm, "site2 and site3 lost their lease store,");
-    assertContains(majorityLostAlarm, "docs/runbooks/permanent-quorum-loss.md");
+    String majorityLostWarning = membership.warnings().getFirst().message();
+    assertStartsWith(majorityLostWarning, "site2 and site3 lost their lease store,");
+    assertContains(majorityLostWarning, "docs/runbooks/permanent-quorum-loss.md");
   }
 
   @Test
   void reportsThatLocalMemberIsNotYetVoter() {
     committedMembers.clear();
     localMemberId = "site1~00000001";
-    assertContains(membership.warnings().getFirst(), "mpp member replace site1 --reason");
+    assertContains(membership.warnings().getFirst().message(), "mpp member replace site1 --reason");
     assertRefused(Kind.REPLACE, ONE, "use another site's node");
     assertTrue(
         membership.listVoters().stream().allMatch(v -> v.getNote().contains("is not a voter yet")),

@@ -328,7 +328,7 @@ final class HaproxyPublisherIT {
     coordinator.startDrain("h1").run();
     assertEquals(MAXCONN, readMaxconn());
     assertEquals(Set.of("h1"), coordinator.acknowledged);
-    assertContains(coordinator.publisher.drainWarning().orElseThrow(), "upgrade to 3.0");
+    assertContains(coordinator.publisher.drainWarning().orElseThrow().message(), "upgrade to 3.0");
     coordinator.route(8, 1, second).confirm();
     assertRoutesTo(second);
   }

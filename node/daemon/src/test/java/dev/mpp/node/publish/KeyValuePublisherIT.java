@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.CloseableStack;
 import dev.mpp.TestProcesses;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.node.publish.KeyValueServer.Software;
 import dev.mpp.node.reconcile.Reconciler;
 import java.io.BufferedReader;
@@ -75,13 +76,13 @@ final class KeyValuePublisherIT {
     node.route(7, 1, FIRST).confirm();
     server.close();
     node.recheck();
-    assertEquals(Optional.empty(), node.publisher.alarm());
+    assertEquals(Optional.empty(), node.publisher.warning());
     node.advance(Duration.ofSeconds(6)).route(8, 1, SECOND).run();
-    assertContains(node.publisher.alarm().orElseThrow(), "target-out-of-date");
+    assertEquals(WarningCode.TARGET_OUT_OF_DATE, node.publisher.warning().orElseThrow().code());
 
     server.start();
     node.confirm();
-    assertEquals(Optional.empty(), node.publisher.alarm());
+    assertEquals(Optional.empty(), node.publisher.warning());
     assertEquals(SECOND, server.get(key));
     server.put(key, "edited");
     node.confirm();

@@ -2,6 +2,7 @@ package dev.mpp.node.publish;
 
 import static dev.mpp.TextAssertions.assertContains;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -43,6 +44,10 @@ final class TargetCertificates {
   private static String attempt(Path directory, String keys) throws Exception {
     var node = new PublishingNode(directory, "site1", keys);
     node.run();
-    return node.advance(Duration.ofSeconds(6)).publisher.alarm().orElse("no alarm");
+    return node.advance(Duration.ofSeconds(6))
+        .publisher
+        .warning()
+        .map(NodeWarning::message)
+        .orElse("no warning");
   }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests alarms for expiring DNSSEC keys, a wrong clock and keys that differ between name servers.
+ * Tests warnings for expiring DNSSEC keys, a wrong clock and keys that differ between name servers.
  */
 final class DnssecKeyMonitorTest {
   private static final DnsName ZONE = DnsName.of("example.org.");
@@ -58,7 +58,7 @@ final class DnssecKeyMonitorTest {
   }
 
   @Test
-  void journalsEndingZskSeriesOnceAndKeepsAlarm() throws Exception {
+  void journalsEndingZskSeriesOnceAndKeepsWarning() throws Exception {
     DnssecKeyMonitor monitor = createMonitor(3);
     double end = epochSeconds() + Duration.ofDays(7 + 3 * 90).toSeconds();
     assertEquals(
@@ -80,7 +80,7 @@ final class DnssecKeyMonitorTest {
   }
 
   @Test
-  void singleCskRaisesNoExpiryAlarm() throws Exception {
+  void singleCskRaisesNoExpiryWarning() throws Exception {
     DnssecKeyMonitor monitor = createMonitor(0);
     advanceDays(5000);
     assertEquals(List.of(), monitor.warnings());
@@ -94,12 +94,12 @@ final class DnssecKeyMonitorTest {
     advanceDays(1);
     monitor.reportNewWarnings();
     assertEquals(1, journal.size(), journal.toString());
-    assertContains(monitor.warnings().getFirst(), "system clock");
+    assertContains(monitor.warnings().getFirst().message(), "system clock");
   }
 
   /** A brief mismatch is normal while key files are copied between sites. */
   @Test
-  void alarmsOnlyOnPersistentKeyMismatch() throws Exception {
+  void warnsOnlyOnPersistentKeyMismatch() throws Exception {
     DnssecKeyMonitor monitor = createMonitor(0);
     Set<Integer> same = keyTagsByNameServer.get("ns1");
     keyTagsByNameServer.put("ns2", Set.of(1));
@@ -111,7 +111,7 @@ final class DnssecKeyMonitorTest {
     monitor.compareKeys();
     assertEquals(List.of(), monitor.warnings());
     monitor.compareKeys();
-    assertStartsWith(monitor.warnings().getFirst(), "ns2 publishes the DNSSEC keys [1]");
+    assertStartsWith(monitor.warnings().getFirst().message(), "ns2 publishes the DNSSEC keys [1]");
     keyTagsByNameServer.put("ns3", Set.of(2));
     monitor.clearResolvedMismatches();
     assertEquals(1, monitor.warnings().size(), "ns3 may be about to get its files");

@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,7 +33,7 @@ final class CertificateMonitorTest {
             () -> wallClock[0],
             (SiteCommand.AppendJournal j) -> warnings.add(j.reason()),
             () -> {});
-    assertEquals(Optional.empty(), CertificateMonitor.warning(tls, () -> wallClock[0]));
+    assertEquals(List.of(), CertificateMonitor.warnings(tls, () -> wallClock[0]));
     for (int day = 0; day < 102; day++) {
       wallClock[0] = start.plus(Duration.ofDays(day));
       monitor.checkCertificates();
@@ -45,6 +44,7 @@ final class CertificateMonitorTest {
     assertContains(warnings.get(1), "in 6 days");
     assertContains(warnings.get(2), "hours");
     assertContains(warnings.get(3), "expired on");
-    assertContains(CertificateMonitor.warning(tls, () -> wallClock[0]).orElse(""), "expired on");
+    assertContains(
+        CertificateMonitor.warnings(tls, () -> wallClock[0]).getLast().message(), "expired on");
   }
 }

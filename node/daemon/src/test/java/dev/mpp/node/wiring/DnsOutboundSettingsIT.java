@@ -114,7 +114,7 @@ final class DnsOutboundSettingsIT {
               "DNS push of mysql.example.org to [2001:db8::20]:53: this site is not"
                   + " currently responsible for updates"),
           outbound.statusLines());
-      assertEquals(List.of(), outbound.alarms());
+      assertEquals(List.of(), outbound.warnings());
       String text = MetricSamples.render(outbound::collectMetrics);
       assertTrue(
           text.matches("(?s).*\nmpp_dns_notify_total\\{[^\n]*192.0.2.10:53\"} 0.0\n.*"), text);

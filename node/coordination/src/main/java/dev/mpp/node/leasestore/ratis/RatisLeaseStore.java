@@ -2,6 +2,8 @@ package dev.mpp.node.leasestore.ratis;
 
 import static dev.mpp.node.leasestore.LeaseStoreCodec.FORMAT;
 
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.model.SiteId;
@@ -389,18 +391,20 @@ public final class RatisLeaseStore implements LeaseStore {
    * actual ones.
    */
   @Override
-  public List<String> warnings() {
+  public List<NodeWarning> warnings() {
     LocalRaftMember raft = runningMember();
     if (raft == null) {
       return List.of();
     }
-    List<String> warnings = new ArrayList<>();
+    List<NodeWarning> warnings = new ArrayList<>();
     findOutdatedMember(raft)
         .ifPresent(
             reason ->
                 warnings.add(
-                    "some operator commands are unavailable until all nodes are upgraded: "
-                        + reason));
+                    new NodeWarning(
+                        WarningCode.MEMBER_OUTDATED,
+                        "some operator commands are unavailable until all nodes are upgraded: "
+                            + reason)));
 
     Set<String> agreed = new TreeSet<>();
     voters().forEach(member -> agreed.add(member.site() + "=" + member.address()));
@@ -410,8 +414,10 @@ public final class RatisLeaseStore implements LeaseStore {
         .forEach(member -> configured.add(member.site() + "=" + member.endpoint()));
     if (!agreed.isEmpty() && !agreed.equals(configured)) {
       warnings.add(
-          "mpp.yml lists the voters %s, but the Raft cluster has %s (mpp member --help)"
-              .formatted(configured, agreed));
+          new NodeWarning(
+              WarningCode.VOTERS_DIFFER,
+              "mpp.yml lists the voters %s, but the Raft cluster has %s (mpp member --help)"
+                  .formatted(configured, agreed)));
     }
     return warnings;
   }

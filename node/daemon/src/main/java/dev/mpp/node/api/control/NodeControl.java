@@ -1,6 +1,7 @@
 package dev.mpp.node.api.control;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
@@ -134,7 +135,7 @@ public interface NodeControl {
    * Returns node-wide warnings, such as expiring certificates or mismatched membership or
    * configuration. Never blocks.
    */
-  List<String> alarms();
+  List<NodeWarning> warnings();
 
   /**
    * Describes the updates sent to proxies, key-value stores and name servers, and their

@@ -468,11 +468,15 @@ final class ConfigReader {
     for (ConfigBlock target : root.entries("notify")) {
       String kind = target.find(String.class, "kind").orElse("");
       target.kind = kind;
-      // By default, do not page anyone for a planned switchover.
+      // By default, do not page anyone for a planned switchover or a node warning.
       target.setDefault(
           "events",
           Stream.of(NotifyConfig.Event.values())
-              .filter(e -> !kind.equals("pagerduty") || e != NotifyConfig.Event.SWITCHOVER)
+              .filter(
+                  e ->
+                      !kind.equals("pagerduty")
+                          || (e != NotifyConfig.Event.SWITCHOVER
+                              && e != NotifyConfig.Event.WARNING))
               .toList());
       if (kind.equals("email")) {
         String encryption = target.get(String.class, "encryption");

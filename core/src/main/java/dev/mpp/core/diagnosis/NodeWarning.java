@@ -1,0 +1,17 @@
+package dev.mpp.core.diagnosis;
+
+/**
+ * A current problem that a node reports in addition to the status of its services. The code and the
+ * subject identify the problem for as long as it lasts; the message may change.
+ *
+ * @param subject the name of the affected site, server, service or target; empty if the code needs
+ *     none. It is a metric label, which unauthenticated clients can read
+ * @param message the details for operators; may mention files and commands, so only status output
+ *     and notifications show it
+ */
+public record NodeWarning(WarningCode code, String subject, String message) {
+  /** Creates a warning without a subject. */
+  public NodeWarning(WarningCode code, String message) {
+    this(code, "", message);
+  }
+}

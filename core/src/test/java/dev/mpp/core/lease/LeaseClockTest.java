@@ -159,4 +159,57 @@ final class LeaseClockTest {
       assertFalse(otherClock.isClaimable(holderClock.validUntilNanos()), "round " + round);
     }
   }
+
+  /** R8. */
+  @Test
+  void renewalIsRecentForHalfTheLease() {
+    assertFalse(holder.isRecentlyRenewed(0));
+    apply(new LeaseCommand.Claim(origin(1), SERVICE, 0, 0), 1000, 1030, 1050);
+    assertTrue(holder.isRecentlyRenewed(3999 * MS));
+    assertFalse(holder.isRecentlyRenewed(4000 * MS));
+    assertFalse(other.isRecentlyRenewed(1050 * MS));
+  }
+
+  @Test
+  void longestDeadManLockLeavesTimeForSwitchToAct() {
+    assertEquals(2000 * MS, holder.maxDeadManLockNanos());
+  }
+
+  @Test
+  void onlyCaughtUpHolderSeesItsLeaseExpire() {
+    apply(new LeaseCommand.Claim(origin(1), SERVICE, 0, 0), 1000, 1030, 1050);
+    assertFalse(holder.hasOwnLeaseExpired(6999 * MS));
+    assertTrue(holder.hasOwnLeaseExpired(7000 * MS));
+    assertFalse(other.hasOwnLeaseExpired(7000 * MS));
+    holder.onSnapshotRestored(leaseState.entry(SERVICE), 7000 * MS);
+    assertFalse(holder.hasOwnLeaseExpired(7000 * MS));
+  }
+
+  /** DNS TTLs must not count on a grace period that an unseen command may have ended. */
+  @Test
+  void restartGraceExtendsLeaseEndOnlyWhileLocalCopyIsCurrent() {
+    apply(new LeaseCommand.Claim(origin(1), SERVICE, 0, 0), 500, 530, 550);
+    var grace = Optional.of(new RestartGrace(15_000 * MS, 2, "ann", "upgrade"));
+    apply(new LeaseCommand.ExtendForRestart(origin(2), SERVICE, 1, grace), 1000, 1030, 1050);
+    assertEquals(6800 * MS, other.earliestLeaseEndNanos());
+    other.markCaughtUp(5000 * MS, 5010 * MS);
+    assertEquals(11_000 * MS, other.earliestLeaseEndNanos());
+    other.markCaughtUp(20_000 * MS, 20_010 * MS);
+    assertEquals(21_800 * MS, other.earliestLeaseEndNanos());
+  }
+
+  /** P8. */
+  @Test
+  void assumedRenewalInHigherEpochKeepsOnlyHoldersGrant() {
+    apply(new LeaseCommand.Claim(origin(1), SERVICE, 0, 0), 1000, 1030, 1050);
+    var assumed =
+        new LeaseCommand.Renew(origin(0), List.of(new LeaseCommand.HeldLease(SERVICE, 2)));
+    LeaseEntry raised = leaseState.entry(SERVICE).toBuilder().incrementEpoch().build();
+    holder.onCommandApplied(assumed, raised, LeaseClock.NEVER, 1500 * MS, 2000 * MS);
+    other.onCommandApplied(assumed, raised, LeaseClock.NEVER, 1500 * MS, 2000 * MS);
+    assertEquals(1, holder.grantedEpoch());
+    assertEquals(7000 * MS, holder.earliestLeaseEndNanos());
+    assertEquals(2, other.grantedEpoch());
+    assertEquals(LeaseClock.NEVER, other.earliestLeaseEndNanos());
+  }
 }

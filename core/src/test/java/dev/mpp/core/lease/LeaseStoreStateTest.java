@@ -488,4 +488,19 @@ class LeaseStoreStateTest {
         SERVICE);
     assertEquals(Optional.of(second), state.entry(SERVICE).writer());
   }
+
+  @Test
+  void refusesDuplicateInSyncSetUpdate() {
+    var update = new SetInSyncSites(FROM_A, SERVICE, 1, Set.of(A, B));
+    assertAccepted(update, SERVICE);
+    assertRefused(update, "already applied");
+  }
+
+  @Test
+  void refusesDuplicateRestartAnnouncement() {
+    var grace = Optional.of(new RestartGrace(15_000_000_000L, FROM_A.sequence(), "ann", "upgrade"));
+    var announcement = new LeaseCommand.ExtendForRestart(FROM_A, SERVICE, 1, grace);
+    assertAccepted(announcement, SERVICE);
+    assertRefused(announcement, "already announced");
+  }
 }

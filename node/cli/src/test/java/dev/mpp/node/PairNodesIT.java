@@ -45,13 +45,13 @@ class PairNodesIT extends LoopbackSitesTestBase {
     awaitCondition(
         START_TIMEOUT,
         "its server may stay open",
-        () -> logContains("left-writable " + db.address() + " ALLOWED"));
+        () -> logContains("unattended-writes " + db.address() + " ALLOWED"));
     first.destroyForcibly().waitFor();
     Process second = startNodeProcess("a", file);
     awaitCondition(
         START_TIMEOUT,
         "the next one finds it",
-        () -> logContains("left-writable " + db.address() + " FOUND"));
+        () -> logContains("unattended-writes " + db.address() + " FOUND"));
     awaitCondition(
         START_TIMEOUT,
         "a serves again",

@@ -80,7 +80,7 @@ class SingleSiteDeploymentIT extends LoopbackDeploymentTestBase {
         TIMEOUT_SECONDS,
         () ->
             readNodeLog().lastIndexOf(" runs, incarnation")
-                > readNodeLog().lastIndexOf("left-writable"));
+                > readNodeLog().lastIndexOf("unattended-writes"));
     // Gives the node time to become ready for signals.
     awaitSecondsSince(System.nanoTime(), 3);
     restartedNode.stop(Duration.ofSeconds(20));

@@ -81,7 +81,7 @@ public final class JournalCommand extends Subcommand.WithOutput {
       paramLabel = "KIND",
       description =
           "Filter by kind: state, pool, fence, promotion, claim, release, switchover, traffic, lease-store,"
-              + " member, in-sync, replication, guard, operator, rejected, certificate, instance, override,"
+              + " member, in-sync, replication, safety-check, operator, rejected, certificate, instance, override,"
               + " notify, hook.")
   private String kind = "";
 

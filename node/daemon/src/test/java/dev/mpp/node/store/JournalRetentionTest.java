@@ -67,7 +67,8 @@ class JournalRetentionTest {
       assertFalse(store.prune(NINETY_DAYS, NOW_MILLIS), "nothing is left to remove");
       assertEquals(1_501, store.readJournal(0, 1).getFirst().sequence());
       String pruneReason = newest(store).event().reason();
-      assertStartsWith(pruneReason, "entries #1 to #1500, up to 2026-");
+      assertStartsWith(
+          pruneReason, "is the new base of the chain: entries #1 to #1500, up to 2026-");
       assertContains(pruneReason, "(older than 90 days); they were verified intact");
       assertTrue(store.verifyJournal(List.of()).isIntact());
     }

@@ -3,6 +3,7 @@ package dev.mpp.chaos.client;
 import dev.mpp.chaos.check.WriteAttempt;
 import dev.mpp.chaos.check.WriteAttempt.Outcome;
 import dev.mpp.chaos.process.RepeatingTask;
+import dev.mpp.chaos.process.Waits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -25,6 +26,7 @@ public final class WritabilityProbe implements AutoCloseable {
   private final RepeatingTask loop;
   private Optional<Connection> connection = Optional.empty();
   private volatile boolean accepting;
+  private volatile Duration pauseWhileAccepting = Duration.ZERO;
 
   private interface Operation {
     Outcome run(Connection connection) throws SQLException;
@@ -88,6 +90,16 @@ public final class WritabilityProbe implements AutoCloseable {
     }
     attempts.add(new WriteAttempt(server, sentNanos, System.nanoTime(), outcome));
     accepting = outcome == Outcome.ACCEPTED;
+    if (accepting) {
+      Waits.pause(pauseWhileAccepting);
+    }
+  }
+
+  /**
+   * Adds a pause after each accepted attempt. A server that refuses is probed as often as before.
+   */
+  public void setPauseWhileAccepting(Duration pause) {
+    pauseWhileAccepting = pause;
   }
 
   private void dropConnection() {

@@ -5,6 +5,7 @@ import dev.mpp.chaos.check.ClientHistory;
 import dev.mpp.chaos.check.StatusObservation;
 import dev.mpp.chaos.client.RowWriter;
 import dev.mpp.chaos.process.RepeatingTask;
+import dev.mpp.chaos.process.UncheckedIo;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -27,12 +28,15 @@ final class AvailabilityObserver implements TrialObserver {
 
   AvailabilityObserver(Deployment lab, RowWriter client) {
     this.client = client;
+    // A request throws when Ctrl-C removes the network namespaces.
     pollers =
         lab.sites().stream()
             .map(
                 site ->
                     new RepeatingTask(
-                        "status-" + site, Duration.ofSeconds(1), () -> recordStatus(lab, site)))
+                        "status-" + site,
+                        Duration.ofSeconds(1),
+                        () -> UncheckedIo.tryRun(() -> recordStatus(lab, site))))
             .toList();
   }
 

@@ -60,10 +60,11 @@ public final class OverlappingFaultsTrial extends Trial {
     runFaults();
     long healedNanos = System.nanoTime();
     note("all faults repaired");
-    // The writers continue while servers return, but slowly enough for replicas to catch up.
-    load.setThrottled(true);
+
     awaitRecovery("writes did not resume", RECOVERY_LIMIT, () -> load.allAckedSince(healedNanos));
     recordElapsed("backMs", healedNanos);
+    // Writes continue while servers return, but slowly enough for replicas to catch up.
+    load.throttleAllWrites();
     awaitRecovery(
         "the service did not return to OK",
         SYNC_TIMEOUT,
@@ -105,7 +106,7 @@ public final class OverlappingFaultsTrial extends Trial {
           operator.rejoinReportedServers();
           return recovered.getAsBoolean();
         };
-    if (!Waits.await(limit, Duration.ofMillis(500), rejoinAndCheck)) {
+    if (!Waits.await(limit, Duration.ofSeconds(1), rejoinAndCheck)) {
       throw new LabException(
           "%s within %d s: %s; %s"
               .formatted(

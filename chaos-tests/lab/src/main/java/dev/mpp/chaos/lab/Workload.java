@@ -14,6 +14,7 @@ import dev.mpp.chaos.client.StubResolver;
 import dev.mpp.chaos.client.WritabilityProbe;
 import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.LabHost;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -303,6 +304,16 @@ public final class Workload implements AutoCloseable {
   void setThrottled(boolean throttled) {
     allWriters()
         .forEach(writer -> writer.setPause(throttled ? THROTTLED_PAUSE_MILLIS : PAUSE_MILLIS));
+  }
+
+  /**
+   * Slows down the writers and the writable server's write probe for the rest of the run. The other
+   * servers' probes keep their rate, so a second writable server is still detected.
+   */
+  void throttleAllWrites() {
+    setThrottled(true);
+    probes.forEach(
+        probe -> probe.setPauseWhileAccepting(Duration.ofMillis(THROTTLED_PAUSE_MILLIS)));
   }
 
   public void stopWriters() {

@@ -202,6 +202,9 @@ final class ReloadIT {
     mpp("reload")
         .assertExit(1)
         .assertOutContains("mpp.yml:", "hold-down", "dns.ttl must not exceed lease.duration");
+    mpp("status").assertOutContains("[reload-rejected]", "[restart-pending]");
+    mpp("status -o json")
+        .assertOutContains("\"code\" : \"reload-rejected\"", "node-warnings.md#restart-pending");
 
     editConfig("hold-dwon: 10s", "hold-down: 10s");
     editConfig("ttl: 90s", "ttl: 2s");

@@ -7,7 +7,6 @@ import dev.mpp.dns.record.LookupName;
 import dev.mpp.dns.record.ProximityOrder;
 import dev.mpp.dns.record.QuerySource;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.transfer.TransferQueryHandler;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Delegation;
@@ -45,7 +44,7 @@ import org.xbill.DNS.Type;
  * response does not fit                         TC, no records
  * </pre>
  *
- * <p>{@link DnssecAnswerWriter} adds DNSSEC records when a query for a signed zone sets DO. {@link
+ * <p>{@link DnssecAnswerWriter} adds DNSSEC records when a query for a signed zone sets DO. {@code
  * TransferQueryHandler} handles TSIG and authorized zone transfers.
  */
 public final class AnswerEngine {

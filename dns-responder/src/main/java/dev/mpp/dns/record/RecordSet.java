@@ -1,7 +1,5 @@
 package dev.mpp.dns.record;
 
-import dev.mpp.dns.zone.AnswerTtl;
-import dev.mpp.dns.zone.Signer;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +83,7 @@ public final class RecordSet {
     return target;
   }
 
-  /** Returns the signatures cached by the {@link Signer}, or null. */
+  /** Returns the signatures cached by the {@code Signer}, or null. */
   public @Nullable Signatures cachedSignatures() {
     return cachedSignatures;
   }
@@ -103,7 +101,7 @@ public final class RecordSet {
     return ttlSeconds;
   }
 
-  /** Returns whether the set's validity is limited by its owner's {@link AnswerTtl}. */
+  /** Returns whether the set's validity is limited by its owner's {@code AnswerTtl}. */
   public boolean isLive() {
     return live;
   }

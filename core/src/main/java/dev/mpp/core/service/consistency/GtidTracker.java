@@ -23,7 +23,6 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolConfig;
-import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.DataAtRisk;
@@ -72,7 +71,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #hasAllAcknowledgedWrites} combines these checks.
  * </ul>
  *
- * <p>Under {@code rpo: zero}, {@link EligibilityRule} never automatically promotes a server that
+ * <p>Under {@code rpo: zero}, {@code EligibilityRule} never automatically promotes a server that
  * may lack an acknowledged commit, is an older copy or has a consistency risk; {@code mpp takeover
  * --force} overrides this. Another site takes over only with the recorded semi-sync replica and its
  * unbroken relay log.

@@ -17,7 +17,6 @@ import dev.mpp.core.service.consistency.FirstActiveSelector;
 import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.network.PairPeerTracker;
-import dev.mpp.core.service.role.RoleDecider;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this site's servers and their data qualify it for the ACTIVE role of a service.
- * {@link RoleDecider} decides whether the lease is available and which site claims first.
+ * {@code RoleDecider} decides whether the lease is available and which site claims first.
  * Event-loop thread only.
  */
 public final class EligibilityRule {

@@ -1,6 +1,5 @@
 package dev.mpp.cli.client;
 
-import dev.mpp.cli.CommandTree;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.proto.v1.StatusReply;
@@ -20,7 +19,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * The root {@code mpp} command. Provides subcommands with the node connection and the terminal.
- * {@link CommandTree} registers the subcommands.
+ * {@code CommandTree} registers the subcommands.
  */
 @Command(
     name = "mpp",

@@ -2,7 +2,6 @@ package dev.mpp.node.config;
 
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.tls.TlsFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,8 +11,8 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 
 /**
- * The validated contents of {@code mpp.yml} with all defaults applied. Created by {@link
- * ConfigFile#load}; docs/reference/configuration.md explains each key.
+ * The validated contents of {@code mpp.yml} with all defaults applied. Created by {@code
+ * ConfigFile.load}; docs/reference/configuration.md explains each key.
  *
  * @param deployment the deployment name; the Raft group and peer exchange reject other names
  * @param site this node's site

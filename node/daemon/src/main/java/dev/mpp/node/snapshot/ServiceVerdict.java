@@ -7,6 +7,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -51,6 +52,7 @@ import java.util.stream.Stream;
  *   there is no failover target                                       DEGRADED
  *   another site is unreachable or ineligible, or a server failed     DEGRADED
  *   a readiness check fails (mpp ready)                               DEGRADED
+ *   the ACTIVE site's checkpoints are failing                         DEGRADED
  *   none of these                                                     OK
  * </pre>
  *
@@ -844,6 +846,21 @@ public record ServiceVerdict(
                 .withDetail(writableClause)
                 .withDetail(standby),
             first.finding().remedy());
+      }
+      // Confirming an isolation takes over 20 s, during which clients may already be cut off.
+      Optional<NetworkAlert> failingCheckpoints =
+          snapshot.freshPool(active, service.name(), nowNanos).stream()
+              .flatMap(pool -> pool.alerts().stream())
+              .filter(alert -> alert.kind() == NetworkAlert.Kind.CHECKPOINTS_FAILING)
+              .findFirst();
+      if (noFailoverReason.isEmpty() && failingCheckpoints.isPresent()) {
+        return degradedVerdict(
+            FaultCode.SITE_ISOLATED,
+            VerdictText.of(active + " may be isolated")
+                .withDetail(failingCheckpoints.get().detail())
+                .withDetail(writableClause)
+                .withDetail(standby),
+            failingCheckpoints.get().remedy());
       }
       if (noFailoverReason.isEmpty()) {
         return writableVerdict(

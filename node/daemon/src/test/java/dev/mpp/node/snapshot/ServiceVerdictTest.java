@@ -826,6 +826,21 @@ public class ServiceVerdictTest {
   }
 
   @Test
+  void failingCheckpointsOfActiveSiteDegradeBeforeIsolationIsConfirmed() {
+    NodeSnapshot healthy = healthySnapshot();
+    assertVerdict(
+        "DEGRADED mysql.eraser.com site1 may be isolated; probes failed; writable at site1 "
+            + "(10.1.0.1); site2 ready to take over -> repair it [site-isolated]",
+        with(
+            healthy,
+            "localView",
+            SnapshotFixtures.withPoolChanges(
+                healthy.localView(),
+                "alerts",
+                alert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "probes failed"))));
+  }
+
+  @Test
   void isolatedStandbyIsOnlyALastResort() {
     assertVerdict(
         "DEGRADED mysql.eraser.com site2 is isolated: probes failed; writable at site1 "

@@ -307,6 +307,12 @@ class ArchitectureTest {
   }
 
   @Test
+  void serviceContextContainsNoCoordinator() {
+    var basicState = inPackages("dev.mpp.core.service.state", "dev.mpp.core.service.server");
+    mustNotUse(basicState, inPackages("dev.mpp.core.service..").and(not(basicState)));
+  }
+
+  @Test
   void serviceComponentsKeepMutableFieldsPrivate() {
     fields()
         .that()

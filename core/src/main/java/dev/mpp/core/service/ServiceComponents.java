@@ -1,10 +1,6 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.RouterDirectory;
-import dev.mpp.core.event.SiteMaintenanceRegistry;
-import dev.mpp.core.event.SiteSettings;
-import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.DataLossPolicy;
@@ -43,15 +39,8 @@ import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.role.RoleDecider;
-import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
-import dev.mpp.core.service.state.LocalPoolState;
-import dev.mpp.core.service.state.LossAcceptance;
-import dev.mpp.core.service.state.PromotionFailures;
-import dev.mpp.core.service.state.ServerDirectory;
-import dev.mpp.core.service.state.ServiceJournal;
-import dev.mpp.core.service.state.ServiceOwnership;
-import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import dev.mpp.core.service.switchover.SwitchoverController;
 import dev.mpp.core.service.switchover.TrafficDrain;
@@ -59,20 +48,13 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Creates the components of one service in dependency order. Each component receives only
- * components that were created before it.
+ * Creates the components of one service in dependency order. Each component receives only the
+ * {@link ServiceContext} and components that were created before it.
  *
  * <p>Only {@link ServiceController} holds this object; it is never passed to a component. See ADR
  * 45.
  */
 final class ServiceComponents {
-  final ServiceTopology topology;
-  final LeaseClock lease;
-  final PersistentServerStates persistentStates;
-  final ServiceOwnership ownership;
-  final ServiceJournal journal;
-  final LocalPoolState localPool;
-  final ServerDirectory directory;
   final PromotionState promotionState;
   final SiteIsolation isolation;
   final SplitBrainTracker splitBrain;
@@ -108,160 +90,63 @@ final class ServiceComponents {
   final PoolReloadValidator reloadValidator;
 
   ServiceComponents(
-      SiteSettings config,
-      SiteSettings.Service service,
+      ServiceContext context,
       PoolState restored,
-      LeaseClock lease,
-      CommandIds commandIds,
-      SiteMaintenanceRegistry siteMaintenance,
-      PersistentServerStates persistentStates,
       LongFunction<List<PromotionBlocker>> siteBlockers,
       RouterDirectory routers) {
-    this.lease = lease;
-    this.persistentStates = persistentStates;
-    topology = new ServiceTopology(config, service);
-    ownership = new ServiceOwnership(topology, lease, siteMaintenance);
-    journal = new ServiceJournal(topology, lease);
-    localPool = new LocalPoolState(topology, lease, persistentStates.overrides, restored);
-    directory = new ServerDirectory(topology, localPool);
-    var lossAcceptance = new LossAcceptance(topology, ownership, journal);
     promotionState = new PromotionState();
-    var promotionFailures = new PromotionFailures(topology, lease);
 
-    isolation = new SiteIsolation(config.localSite(), lease);
-    splitBrain = new SplitBrainTracker(persistentStates);
-    pairPeer = new PairPeerTracker(topology, lease, journal, localPool, splitBrain);
+    isolation = new SiteIsolation(context.topology().localSite(), context.lease());
+    splitBrain = new SplitBrainTracker(context.persistentStates());
+    pairPeer = new PairPeerTracker(context, splitBrain);
 
-    inSyncSet = new InSyncSetState(lease);
-    var initialElection =
-        new InitialActiveElection(topology, lease, ownership, localPool, directory, lossAcceptance);
-    gtidTracker =
-        new GtidTracker(
-            topology,
-            lease,
-            persistentStates,
-            ownership,
-            journal,
-            localPool,
-            directory,
-            pairPeer,
-            inSyncSet,
-            initialElection);
-    var lossPolicy = new DataLossPolicy(topology, lease, gtidTracker);
-    lossReporter = new LossReporter(topology, lease, ownership, journal, localPool, directory);
+    inSyncSet = new InSyncSetState(context.lease());
+    var initialElection = new InitialActiveElection(context);
+    gtidTracker = new GtidTracker(context, pairPeer, inSyncSet, initialElection);
+    var lossPolicy = new DataLossPolicy(context, gtidTracker);
+    lossReporter = new LossReporter(context);
 
-    var replicaSelector =
-        new SemiSyncReplicaSelector(
-            topology, lease, commandIds, siteMaintenance, ownership, directory, gtidTracker);
-    strictMode =
-        new StrictSemiSync(
-            topology, lease, commandIds, ownership, journal, localPool, directory, gtidTracker);
+    var replicaSelector = new SemiSyncReplicaSelector(context, gtidTracker);
+    strictMode = new StrictSemiSync(context, gtidTracker);
     inSyncController =
         new InSyncSetController(
-            topology,
-            lease,
-            commandIds,
-            ownership,
-            journal,
-            localPool,
-            directory,
-            promotionState,
-            inSyncSet,
-            gtidTracker,
-            replicaSelector,
-            strictMode);
-    replication =
-        new ReplicationReconciler(
-            topology,
-            lease,
-            commandIds,
-            persistentStates,
-            ownership,
-            journal,
-            localPool,
-            promotionState,
-            gtidTracker,
-            replicaSelector);
+            context, promotionState, inSyncSet, gtidTracker, replicaSelector, strictMode);
+    replication = new ReplicationReconciler(context, promotionState, gtidTracker, replicaSelector);
 
     continuity =
         new SingleSiteContinuity(
-            topology,
-            lease,
-            commandIds,
-            ownership,
-            journal,
-            localPool,
+            context,
             promotionState,
             replicaSelector,
             strictMode,
             replication,
             restored.stickyActive());
     candidates =
-        new PromotionCandidates(
-            topology, lease, localPool, initialElection, gtidTracker, lossPolicy, continuity);
+        new PromotionCandidates(context, initialElection, gtidTracker, lossPolicy, continuity);
     eligibility =
         new EligibilityRule(
-            topology,
-            lease,
-            ownership,
-            localPool,
-            lossAcceptance,
-            promotionFailures,
-            pairPeer,
-            initialElection,
-            gtidTracker,
-            lossPolicy,
-            candidates,
-            siteBlockers);
-    promotionGate = new PromotionGate(topology, localPool, candidates, eligibility);
+            context, pairPeer, initialElection, gtidTracker, lossPolicy, candidates, siteBlockers);
+    promotionGate = new PromotionGate(context, candidates, eligibility);
 
     var promotionFactory =
-        new PromotionFactory(
-            topology, lease, commandIds, localPool, replicaSelector, strictMode, inSyncController);
-    var tailRecovery =
-        new TruncatedTailRecovery(
-            topology,
-            lease,
-            ownership,
-            journal,
-            localPool,
-            directory,
-            lossAcceptance,
-            gtidTracker,
-            replication);
+        new PromotionFactory(context, replicaSelector, strictMode, inSyncController);
+    var tailRecovery = new TruncatedTailRecovery(context, gtidTracker, replication);
     promotionQueue =
         new PromotionQueue(
-            topology,
-            lease,
-            journal,
-            localPool,
-            lossAcceptance,
+            context,
             promotionState,
-            promotionFailures,
             initialElection,
             gtidTracker,
             replication,
             candidates,
             promotionFactory,
             tailRecovery);
-    poolDriver =
-        new PoolDriver(journal, localPool, initialElection, strictMode, candidates, promotionQueue);
-    var riskRecorder =
-        new PromotionRiskRecorder(
-            topology, lease, journal, lossAcceptance, gtidTracker, lossReporter);
+    poolDriver = new PoolDriver(context, initialElection, strictMode, candidates, promotionQueue);
+    var riskRecorder = new PromotionRiskRecorder(context, gtidTracker, lossReporter);
     promotionCoordinator =
         new PromotionCoordinator(
-            topology,
-            lease,
-            commandIds,
-            persistentStates,
-            ownership,
-            journal,
-            localPool,
-            directory,
-            lossAcceptance,
+            context,
             promotionState,
-            promotionFailures,
             initialElection,
             gtidTracker,
             lossPolicy,
@@ -271,17 +156,11 @@ final class ServiceComponents {
             promotionQueue,
             poolDriver,
             riskRecorder);
-    deadManLocks =
-        new DeadManLockRenewer(topology, lease, ownership, localPool, promotionState, strictMode);
+    deadManLocks = new DeadManLockRenewer(context, promotionState, strictMode);
     adoptionCoordinator =
         new AdoptionCoordinator(
-            topology,
-            lease,
-            ownership,
-            journal,
-            localPool,
+            context,
             promotionState,
-            promotionFailures,
             initialElection,
             strictMode,
             replication,
@@ -293,14 +172,7 @@ final class ServiceComponents {
 
     fencing =
         new FencingCoordinator(
-            topology,
-            lease,
-            commandIds,
-            persistentStates,
-            ownership,
-            journal,
-            localPool,
-            directory,
+            context,
             promotionState,
             strictMode,
             eligibility,
@@ -308,16 +180,10 @@ final class ServiceComponents {
             promotionQueue,
             poolDriver,
             promotionCoordinator);
-    holdDown = new HoldDownController(topology, lease, journal, localPool, gtidTracker, poolDriver);
+    holdDown = new HoldDownController(context, gtidTracker, poolDriver);
     pollHandler =
         new PollResultHandler(
-            topology,
-            lease,
-            persistentStates,
-            ownership,
-            journal,
-            localPool,
-            directory,
+            context,
             pairPeer,
             gtidTracker,
             replicaSelector,
@@ -326,18 +192,11 @@ final class ServiceComponents {
             candidates,
             poolDriver,
             fencing);
-    crashDetector =
-        new CrashDetector(topology, lease, journal, localPool, directory, inSyncController);
+    crashDetector = new CrashDetector(context, inSyncController);
     roleDecider =
         new RoleDecider(
-            topology,
-            lease,
-            ownership,
-            journal,
-            localPool,
-            directory,
+            context,
             promotionState,
-            promotionFailures,
             isolation,
             pairPeer,
             inSyncSet,
@@ -348,21 +207,11 @@ final class ServiceComponents {
             eligibility,
             promotionGate,
             fencing);
-    trafficDrain =
-        new TrafficDrain(
-            topology, lease, commandIds, routers, ownership, journal, localPool, strictMode);
-    localSwitchover =
-        new LocalSwitchoverController(
-            topology, lease, ownership, journal, localPool, candidates, poolDriver, trafficDrain);
+    trafficDrain = new TrafficDrain(context, routers, strictMode);
+    localSwitchover = new LocalSwitchoverController(context, candidates, poolDriver, trafficDrain);
     switchoverController =
         new SwitchoverController(
-            topology,
-            lease,
-            siteMaintenance,
-            ownership,
-            journal,
-            localPool,
-            directory,
+            context,
             promotionState,
             isolation,
             replicaSelector,
@@ -371,14 +220,11 @@ final class ServiceComponents {
             promotionGate,
             fencing,
             trafficDrain);
+    var phaseReporter = new FailoverPhaseReporter(context, promotionState, trafficDrain);
     viewBuilder =
         new ServiceViewBuilder(
-            new FailoverPhaseReporter(lease, ownership, localPool, promotionState, trafficDrain),
-            topology,
-            lease,
-            persistentStates.overrides,
-            ownership,
-            localPool,
+            context,
+            phaseReporter,
             isolation,
             splitBrain,
             pairPeer,
@@ -392,26 +238,11 @@ final class ServiceComponents {
             switchoverController);
     forcedTakeover =
         new ForcedTakeoverHandler(
-            topology,
-            lease,
-            ownership,
-            journal,
-            localPool,
-            directory,
-            lossAcceptance,
-            pairPeer,
-            gtidTracker,
-            candidates,
-            eligibility,
-            poolDriver);
+            context, pairPeer, gtidTracker, candidates, eligibility, poolDriver);
     operatorCommands =
         new ServiceRequestHandler(
-            topology,
-            persistentStates,
-            persistentStates.overrides,
+            context,
             localSwitchover,
-            journal,
-            localPool,
             isolation,
             gtidTracker,
             lossPolicy,
@@ -421,18 +252,10 @@ final class ServiceComponents {
             holdDown,
             forcedTakeover);
 
-    unmanageController =
-        new UnmanageController(
-            topology, lease, commandIds, ownership, journal, localPool, promotionState);
+    unmanageController = new UnmanageController(context, promotionState);
     processHandover =
         new ProcessHandover(
-            topology,
-            lease,
-            commandIds,
-            persistentStates,
-            ownership,
-            journal,
-            localPool,
+            context,
             promotionState,
             pairPeer,
             gtidTracker,
@@ -444,7 +267,6 @@ final class ServiceComponents {
             deadManLocks,
             fencing,
             operatorCommands);
-    reloadValidator =
-        new PoolReloadValidator(topology, lease, ownership, localPool, promotionState, continuity);
+    reloadValidator = new PoolReloadValidator(context, promotionState, continuity);
   }
 }

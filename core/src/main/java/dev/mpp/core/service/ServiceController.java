@@ -34,6 +34,7 @@ import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.PersistentServerStates;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,7 @@ public final class ServiceController implements RunningService {
   /** The evaluation interval of a steady service; see {@link #deferEvaluationIfSteady}. */
   private static final long STEADY_INTERVAL_NANOS = 1_000_000_000L;
 
+  private final ServiceContext context;
   private final ServiceComponents components;
   private final SiteConditions site;
   private boolean deferred;
@@ -94,17 +96,12 @@ public final class ServiceController implements RunningService {
       RouterDirectory routers,
       SiteConditions site) {
     this.site = site;
+    context =
+        ServiceContext.create(
+            config, service, restored, lease, commandIds, siteMaintenance, persistentStates);
     components =
         new ServiceComponents(
-            config,
-            service,
-            restored,
-            lease,
-            commandIds,
-            siteMaintenance,
-            persistentStates,
-            nowNanos -> siteBlockers.blockersFor(this, nowNanos),
-            routers);
+            context, restored, nowNanos -> siteBlockers.blockersFor(this, nowNanos), routers);
   }
 
   /**
@@ -115,11 +112,11 @@ public final class ServiceController implements RunningService {
    */
   @Override
   public void applySettings(SiteSettings newSettings, long nowNanos) {
-    List<ServerAddress> before = components.localPool.addresses();
-    components.topology.reload(newSettings);
-    components.directory.invalidateAll();
-    components.localPool.reload();
-    if (!before.equals(components.localPool.addresses())) {
+    List<ServerAddress> before = context.localPool().addresses();
+    context.topology().reload(newSettings);
+    context.directory().invalidateAll();
+    context.localPool().reload();
+    if (!before.equals(context.localPool().addresses())) {
       components.continuity.onPoolChanged(before, nowNanos);
     }
     components.viewBuilder.invalidate();
@@ -146,29 +143,29 @@ public final class ServiceController implements RunningService {
   public void releaseInheritedLease(long nowNanos) {
     components.roleDecider.beginRelease(
         "the lease belonged to another process of this site",
-        nowNanos + components.topology.config().timing().claimWaitNanos());
+        nowNanos + context.topology().config().timing().claimWaitNanos());
   }
 
   /** Returns the current settings of the service. */
   @Override
   public SiteSettings.Service service() {
-    return components.topology.service();
+    return context.topology().service();
   }
 
   /** Returns the state of the service's local pool. */
   @Override
   public PoolState pool() {
-    return components.localPool.pool();
+    return context.localPool().pool();
   }
 
   /** Returns why the pool's servers make it FAIL, or empty if they do not. */
   public Optional<String> poolFailureReason() {
-    return components.localPool.poolFailureReason();
+    return context.localPool().poolFailureReason();
   }
 
   /** Returns whether this site holds the lease and has been serving for at least five seconds. */
   public boolean isServingStably(long nowNanos) {
-    return components.ownership.isServingStably(nowNanos);
+    return context.ownership().isServingStably(nowNanos);
   }
 
   /**
@@ -176,17 +173,17 @@ public final class ServiceController implements RunningService {
    * configuration.
    */
   public void recordUnconfiguredServers(Set<ServerAddress> servers) {
-    components.localPool.recordUnconfiguredServers(servers);
+    context.localPool().recordUnconfiguredServers(servers);
   }
 
   /** Returns the service's lease as this node sees it. */
   public LeaseClock lease() {
-    return components.lease;
+    return context.lease();
   }
 
   /** Returns the server state that survives a restart of MPP. */
   public PersistentServerStates persistentStates() {
-    return components.persistentStates;
+    return context.persistentStates();
   }
 
   /** Returns the component that handles the start and exit of this process. */
@@ -250,7 +247,7 @@ public final class ServiceController implements RunningService {
 
   /** Returns whether the lease store names this process as the holder, regardless of expiry. */
   public boolean isRecordedHolder() {
-    SiteSettings config = components.topology.config();
+    SiteSettings config = context.topology().config();
     return lease().entry().isHeldBy(config.localSite(), config.incarnation());
   }
 
@@ -323,7 +320,7 @@ public final class ServiceController implements RunningService {
       case SiteEvent.ServerStateRestored e -> {}
       case SiteEvent.OverrideRestored _ -> components.operatorCommands.syncOverrides(step);
       case SiteEvent.ServerRepaired e ->
-          components.journal.append(step, JournalKind.REPAIR, e.server(), "", e.description());
+          context.journal().append(step, JournalKind.REPAIR, e.server(), "", e.description());
       case SiteEvent.SplitBrainDetected e -> components.pairPeer.onSplitBrain(e, step);
     }
   }
@@ -358,28 +355,32 @@ public final class ServiceController implements RunningService {
     }
     if (proposedLocally && accepted && command instanceof LeaseCommand.Claim) {
       components.promotionGate.requireNewPolls(step.nowNanos());
-      components.localPool.pollAll(0, step);
+      context.localPool().pollAll(0, step);
     }
     if (proposedLocally && accepted && command instanceof LeaseCommand.ConfirmActive) {
-      components.ownership.recordActiveConfirmed(step.nowNanos());
+      context.ownership().recordActiveConfirmed(step.nowNanos());
     }
-    if (accepted && components.lease.isCaughtUp()) {
-      LeaseEntry entry = components.lease.entry();
+    if (accepted && context.lease().isCaughtUp()) {
+      LeaseEntry entry = context.lease().entry();
 
-      components.journal.append(
-          step,
-          JournalKind.LEASE_STORE,
-          command.origin().site(),
-          command.journalName(),
-          "epoch %d, holder %s, in sync %s%s"
-              .formatted(
-                  entry.epoch(),
-                  entry.holder().map(SiteId::name).orElse("none"),
-                  entry.inSyncSites(),
-                  entry
-                      .paused()
-                      .map(paused -> ", paused by " + paused.requestedBy() + ": " + paused.reason())
-                      .orElse("")));
+      context
+          .journal()
+          .append(
+              step,
+              JournalKind.LEASE_STORE,
+              command.origin().site(),
+              command.journalName(),
+              "epoch %d, holder %s, in sync %s%s"
+                  .formatted(
+                      entry.epoch(),
+                      entry.holder().map(SiteId::name).orElse("none"),
+                      entry.inSyncSites(),
+                      entry
+                          .paused()
+                          .map(
+                              paused ->
+                                  ", paused by " + paused.requestedBy() + ": " + paused.reason())
+                          .orElse("")));
     }
   }
 
@@ -431,13 +432,14 @@ public final class ServiceController implements RunningService {
     components.poolDriver.evaluateFirstActive(step);
     components.gtidTracker.update(step);
     components.lossReporter.update(step);
-    components.localPool.recordPoolHealth(
-        components.holdDown.applyPoolHoldDown(currentHealth, step));
+    context
+        .localPool()
+        .recordPoolHealth(components.holdDown.applyPoolHoldDown(currentHealth, step));
     components.pairPeer.detectServiceGap(step.nowNanos());
     components.splitBrain.update(
-        components.localPool.pool(), server -> isReconciled(server, step.nowNanos()), step);
-    components.ownership.recordUnmanaging(components.unmanageController.advance(step));
-    if (components.ownership.isUnmanaging()) {
+        context.localPool().pool(), server -> isReconciled(server, step.nowNanos()), step);
+    context.ownership().recordUnmanaging(components.unmanageController.advance(step));
+    if (context.ownership().isUnmanaging()) {
       components.localSwitchover.cancel("the service is being released", step);
       components.deadManLocks.renewDeadManLock(step);
       components.roleDecider.refreshDecision(step);
@@ -446,9 +448,9 @@ public final class ServiceController implements RunningService {
       return;
     }
     components.operatorCommands.syncOverrides(step);
-    if (components.localPool.pool().paused() != components.ownership.isPaused()) {
+    if (context.localPool().pool().paused() != context.ownership().isPaused()) {
       components.poolDriver.applyPoolEvent(
-          new PoolEvent.Paused(components.ownership.isPaused()), step);
+          new PoolEvent.Paused(context.ownership().isPaused()), step);
     }
     if (components.processHandover.isKeepingLease()) {
       components.localSwitchover.cancel("this node is restarting", step);
@@ -475,22 +477,22 @@ public final class ServiceController implements RunningService {
 
     components.continuity.renewPermit(step);
     components.inSyncController.update(components.promotionQueue.awaitsSemiSyncReplicaStop(), step);
-    LocalServerState activeServer = components.localPool.activeServer();
+    LocalServerState activeServer = context.localPool().activeServer();
     components.strictMode.update(
         activeServer != null
             && components.inSyncController.hasInSyncReplica(activeServer, step.nowNanos()),
         step);
     components.switchoverController.startAutomaticSwitchoverIfDue(
-        components.ownership.isServingStably(step.nowNanos()), step);
+        context.ownership().isServingStably(step.nowNanos()), step);
     components.crashDetector.update(step);
     components.pollHandler.pollQuicklyIfAwaited(step);
     components.replication.reconcile(step);
     components.holdDown.recoverProvenServers(step);
     components.trafficDrain.releaseIfDue(step);
     components.roleDecider.refreshDecision(step);
-    if (!components.ownership.hasServed() && role() instanceof ServiceRole.Active) {
+    if (!context.ownership().hasServed() && role() instanceof ServiceRole.Active) {
       // An inherited role was confirmed by the previous process and is not confirmed again.
-      components.ownership.markServing(step.nowNanos());
+      context.ownership().markServing(step.nowNanos());
     }
     components.viewBuilder.invalidate();
     nextDeadlineNanos = computeNextDeadline(step.nowNanos());
@@ -502,7 +504,7 @@ public final class ServiceController implements RunningService {
    * may claim. Call directly after {@link #runComponents}. See ADR 55.
    */
   private void deferEvaluationIfSteady(long nowNanos) {
-    LeaseClock lease = components.lease;
+    LeaseClock lease = context.lease();
     if (nextDeadlineNanos - nowNanos < IDLE_INTERVAL_NANOS
         || !lease.isCaughtUp()
         || !lease.entry().serving()
@@ -543,9 +545,9 @@ public final class ServiceController implements RunningService {
 
   /** Whether a server is the ACTIVE server, or a healthy replica without errant transactions. */
   private boolean isReconciled(PoolState.Server server, long nowNanos) {
-    LocalServerState localState = components.localPool.localServer(server);
+    LocalServerState localState = context.localPool().localServer(server);
     return server.state() == ServerState.ACTIVE
-        ? components.lease.canActAsHolder(nowNanos)
+        ? context.lease().canActAsHolder(nowNanos)
         : server.state() == ServerState.STANDBY
             && !localState.isErrant()
             && localState.errantDetector.isClean();
@@ -558,10 +560,10 @@ public final class ServiceController implements RunningService {
   private long computeNextDeadline(long nowNanos) {
     boolean busy =
         components.promotionState.hasPromotionOrAdoption()
-            || components.localPool.hasPendingFenceOrUnfence()
-            || components.ownership.isReleasing()
+            || context.localPool().hasPendingFenceOrUnfence()
+            || context.ownership().isReleasing()
             || components.promotionQueue.isWaitingForTransactions()
-            || components.ownership.switchoverPhase() != SwitchoverPhase.NONE
+            || context.ownership().switchoverPhase() != SwitchoverPhase.NONE
             || components.localSwitchover.isDraining()
             || components.holdDown.isPoolHeldDown()
             || components.processHandover.isRestartInProgress()
@@ -569,13 +571,13 @@ public final class ServiceController implements RunningService {
     if (busy) {
       return nowNanos + BUSY_INTERVAL_NANOS;
     }
-    if (components.lease.canActAsHolder(nowNanos)) {
+    if (context.lease().canActAsHolder(nowNanos)) {
       long fenceAtNanos =
-          components.lease.validUntilNanos()
-              - components.topology.config().timing().fenceBudgetNanos();
+          context.lease().validUntilNanos()
+              - context.topology().config().timing().fenceBudgetNanos();
       long intervalNanos =
           isQuiescent(nowNanos)
-              ? components.topology.service().pollIntervalNanos()
+              ? context.topology().service().pollIntervalNanos()
               : IDLE_INTERVAL_NANOS;
       return Math.min(
           fenceAtNanos,
@@ -584,16 +586,16 @@ public final class ServiceController implements RunningService {
                   ? SYNCING_INTERVAL_NANOS
                   : intervalNanos));
     }
-    if (components.lease.holdsLease(nowNanos) || components.lease.isClaimable(nowNanos)) {
+    if (context.lease().holdsLease(nowNanos) || context.lease().isClaimable(nowNanos)) {
       // An ineligible site becomes eligible only through a poll or view, which triggers an
       // evaluation.
       return nowNanos
-          + (components.lease.holdsLease(nowNanos) || components.roleDecider.mayClaimSoon(nowNanos)
+          + (context.lease().holdsLease(nowNanos) || components.roleDecider.mayClaimSoon(nowNanos)
               ? BUSY_INTERVAL_NANOS
               : IDLE_INTERVAL_NANOS);
     }
-    return components.lease.isCaughtUp()
-        ? Math.min(components.lease.claimableSinceNanos(), nowNanos + IDLE_INTERVAL_NANOS)
+    return context.lease().isCaughtUp()
+        ? Math.min(context.lease().claimableSinceNanos(), nowNanos + IDLE_INTERVAL_NANOS)
         : nowNanos + IDLE_INTERVAL_NANOS;
   }
 
@@ -606,7 +608,7 @@ public final class ServiceController implements RunningService {
   }
 
   private boolean areAllServersHealthy() {
-    for (LocalServerState server : components.localPool.localServers()) {
+    for (LocalServerState server : context.localPool().localServers()) {
       if (server.healthySinceNanos() == LeaseClock.NEVER) {
         return false;
       }
@@ -626,7 +628,7 @@ public final class ServiceController implements RunningService {
   public boolean isReadyToTakeOver(long nowNanos) {
     boolean fencing =
         role() instanceof ServiceRole.SteppingDown
-            && components.localPool.hasPendingFenceOrUnfence();
+            && context.localPool().hasPendingFenceOrUnfence();
     return !fencing
         && components.pairPeer.claimBlocker().isEmpty()
         && components.eligibility.reportedEligibility(nowNanos).eligible();

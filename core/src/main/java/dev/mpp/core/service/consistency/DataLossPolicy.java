@@ -4,6 +4,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Map;
 import java.util.Optional;
@@ -17,9 +18,9 @@ public final class DataLossPolicy {
   private final LeaseClock lease;
   private final GtidTracker gtidTracker;
 
-  public DataLossPolicy(ServiceTopology topology, LeaseClock lease, GtidTracker gtidTracker) {
-    this.topology = topology;
-    this.lease = lease;
+  public DataLossPolicy(ServiceContext context, GtidTracker gtidTracker) {
+    this.topology = context.topology();
+    this.lease = context.lease();
     this.gtidTracker = gtidTracker;
   }
 

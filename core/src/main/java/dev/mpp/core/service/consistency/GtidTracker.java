@@ -32,6 +32,7 @@ import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -193,23 +194,17 @@ public final class GtidTracker {
   private boolean lastActiveVisible;
 
   public GtidTracker(
-      ServiceTopology topology,
-      LeaseClock lease,
-      PersistentServerStates persistentStates,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
+      ServiceContext context,
       PairPeerTracker pairPeer,
       InSyncSetState inSyncSet,
       InitialActiveElection initialElection) {
-    this.topology = topology;
-    this.lease = lease;
-    this.persistentStates = persistentStates;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.persistentStates = context.persistentStates();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.pairPeer = pairPeer;
     this.inSyncSet = inSyncSet;
     this.initialElection = initialElection;

@@ -10,6 +10,7 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.ArrayList;
@@ -44,19 +45,13 @@ public final class InitialActiveElection {
 
   private Set<ServerAddress> incompleteServers = Set.of();
 
-  public InitialActiveElection(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      LocalPoolState localPool,
-      ServerDirectory directory,
-      LossAcceptance lossAcceptance) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.localPool = localPool;
-    this.directory = directory;
-    this.lossAcceptance = lossAcceptance;
+  public InitialActiveElection(ServiceContext context) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
+    this.lossAcceptance = context.lossAcceptance();
     this.selector =
         new FirstActiveSelector(topology.name().name(), false, topology::settleTimeNanos);
   }

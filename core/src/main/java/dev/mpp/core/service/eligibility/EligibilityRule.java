@@ -22,6 +22,7 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.PromotionFailures;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.List;
@@ -65,24 +66,19 @@ public final class EligibilityRule {
   private final LongFunction<List<PromotionBlocker>> siteBlockers;
 
   public EligibilityRule(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      LocalPoolState localPool,
-      LossAcceptance lossAcceptance,
-      PromotionFailures promotionFailures,
+      ServiceContext context,
       PairPeerTracker pairPeer,
       InitialActiveElection initialElection,
       GtidTracker gtidTracker,
       DataLossPolicy lossPolicy,
       PromotionCandidates candidates,
       LongFunction<List<PromotionBlocker>> siteBlockers) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.localPool = localPool;
-    this.lossAcceptance = lossAcceptance;
-    this.promotionFailures = promotionFailures;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.localPool = context.localPool();
+    this.lossAcceptance = context.lossAcceptance();
+    this.promotionFailures = context.promotionFailures();
     this.pairPeer = pairPeer;
     this.initialElection = initialElection;
     this.gtidTracker = gtidTracker;

@@ -14,6 +14,7 @@ import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Collections;
 import java.util.Comparator;
@@ -50,16 +51,14 @@ public final class PromotionCandidates {
   private @Nullable ServerAddress steppedDownServer;
 
   public PromotionCandidates(
-      ServiceTopology topology,
-      LeaseClock lease,
-      LocalPoolState localPool,
+      ServiceContext context,
       InitialActiveElection initialElection,
       GtidTracker gtidTracker,
       DataLossPolicy lossPolicy,
       SingleSiteContinuity continuity) {
-    this.topology = topology;
-    this.lease = lease;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.localPool = context.localPool();
     this.initialElection = initialElection;
     this.gtidTracker = gtidTracker;
     this.lossPolicy = lossPolicy;

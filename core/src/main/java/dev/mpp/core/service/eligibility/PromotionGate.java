@@ -3,6 +3,7 @@ package dev.mpp.core.service.eligibility;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceTopology;
 
 /**
@@ -26,12 +27,9 @@ public final class PromotionGate {
   private long pollsRequiredAfterNanos = LeaseClock.NEVER;
 
   public PromotionGate(
-      ServiceTopology topology,
-      LocalPoolState localPool,
-      PromotionCandidates candidates,
-      EligibilityRule eligibility) {
-    this.topology = topology;
-    this.localPool = localPool;
+      ServiceContext context, PromotionCandidates candidates, EligibilityRule eligibility) {
+    this.topology = context.topology();
+    this.localPool = context.localPool();
     this.candidates = candidates;
     this.eligibility = eligibility;
   }

@@ -28,6 +28,7 @@ import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -68,14 +69,7 @@ public final class FencingCoordinator {
   private boolean activeFoundReadOnly;
 
   public FencingCoordinator(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      PersistentServerStates persistentStates,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
+      ServiceContext context,
       PromotionState promotionState,
       StrictSemiSync strictMode,
       EligibilityRule eligibility,
@@ -83,14 +77,14 @@ public final class FencingCoordinator {
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
       PromotionCoordinator promotionCoordinator) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.persistentStates = persistentStates;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.persistentStates = context.persistentStates();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.promotionState = promotionState;
     this.strictMode = strictMode;
     this.eligibility = eligibility;

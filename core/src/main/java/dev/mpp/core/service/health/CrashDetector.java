@@ -12,6 +12,7 @@ import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.ArrayList;
@@ -55,18 +56,12 @@ public final class CrashDetector {
   /** Whether one of the consecutive failures, such as a timeout, is not what a crash causes. */
   private boolean ruledOut;
 
-  public CrashDetector(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
-      InSyncSetController inSyncController) {
-    this.topology = topology;
-    this.lease = lease;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+  public CrashDetector(ServiceContext context, InSyncSetController inSyncController) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.inSyncController = inSyncController;
   }
 

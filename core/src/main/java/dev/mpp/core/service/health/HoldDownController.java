@@ -13,6 +13,7 @@ import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Optional;
@@ -52,16 +53,11 @@ public final class HoldDownController {
   private boolean recoveryRequested;
 
   public HoldDownController(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      GtidTracker gtidTracker,
-      PoolDriver poolDriver) {
-    this.topology = topology;
-    this.lease = lease;
-    this.journal = journal;
-    this.localPool = localPool;
+      ServiceContext context, GtidTracker gtidTracker, PoolDriver poolDriver) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.gtidTracker = gtidTracker;
     this.poolDriver = poolDriver;
   }

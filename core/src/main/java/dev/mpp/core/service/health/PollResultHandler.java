@@ -32,6 +32,7 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -106,13 +107,7 @@ public final class PollResultHandler {
   private boolean positionAwaited;
 
   public PollResultHandler(
-      ServiceTopology topology,
-      LeaseClock lease,
-      PersistentServerStates persistentStates,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
+      ServiceContext context,
       PairPeerTracker pairPeer,
       GtidTracker gtidTracker,
       SemiSyncReplicaSelector replicaSelector,
@@ -121,13 +116,13 @@ public final class PollResultHandler {
       PromotionCandidates candidates,
       PoolDriver poolDriver,
       FencingCoordinator fencing) {
-    this.topology = topology;
-    this.lease = lease;
-    this.persistentStates = persistentStates;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.persistentStates = context.persistentStates();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.pairPeer = pairPeer;
     this.gtidTracker = gtidTracker;
     this.replicaSelector = replicaSelector;

@@ -14,6 +14,7 @@ import dev.mpp.core.service.promotion.PromotionState;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.ArrayList;
@@ -40,16 +41,11 @@ public final class PoolReloadValidator {
   private final SingleSiteContinuity continuity;
 
   public PoolReloadValidator(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      LocalPoolState localPool,
-      PromotionState promotionState,
-      SingleSiteContinuity continuity) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.localPool = localPool;
+      ServiceContext context, PromotionState promotionState, SingleSiteContinuity continuity) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.localPool = context.localPool();
     this.promotionState = promotionState;
     this.continuity = continuity;
   }

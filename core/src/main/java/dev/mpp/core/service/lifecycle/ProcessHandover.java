@@ -25,6 +25,7 @@ import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -136,13 +137,7 @@ public final class ProcessHandover {
   private boolean deadManGraceRevoked;
 
   public ProcessHandover(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      PersistentServerStates persistentStates,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
+      ServiceContext context,
       PromotionProgress promotionProgress,
       PairPeerTracker pairPeer,
       GtidTracker gtidTracker,
@@ -154,13 +149,13 @@ public final class ProcessHandover {
       DeadManLockRenewer deadManLocks,
       FencingCoordinator fencing,
       ServiceRequestHandler operatorCommands) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.persistentStates = persistentStates;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.persistentStates = context.persistentStates();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.promotionProgress = promotionProgress;
     this.pairPeer = pairPeer;
     this.gtidTracker = gtidTracker;

@@ -11,6 +11,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -47,20 +48,13 @@ public final class UnmanageController {
   private long pendingCommandId;
   private long nextAttemptAtNanos = LeaseClock.NEVER;
 
-  public UnmanageController(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      PromotionProgress promotionProgress) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+  public UnmanageController(ServiceContext context, PromotionProgress promotionProgress) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.promotionProgress = promotionProgress;
   }
 

@@ -7,6 +7,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Optional;
@@ -31,16 +32,11 @@ public final class PairPeerTracker {
 
   private Optional<PairSnapshot> pair = Optional.empty();
 
-  public PairPeerTracker(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      SplitBrainTracker splitBrain) {
-    this.topology = topology;
-    this.lease = lease;
-    this.journal = journal;
-    this.localPool = localPool;
+  public PairPeerTracker(ServiceContext context, SplitBrainTracker splitBrain) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.splitBrain = splitBrain;
   }
 

@@ -10,6 +10,7 @@ import dev.mpp.core.service.promotion.Promotion;
 import dev.mpp.core.service.promotion.PromotionState;
 import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.switchover.TrafficDrain;
 import java.util.List;
@@ -24,14 +25,10 @@ public final class FailoverPhaseReporter {
   private final TrafficDrain trafficDrain;
 
   public FailoverPhaseReporter(
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      LocalPoolState localPool,
-      PromotionState promotionState,
-      TrafficDrain trafficDrain) {
-    this.lease = lease;
-    this.ownership = ownership;
-    this.localPool = localPool;
+      ServiceContext context, PromotionState promotionState, TrafficDrain trafficDrain) {
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.localPool = context.localPool();
     this.promotionState = promotionState;
     this.trafficDrain = trafficDrain;
   }

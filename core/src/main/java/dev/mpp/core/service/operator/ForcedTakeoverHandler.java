@@ -21,6 +21,7 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -61,25 +62,19 @@ public final class ForcedTakeoverHandler {
   private Set<SiteId> abandonedSites = Set.of();
 
   public ForcedTakeoverHandler(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
-      LossAcceptance lossAcceptance,
+      ServiceContext context,
       PairPeerTracker pairPeer,
       GtidTracker gtidTracker,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
       PoolDriver poolDriver) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
-    this.lossAcceptance = lossAcceptance;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
+    this.lossAcceptance = context.lossAcceptance();
     this.pairPeer = pairPeer;
     this.gtidTracker = gtidTracker;
     this.candidates = candidates;

@@ -25,6 +25,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
@@ -55,12 +56,8 @@ public final class ServiceRequestHandler {
   private final ForcedTakeoverHandler forcedTakeover;
 
   public ServiceRequestHandler(
-      ServiceTopology topology,
-      PersistentServerStates persistentStates,
-      OverrideRegistry overrides,
+      ServiceContext context,
       LocalSwitchoverController localSwitchover,
-      ServiceJournal journal,
-      LocalPoolState localPool,
       SiteIsolation isolation,
       GtidTracker gtidTracker,
       DataLossPolicy lossPolicy,
@@ -69,12 +66,12 @@ public final class ServiceRequestHandler {
       PoolDriver poolDriver,
       HoldDownController holdDown,
       ForcedTakeoverHandler forcedTakeover) {
-    this.topology = topology;
-    this.persistentStates = persistentStates;
-    this.overrides = overrides;
+    this.topology = context.topology();
+    this.persistentStates = context.persistentStates();
+    this.overrides = context.persistentStates().overrides;
     this.localSwitchover = localSwitchover;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.isolation = isolation;
     this.gtidTracker = gtidTracker;
     this.lossPolicy = lossPolicy;

@@ -33,6 +33,7 @@ import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.switchover.SwitchoverController;
@@ -78,12 +79,8 @@ public final class ServiceViewBuilder {
   private boolean noSkippedPolls;
 
   public ServiceViewBuilder(
+      ServiceContext context,
       FailoverPhaseReporter phaseReporter,
-      ServiceTopology topology,
-      LeaseClock lease,
-      OverrideRegistry overrides,
-      ServiceOwnership ownership,
-      LocalPoolState localPool,
       SiteIsolation isolation,
       SplitBrainTracker splitBrain,
       PairPeerTracker pairPeer,
@@ -96,11 +93,11 @@ public final class ServiceViewBuilder {
       EligibilityRule eligibilityRule,
       SwitchoverController switchoverController) {
     this.phaseReporter = phaseReporter;
-    this.topology = topology;
-    this.lease = lease;
-    this.overrides = overrides;
-    this.ownership = ownership;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.overrides = context.persistentStates().overrides;
+    this.ownership = context.ownership();
+    this.localPool = context.localPool();
     this.isolation = isolation;
     this.splitBrain = splitBrain;
     this.pairPeer = pairPeer;

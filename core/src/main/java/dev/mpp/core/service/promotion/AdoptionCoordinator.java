@@ -18,6 +18,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionFailures;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -48,13 +49,8 @@ public final class AdoptionCoordinator {
   private final DeadManLockRenewer deadManLocks;
 
   public AdoptionCoordinator(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
+      ServiceContext context,
       PromotionState promotionState,
-      PromotionFailures promotionFailures,
       InitialActiveElection initialElection,
       StrictSemiSync strictMode,
       ReplicationReconciler replication,
@@ -63,13 +59,13 @@ public final class AdoptionCoordinator {
       PoolDriver poolDriver,
       PromotionCoordinator promotionCoordinator,
       DeadManLockRenewer deadManLocks) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.promotionState = promotionState;
-    this.promotionFailures = promotionFailures;
+    this.promotionFailures = context.promotionFailures();
     this.initialElection = initialElection;
     this.strictMode = strictMode;
     this.replication = replication;

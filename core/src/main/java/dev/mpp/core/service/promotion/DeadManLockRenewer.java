@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import org.jspecify.annotations.Nullable;
@@ -26,16 +27,11 @@ public final class DeadManLockRenewer {
   private long lockRenewedUntilNanos = LeaseClock.NEVER;
 
   public DeadManLockRenewer(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      LocalPoolState localPool,
-      PromotionState promotionState,
-      StrictSemiSync strictMode) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.localPool = localPool;
+      ServiceContext context, PromotionState promotionState, StrictSemiSync strictMode) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.localPool = context.localPool();
     this.promotionState = promotionState;
     this.strictMode = strictMode;
   }

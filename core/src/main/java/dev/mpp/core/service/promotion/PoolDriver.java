@@ -13,6 +13,7 @@ import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,14 +32,13 @@ public final class PoolDriver {
   private final PromotionQueue promotionQueue;
 
   public PoolDriver(
-      ServiceJournal journal,
-      LocalPoolState localPool,
+      ServiceContext context,
       InitialActiveElection initialElection,
       StrictSemiSync strictMode,
       PromotionCandidates candidates,
       PromotionQueue promotionQueue) {
-    this.journal = journal;
-    this.localPool = localPool;
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.initialElection = initialElection;
     this.strictMode = strictMode;
     this.candidates = candidates;

@@ -22,6 +22,7 @@ import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.HashSet;
 import java.util.List;
@@ -210,10 +211,7 @@ public final class Promotion {
   private String failure = "";
 
   Promotion(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      LocalPoolState localPool,
+      ServiceContext context,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
       InSyncSetController inSyncController,
@@ -222,11 +220,11 @@ public final class Promotion {
       Kind kind,
       Coverage coverage,
       long nowNanos) {
-    LeaseEntry entry = lease.entry();
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.localPool = localPool;
+    LeaseEntry entry = context.lease().entry();
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.localPool = context.localPool();
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
     this.inSyncController = inSyncController;

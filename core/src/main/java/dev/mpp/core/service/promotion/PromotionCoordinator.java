@@ -29,6 +29,7 @@ import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.PromotionFailures;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -74,17 +75,8 @@ public final class PromotionCoordinator {
   private @Nullable Promotion failedPromotion;
 
   public PromotionCoordinator(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      PersistentServerStates persistentStates,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
-      LossAcceptance lossAcceptance,
+      ServiceContext context,
       PromotionState promotionState,
-      PromotionFailures promotionFailures,
       InitialActiveElection initialElection,
       GtidTracker gtidTracker,
       DataLossPolicy lossPolicy,
@@ -94,17 +86,17 @@ public final class PromotionCoordinator {
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
       PromotionRiskRecorder riskRecorder) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.persistentStates = persistentStates;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
-    this.lossAcceptance = lossAcceptance;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.persistentStates = context.persistentStates();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
+    this.lossAcceptance = context.lossAcceptance();
     this.promotionState = promotionState;
-    this.promotionFailures = promotionFailures;
+    this.promotionFailures = context.promotionFailures();
     this.initialElection = initialElection;
     this.gtidTracker = gtidTracker;
     this.lossPolicy = lossPolicy;

@@ -1,39 +1,27 @@
 package dev.mpp.core.service.promotion;
 
-import dev.mpp.core.event.CommandIds;
-import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.state.LocalPoolState;
-import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.state.ServiceContext;
 
 /**
  * Creates each {@link Promotion} with the collaborators that its stages need. Event-loop thread
  * only.
  */
 public final class PromotionFactory {
-  private final ServiceTopology topology;
-  private final LeaseClock lease;
-  private final CommandIds commandIds;
-  private final LocalPoolState localPool;
+  private final ServiceContext context;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
   private final InSyncSetController inSyncController;
 
   public PromotionFactory(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      LocalPoolState localPool,
+      ServiceContext context,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
       InSyncSetController inSyncController) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.localPool = localPool;
+    this.context = context;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
     this.inSyncController = inSyncController;
@@ -47,10 +35,7 @@ public final class PromotionFactory {
       Promotion.Coverage coverage,
       long nowNanos) {
     return new Promotion(
-        topology,
-        lease,
-        commandIds,
-        localPool,
+        context,
         replicaSelector,
         strictMode,
         inSyncController,

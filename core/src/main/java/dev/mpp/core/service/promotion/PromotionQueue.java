@@ -20,6 +20,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.PromotionFailures;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.ArrayDeque;
@@ -61,26 +62,21 @@ public final class PromotionQueue {
   private boolean fetchingMissingWrites;
 
   public PromotionQueue(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      LossAcceptance lossAcceptance,
+      ServiceContext context,
       PromotionState promotionState,
-      PromotionFailures promotionFailures,
       InitialActiveElection initialElection,
       GtidTracker gtidTracker,
       ReplicationReconciler replication,
       PromotionCandidates candidates,
       PromotionFactory promotionFactory,
       TruncatedTailRecovery tailRecovery) {
-    this.topology = topology;
-    this.lease = lease;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.lossAcceptance = lossAcceptance;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.lossAcceptance = context.lossAcceptance();
     this.promotionState = promotionState;
-    this.promotionFailures = promotionFailures;
+    this.promotionFailures = context.promotionFailures();
     this.initialElection = initialElection;
     this.gtidTracker = gtidTracker;
     this.replication = replication;

@@ -11,6 +11,7 @@ import dev.mpp.core.service.consistency.LossReporter;
 import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.state.LossAcceptance;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Optional;
@@ -33,16 +34,11 @@ public final class PromotionRiskRecorder {
   private Optional<ServerAddress> replacedWriter = Optional.empty();
 
   public PromotionRiskRecorder(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceJournal journal,
-      LossAcceptance lossAcceptance,
-      GtidTracker gtidTracker,
-      LossReporter lossReporter) {
-    this.topology = topology;
-    this.lease = lease;
-    this.journal = journal;
-    this.lossAcceptance = lossAcceptance;
+      ServiceContext context, GtidTracker gtidTracker, LossReporter lossReporter) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.journal = context.journal();
+    this.lossAcceptance = context.lossAcceptance();
     this.gtidTracker = gtidTracker;
     this.lossReporter = lossReporter;
   }

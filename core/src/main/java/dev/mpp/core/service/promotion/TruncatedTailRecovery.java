@@ -14,6 +14,7 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -52,22 +53,14 @@ public final class TruncatedTailRecovery {
   private long fetchDeadlineNanos = LeaseClock.NEVER;
 
   public TruncatedTailRecovery(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
-      LossAcceptance lossAcceptance,
-      GtidTracker gtidTracker,
-      ReplicationReconciler replication) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
-    this.lossAcceptance = lossAcceptance;
+      ServiceContext context, GtidTracker gtidTracker, ReplicationReconciler replication) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
+    this.lossAcceptance = context.lossAcceptance();
     this.gtidTracker = gtidTracker;
     this.replication = replication;
   }

@@ -25,6 +25,7 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -166,25 +167,19 @@ public final class InSyncSetController {
   private boolean needsQuickEvaluation;
 
   public InSyncSetController(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
+      ServiceContext context,
       PromotionProgress promotionProgress,
       InSyncSetState inSyncSet,
       GtidTracker gtidTracker,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.promotionProgress = promotionProgress;
     this.inSyncSet = inSyncSet;
     this.gtidTracker = gtidTracker;

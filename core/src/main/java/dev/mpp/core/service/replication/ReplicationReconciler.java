@@ -22,6 +22,7 @@ import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -70,23 +71,17 @@ public final class ReplicationReconciler {
   private @Nullable SemiSyncAssignment lastExecutedAssignment;
 
   public ReplicationReconciler(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      PersistentServerStates persistentStates,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
+      ServiceContext context,
       PromotionProgress promotionProgress,
       GtidTracker gtidTracker,
       SemiSyncReplicaSelector replicaSelector) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.persistentStates = persistentStates;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.persistentStates = context.persistentStates();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.promotionProgress = promotionProgress;
     this.gtidTracker = gtidTracker;
     this.replicaSelector = replicaSelector;

@@ -18,6 +18,7 @@ import dev.mpp.core.model.SiteView.SemiSyncAssignment;
 import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Comparator;
@@ -140,20 +141,13 @@ public final class SemiSyncReplicaSelector {
   private long longestBudgetNanos = CHANGE_SOURCE_BUDGET_NANOS;
   private long betterReplicaSinceNanos = LeaseClock.NEVER;
 
-  public SemiSyncReplicaSelector(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      SiteMaintenanceRegistry siteMaintenance,
-      ServiceOwnership ownership,
-      ServerDirectory directory,
-      GtidTracker gtidTracker) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.siteMaintenance = siteMaintenance;
-    this.ownership = ownership;
-    this.directory = directory;
+  public SemiSyncReplicaSelector(ServiceContext context, GtidTracker gtidTracker) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.siteMaintenance = context.siteMaintenance();
+    this.ownership = context.ownership();
+    this.directory = context.directory();
     this.gtidTracker = gtidTracker;
   }
 

@@ -17,6 +17,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -72,22 +73,14 @@ public final class StrictSemiSync {
   /** Whether the semi-sync connection may have been replaced since that replica last advanced. */
   private boolean connectionChanged;
 
-  public StrictSemiSync(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
-      GtidTracker gtidTracker) {
-    this.directory = directory;
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+  public StrictSemiSync(ServiceContext context, GtidTracker gtidTracker) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.gtidTracker = gtidTracker;
   }
 

@@ -36,6 +36,7 @@ import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionFailures;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -126,14 +127,8 @@ public final class RoleDecider {
   private long nextReleaseAtNanos = LeaseClock.NEVER;
 
   public RoleDecider(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
+      ServiceContext context,
       PromotionState promotionState,
-      PromotionFailures promotionFailures,
       SiteIsolation isolation,
       PairPeerTracker pairPeer,
       InSyncSetState inSyncSet,
@@ -144,14 +139,14 @@ public final class RoleDecider {
       EligibilityRule eligibilityRule,
       PromotionGate promotionGate,
       FencingCoordinator fencing) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.promotionState = promotionState;
-    this.promotionFailures = promotionFailures;
+    this.promotionFailures = context.promotionFailures();
     this.isolation = isolation;
     this.pairPeer = pairPeer;
     this.inSyncSet = inSyncSet;

@@ -22,6 +22,7 @@ import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -122,23 +123,18 @@ public final class SingleSiteContinuity {
   private String unattendedWriterNotice = "";
 
   public SingleSiteContinuity(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
+      ServiceContext context,
       PromotionProgress promotionProgress,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
       ReplicationReconciler replication,
       Set<ServerAddress> previouslyActive) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.promotionProgress = promotionProgress;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;

@@ -15,6 +15,7 @@ import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -47,19 +48,15 @@ public final class LocalSwitchoverController {
   private long nextFailbackAtNanos = LeaseClock.NEVER;
 
   public LocalSwitchoverController(
-      ServiceTopology topology,
-      LeaseClock lease,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
+      ServiceContext context,
       PromotionCandidates candidates,
       PoolDriver poolDriver,
       TrafficDrain drain) {
-    this.topology = topology;
-    this.lease = lease;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.candidates = candidates;
     this.poolDriver = poolDriver;
     this.drain = drain;

@@ -32,6 +32,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
 import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -162,13 +163,7 @@ public final class SwitchoverController {
   private Map<SiteId, String> switchoverHazards = Map.of();
 
   public SwitchoverController(
-      ServiceTopology topology,
-      LeaseClock lease,
-      SiteMaintenanceRegistry siteMaintenance,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      ServerDirectory directory,
+      ServiceContext context,
       PromotionProgress promotionProgress,
       SiteIsolation isolation,
       SemiSyncReplicaSelector replicaSelector,
@@ -177,13 +172,13 @@ public final class SwitchoverController {
       PromotionGate promotionGate,
       FencingCoordinator fencing,
       TrafficDrain trafficDrain) {
-    this.topology = topology;
-    this.lease = lease;
-    this.siteMaintenance = siteMaintenance;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
-    this.directory = directory;
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.siteMaintenance = context.siteMaintenance();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
     this.promotionProgress = promotionProgress;
     this.isolation = isolation;
     this.replicaSelector = replicaSelector;

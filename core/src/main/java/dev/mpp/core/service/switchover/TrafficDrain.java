@@ -11,6 +11,7 @@ import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -51,22 +52,14 @@ public final class TrafficDrain {
   private long drainedAtNanos = LeaseClock.NEVER;
   private boolean fenceStarted;
 
-  public TrafficDrain(
-      ServiceTopology topology,
-      LeaseClock lease,
-      CommandIds commandIds,
-      RouterDirectory routers,
-      ServiceOwnership ownership,
-      ServiceJournal journal,
-      LocalPoolState localPool,
-      StrictSemiSync strictMode) {
-    this.topology = topology;
-    this.lease = lease;
-    this.commandIds = commandIds;
+  public TrafficDrain(ServiceContext context, RouterDirectory routers, StrictSemiSync strictMode) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.commandIds = context.commandIds();
     this.routers = routers;
-    this.ownership = ownership;
-    this.journal = journal;
-    this.localPool = localPool;
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
     this.strictMode = strictMode;
   }
 

@@ -394,6 +394,19 @@ public record ServerFacts(
     return excludeHarmless(executed);
   }
 
+  /** Returns the union of the server's executed GTIDs and those received into its relay log. */
+  public GtidSet executedOrReceived() {
+    return replication.map(r -> executed.union(r.received())).orElse(executed);
+  }
+
+  /**
+   * Returns the executed or received transactions that another server needs in order to replace
+   * this one.
+   */
+  public GtidSet significantTransactions() {
+    return excludeHarmless(executedOrReceived());
+  }
+
   /** Returns the given transactions without those known to change no rows. */
   public GtidSet excludeHarmless(GtidSet transactions) {
     return transactions instanceof MySqlGtidSet all && !integrity.harmlessGtids().isEmpty()

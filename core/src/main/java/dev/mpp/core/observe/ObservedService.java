@@ -37,24 +37,24 @@ import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolState.LastPoll;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.ActivePositionHistory;
+import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.FirstActiveSelector;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.PositionComparison;
 import dev.mpp.core.service.consistency.WritableServers;
 import dev.mpp.core.service.eligibility.BlockerCollector;
 import dev.mpp.core.service.eligibility.PromotionCandidates.Drawbacks;
 import dev.mpp.core.service.health.ReplicaHealthEvaluator;
 import dev.mpp.core.service.health.ServerWarnings;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
-import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -107,8 +107,8 @@ public final class ObservedService implements RunningService {
   /** The latest observation of the server that was writable last. */
   private @Nullable ServerObservation lastWriter;
 
-  /** The recent positions of the writable server, oldest first. */
-  private final Deque<ActivePosition> writerPositions = new ArrayDeque<>();
+  /** The recent positions of the writable server. */
+  private final ActivePositionHistory writerPositions = new ActivePositionHistory();
 
   private long writerSeenAtNanos = LeaseClock.NEVER;
   private boolean outageReported;
@@ -676,8 +676,7 @@ public final class ObservedService implements RunningService {
     outageReported = false;
     lastWriter = currentWriter;
     writerSeenAtNanos = context.nowNanos();
-    GtidTracker.recordPosition(
-        writerPositions, currentWriter, currentWriter.receivedAtNanos(), false);
+    writerPositions.append(currentWriter, currentWriter.receivedAtNanos(), false);
   }
 
   /** Returns the pool as its own site reports it, or empty if that site is unreachable. */
@@ -833,7 +832,7 @@ public final class ObservedService implements RunningService {
             "%s is %s: %s".formatted(server.address(), server.state(), server.message()));
       }
     }
-    Set<ServerAddress> behind = GtidTracker.findServersBehind(ready);
+    Set<ServerAddress> behind = PositionComparison.findServersBehind(ready);
     Function<ServerObservation, Drawbacks> flaws =
         observation ->
             new Drawbacks(
@@ -850,12 +849,12 @@ public final class ObservedService implements RunningService {
    * is configured, or MPP would have kept the candidate in sync.
    */
   private Optional<String> findRpoViolation(ServerObservation candidate, ObserverContext context) {
-    long staleAfterNanos = GtidTracker.staleAfterNanos(siteSettings.timing());
+    long staleAfterNanos = DataAtRiskEstimator.staleAfterNanos(siteSettings.timing());
     // If MPP managed the service, this replica would have acknowledged every commit and be in the
     // in-sync set.
     boolean inSync =
         service.usesSemiSyncReplica()
-            && GtidTracker.isInSyncSetReliable(
+            && AcknowledgedWriteEvidence.isInSyncSetReliable(
                 service,
                 inPairMode,
                 service.pools().getOrDefault(candidate.site(), List.of()).size())
@@ -878,8 +877,8 @@ public final class ObservedService implements RunningService {
   private DataAtRisk dataAtRisk(ServerObservation candidate, ObserverContext context) {
     ServerFacts facts = candidate.requireFacts();
     Optional<GtidSet> received = facts.replication().map(ServerFacts.ReplicationStatus::received);
-    return GtidTracker.dataAtRisk(
-        writerPositions, writerPositions.getLast(), context.nowNanos(), facts.executed(), received);
+    return writerPositions.dataAtRisk(
+        writerPositions.newest(), context.nowNanos(), facts.executed(), received);
   }
 
   private String describeMissing(ServerObservation previousWriter, Transactions missing) {
@@ -898,7 +897,7 @@ public final class ObservedService implements RunningService {
    * is more up to date.
    */
   private static long progress(ServerFacts facts) {
-    return GtidTracker.executedOrReceived(facts).progress();
+    return facts.executedOrReceived().progress();
   }
 
   // Views

@@ -3,11 +3,18 @@ package dev.mpp.core.service;
 import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.ActivePositionHistory;
+import dev.mpp.core.service.consistency.ActivePositionTracker;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
+import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.LossReporter;
+import dev.mpp.core.service.consistency.OlderCopyDetector;
+import dev.mpp.core.service.consistency.UnsentWriteDetector;
+import dev.mpp.core.service.consistency.WritablePeriodTracker;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
@@ -60,7 +67,9 @@ final class ServiceComponents {
   final SplitBrainTracker splitBrain;
   final PairPeerTracker pairPeer;
   final InSyncSetState inSyncSet;
-  final GtidTracker gtidTracker;
+  final ConsistencyRiskTracker riskTracker;
+  final ActivePositionTracker positionTracker;
+  final AcknowledgedWriteEvidence writeEvidence;
   final LossReporter lossReporter;
   final StrictSemiSync strictMode;
   final InSyncSetController inSyncController;
@@ -102,16 +111,33 @@ final class ServiceComponents {
 
     inSyncSet = new InSyncSetState(context.lease());
     var initialElection = new InitialActiveElection(context);
-    gtidTracker = new GtidTracker(context, pairPeer, inSyncSet, initialElection);
-    var lossPolicy = new DataLossPolicy(context, gtidTracker);
+    var positionHistory = new ActivePositionHistory();
+    var writablePeriod = new WritablePeriodTracker(context.lease());
+    var olderCopies = new OlderCopyDetector(context.persistentStates(), positionHistory);
+    riskTracker = new ConsistencyRiskTracker(context, inSyncSet, olderCopies);
+    var unsentWrites = new UnsentWriteDetector(context, positionHistory, riskTracker);
+    positionTracker =
+        new ActivePositionTracker(
+            context, positionHistory, writablePeriod, olderCopies, unsentWrites);
+    writeEvidence = new AcknowledgedWriteEvidence(context, pairPeer, inSyncSet, riskTracker);
+    var lossEstimator =
+        new DataAtRiskEstimator(
+            context, pairPeer, initialElection, positionHistory, writablePeriod, olderCopies);
+    var lossPolicy = new DataLossPolicy(context, riskTracker, writeEvidence, lossEstimator);
     lossReporter = new LossReporter(context);
 
-    var replicaSelector = new SemiSyncReplicaSelector(context, gtidTracker);
-    strictMode = new StrictSemiSync(context, gtidTracker);
+    var replicaSelector = new SemiSyncReplicaSelector(context, riskTracker);
+    strictMode = new StrictSemiSync(context, olderCopies);
     inSyncController =
         new InSyncSetController(
-            context, promotionState, inSyncSet, gtidTracker, replicaSelector, strictMode);
-    replication = new ReplicationReconciler(context, promotionState, gtidTracker, replicaSelector);
+            context,
+            promotionState,
+            inSyncSet,
+            riskTracker,
+            writeEvidence,
+            replicaSelector,
+            strictMode);
+    replication = new ReplicationReconciler(context, promotionState, replicaSelector);
 
     continuity =
         new SingleSiteContinuity(
@@ -122,33 +148,42 @@ final class ServiceComponents {
             replication,
             restored.stickyActive());
     candidates =
-        new PromotionCandidates(context, initialElection, gtidTracker, lossPolicy, continuity);
+        new PromotionCandidates(
+            context, initialElection, riskTracker, writeEvidence, lossPolicy, continuity);
     eligibility =
         new EligibilityRule(
-            context, pairPeer, initialElection, gtidTracker, lossPolicy, candidates, siteBlockers);
+            context,
+            pairPeer,
+            initialElection,
+            writeEvidence,
+            lossPolicy,
+            candidates,
+            siteBlockers);
     promotionGate = new PromotionGate(context, candidates, eligibility);
 
     var promotionFactory =
         new PromotionFactory(context, replicaSelector, strictMode, inSyncController);
-    var tailRecovery = new TruncatedTailRecovery(context, gtidTracker, replication);
+    var tailRecovery = new TruncatedTailRecovery(context, riskTracker, replication);
     promotionQueue =
         new PromotionQueue(
             context,
             promotionState,
             initialElection,
-            gtidTracker,
+            riskTracker,
+            writeEvidence,
             replication,
             candidates,
             promotionFactory,
             tailRecovery);
     poolDriver = new PoolDriver(context, initialElection, strictMode, candidates, promotionQueue);
-    var riskRecorder = new PromotionRiskRecorder(context, gtidTracker, lossReporter);
+    var riskRecorder =
+        new PromotionRiskRecorder(context, unsentWrites, lossEstimator, lossReporter);
     promotionCoordinator =
         new PromotionCoordinator(
             context,
             promotionState,
             initialElection,
-            gtidTracker,
+            riskTracker,
             lossPolicy,
             strictMode,
             inSyncController,
@@ -180,12 +215,12 @@ final class ServiceComponents {
             promotionQueue,
             poolDriver,
             promotionCoordinator);
-    holdDown = new HoldDownController(context, gtidTracker, poolDriver);
+    holdDown = new HoldDownController(context, writeEvidence, lossEstimator, poolDriver);
     pollHandler =
         new PollResultHandler(
             context,
             pairPeer,
-            gtidTracker,
+            riskTracker,
             replicaSelector,
             strictMode,
             continuity,
@@ -228,7 +263,7 @@ final class ServiceComponents {
             isolation,
             splitBrain,
             pairPeer,
-            gtidTracker,
+            lossEstimator,
             lossReporter,
             replicaSelector,
             strictMode,
@@ -238,13 +273,13 @@ final class ServiceComponents {
             switchoverController);
     forcedTakeover =
         new ForcedTakeoverHandler(
-            context, pairPeer, gtidTracker, candidates, eligibility, poolDriver);
+            context, pairPeer, writeEvidence, lossEstimator, candidates, eligibility, poolDriver);
     operatorCommands =
         new ServiceRequestHandler(
             context,
             localSwitchover,
             isolation,
-            gtidTracker,
+            riskTracker,
             lossPolicy,
             strictMode,
             continuity,
@@ -258,7 +293,7 @@ final class ServiceComponents {
             context,
             promotionState,
             pairPeer,
-            gtidTracker,
+            writeEvidence,
             inSyncController,
             continuity,
             promotionGate,

@@ -430,7 +430,9 @@ public final class ServiceController implements RunningService {
     components.forcedTakeover.expireForcedTakeover(step);
     components.processHandover.fenceAtStartupIfDue(step);
     components.poolDriver.evaluateFirstActive(step);
-    components.gtidTracker.update(step);
+    components.writeEvidence.update(step);
+    components.positionTracker.update(step);
+    components.riskTracker.exchangeRiskNotifications(step);
     components.lossReporter.update(step);
     context
         .localPool()

@@ -16,12 +16,20 @@ import java.util.Optional;
 public final class DataLossPolicy {
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
+  private final DataAtRiskEstimator lossEstimator;
 
-  public DataLossPolicy(ServiceContext context, GtidTracker gtidTracker) {
+  public DataLossPolicy(
+      ServiceContext context,
+      ConsistencyRiskTracker riskTracker,
+      AcknowledgedWriteEvidence writeEvidence,
+      DataAtRiskEstimator lossEstimator) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
+    this.writeEvidence = writeEvidence;
+    this.lossEstimator = lossEstimator;
   }
 
   /** Returns a clause that follows a server's name, or an empty string if nothing is missing. */
@@ -38,7 +46,7 @@ public final class DataLossPolicy {
    * copy of the data counts against the bound instead.
    */
   public Map<ConsistencyRisk, String> blockingRisks(LocalServerState server) {
-    Map<ConsistencyRisk, String> risks = gtidTracker.consistencyRisks(server);
+    Map<ConsistencyRisk, String> risks = riskTracker.consistencyRisks(server);
     boolean hasRpoBound = topology.service().rpoBound().isPresent();
     risks
         .keySet()
@@ -51,11 +59,11 @@ public final class DataLossPolicy {
   /** Returns why promoting the server may lose more than the RPO bound, or empty if it cannot. */
   public Optional<String> findRpoViolation(LocalServerState server, long nowNanos) {
     return isSubjectToRpoBound(server)
-        ? gtidTracker
+        ? lossEstimator
             .dataAtRisk(server, nowNanos)
             .findBoundViolation(
                 topology.service().rpoBound().orElseThrow(),
-                GtidTracker.staleAfterNanos(topology.config().timing()))
+                DataAtRiskEstimator.staleAfterNanos(topology.config().timing()))
         : Optional.empty();
   }
 
@@ -70,6 +78,6 @@ public final class DataLossPolicy {
             .switchover()
             .filter(switchover -> switchover.position().isPresent())
             .isEmpty()
-        && !gtidTracker.hasAllAcknowledgedWrites(server);
+        && !writeEvidence.hasAllAcknowledgedWrites(server);
   }
 }

@@ -12,9 +12,9 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.FirstActiveSelector;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.server.LocalServerState;
@@ -59,7 +59,7 @@ public final class EligibilityRule {
   private final PromotionFailures promotionFailures;
   private final PairPeerTracker pairPeer;
   private final InitialActiveElection initialElection;
-  private final GtidTracker gtidTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
   private final DataLossPolicy lossPolicy;
   private final PromotionCandidates candidates;
 
@@ -69,7 +69,7 @@ public final class EligibilityRule {
       ServiceContext context,
       PairPeerTracker pairPeer,
       InitialActiveElection initialElection,
-      GtidTracker gtidTracker,
+      AcknowledgedWriteEvidence writeEvidence,
       DataLossPolicy lossPolicy,
       PromotionCandidates candidates,
       LongFunction<List<PromotionBlocker>> siteBlockers) {
@@ -81,7 +81,7 @@ public final class EligibilityRule {
     this.promotionFailures = context.promotionFailures();
     this.pairPeer = pairPeer;
     this.initialElection = initialElection;
-    this.gtidTracker = gtidTracker;
+    this.writeEvidence = writeEvidence;
     this.lossPolicy = lossPolicy;
     this.candidates = candidates;
     this.siteBlockers = siteBlockers;
@@ -325,15 +325,15 @@ public final class EligibilityRule {
       checkConsistencyRisks(candidate, blockers);
       // The promotion waits for that evidence.
       boolean awaitingEvidence =
-          lease.holdsLease(nowNanos) && gtidTracker.isAwaitingEvidence(nowNanos);
-      WriteLoss loss = gtidTracker.missingAcknowledgedWrites(candidate);
+          lease.holdsLease(nowNanos) && writeEvidence.isAwaitingEvidence(nowNanos);
+      WriteLoss loss = writeEvidence.missingAcknowledgedWrites(candidate);
       // The promotion fetches them, and no other site could take over sooner.
       boolean canFetchMissing =
           topology.managesReplication()
               && inSync
               && entry.inSyncSites().size() == 1
               && !promotionFailures.hasFailedRecently(nowNanos)
-              && candidate.facts().flatMap(gtidTracker::findDonor).isPresent();
+              && candidate.facts().flatMap(writeEvidence::findDonor).isPresent();
       if (!(loss instanceof WriteLoss.None) && !awaitingEvidence && !canFetchMissing) {
         blockers.addLazy(
             PromotionBlocker.Kind.NOT_IN_SYNC,
@@ -376,7 +376,7 @@ public final class EligibilityRule {
               : "if an in-sync site is ACTIVE, let this site catch up (mpp status); if it is"
                   + " down, restart or repair its server"
                   + forcedTakeoverHint());
-    } else if (candidate != null && !gtidTracker.isRelayLogIntact(candidate)) {
+    } else if (candidate != null && !writeEvidence.isRelayLogIntact(candidate)) {
       blockers.addLazy(
           PromotionBlocker.Kind.RELAY_LOG_AT_RISK,
           () ->

@@ -8,13 +8,16 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.InitialActiveElection;
+import dev.mpp.core.service.consistency.PositionComparison;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
+import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Collections;
 import java.util.Comparator;
@@ -33,8 +36,10 @@ public final class PromotionCandidates {
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final LocalPoolState localPool;
+  private final ServiceOwnership ownership;
   private final InitialActiveElection initialElection;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
   private final DataLossPolicy lossPolicy;
   private final SingleSiteContinuity continuity;
 
@@ -53,14 +58,17 @@ public final class PromotionCandidates {
   public PromotionCandidates(
       ServiceContext context,
       InitialActiveElection initialElection,
-      GtidTracker gtidTracker,
+      ConsistencyRiskTracker riskTracker,
+      AcknowledgedWriteEvidence writeEvidence,
       DataLossPolicy lossPolicy,
       SingleSiteContinuity continuity) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.localPool = context.localPool();
+    this.ownership = context.ownership();
     this.initialElection = initialElection;
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
+    this.writeEvidence = writeEvidence;
     this.lossPolicy = lossPolicy;
     this.continuity = continuity;
   }
@@ -87,7 +95,7 @@ public final class PromotionCandidates {
         && !failbackBlocked.contains(primary.address)
         && localPool.blockingLargeWrite().isEmpty()
         && primary.unwritableReason().isEmpty()
-        && gtidTracker.consistencyRisks(primary).isEmpty();
+        && riskTracker.consistencyRisks(primary).isEmpty();
   }
 
   /**
@@ -143,8 +151,8 @@ public final class PromotionCandidates {
     }
     boolean awaitingEvidence =
         lease.holdsLease(nowNanos)
-            && gtidTracker.isLastWriterSite()
-            && gtidTracker.isAwaitingEvidence(nowNanos);
+            && ownership.isLastWriterSite()
+            && writeEvidence.isAwaitingEvidence(nowNanos);
     Set<ServerAddress> behind =
         topology.managesReplication() ? findCandidatesBehind(nowNanos) : Set.of();
     Map<ServerAddress, Drawbacks> drawbacks = new HashMap<>();
@@ -157,7 +165,7 @@ public final class PromotionCandidates {
                   && !hasProvenAcknowledgedWrites(server),
               server.facts().isPresent()
                   && lossPolicy.findRpoViolation(server, nowNanos).isPresent(),
-              !gtidTracker.consistencyRisks(server).isEmpty(),
+              !riskTracker.consistencyRisks(server).isEmpty(),
               behind.contains(server.address),
               !server.unwritableReason().isEmpty()));
     }
@@ -171,8 +179,8 @@ public final class PromotionCandidates {
    */
   private boolean hasProvenAcknowledgedWrites(LocalServerState server) {
     RelayLogId inSyncRelayLog = lease.entry().relayLog();
-    return gtidTracker.isLastWriterSite()
-        ? gtidTracker.missingAcknowledgedWrites(server) instanceof WriteLoss.None
+    return ownership.isLastWriterSite()
+        ? writeEvidence.missingAcknowledgedWrites(server) instanceof WriteLoss.None
         : !inSyncRelayLog.isKnown()
             || server
                 .facts()
@@ -186,22 +194,30 @@ public final class PromotionCandidates {
    * wait for such polls.
    */
   private Set<ServerAddress> findCandidatesBehind(long nowNanos) {
+    if (activeUnhealthySinceNanos == LeaseClock.NEVER) {
+      return Set.of();
+    }
+    // While the source is sending, a server can seem behind merely by being polled first.
     LocalServerState sendingServer = sendingServer();
-    return activeUnhealthySinceNanos == LeaseClock.NEVER
-        ? Set.of()
-        : gtidTracker.findServersBehind(
-            localPool.pool().byPriority().stream()
-                .filter(PoolState.Server::isCandidate)
-                .map(
-                    poolServer ->
-                        localPool
-                            .localServer(poolServer)
-                            .toObservation(topology.localSite(), poolServer))
-                .toList(),
-            sendingServer == null
-                ? activeUnhealthySinceNanos
-                : Math.max(activeUnhealthySinceNanos, sendingServer.fencedAtNanos()),
-            nowNanos);
+    long sendingEndedAtNanos =
+        sendingServer == null
+            ? activeUnhealthySinceNanos
+            : Math.max(activeUnhealthySinceNanos, sendingServer.fencedAtNanos());
+    long earliestPollNanos =
+        Math.max(sendingEndedAtNanos, nowNanos - 3 * topology.service().pollIntervalNanos());
+    return PositionComparison.findServersBehind(
+        localPool.pool().byPriority().stream()
+            .filter(PoolState.Server::isCandidate)
+            .map(
+                poolServer ->
+                    localPool
+                        .localServer(poolServer)
+                        .toObservation(topology.localSite(), poolServer))
+            .filter(
+                observation ->
+                    observation.facts().isPresent()
+                        && observation.receivedAtNanos() >= earliestPollNanos)
+            .toList());
   }
 
   /**
@@ -282,7 +298,7 @@ public final class PromotionCandidates {
   public @Nullable LocalServerState sendingServer() {
     LocalServerState server = localPool.localServerOrNull(steppedDownServer);
     return server != null
-            && gtidTracker.isLastWriterSite()
+            && ownership.isLastWriterSite()
             && localPool
                 .pool()
                 .findServer(server.address)

@@ -8,11 +8,13 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
@@ -37,7 +39,9 @@ public final class HoldDownController {
   private final LeaseClock lease;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
-  private final GtidTracker gtidTracker;
+  private final ServerDirectory directory;
+  private final AcknowledgedWriteEvidence writeEvidence;
+  private final DataAtRiskEstimator lossEstimator;
   private final PoolDriver poolDriver;
 
   private boolean poolFailed;
@@ -53,12 +57,17 @@ public final class HoldDownController {
   private boolean recoveryRequested;
 
   public HoldDownController(
-      ServiceContext context, GtidTracker gtidTracker, PoolDriver poolDriver) {
+      ServiceContext context,
+      AcknowledgedWriteEvidence writeEvidence,
+      DataAtRiskEstimator lossEstimator,
+      PoolDriver poolDriver) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.journal = context.journal();
     this.localPool = context.localPool();
-    this.gtidTracker = gtidTracker;
+    this.directory = context.directory();
+    this.writeEvidence = writeEvidence;
+    this.lossEstimator = lossEstimator;
     this.poolDriver = poolDriver;
   }
 
@@ -176,7 +185,7 @@ public final class HoldDownController {
    */
   private boolean areWritesSuspended(LocalServerState replica, StepContext step) {
     return topology.service().semiSyncStrict()
-        && gtidTracker
+        && directory
             .findActiveOtherThan(replica.address, step)
             .filter(active -> active.requireFacts().isReadOnly())
             .isPresent();
@@ -186,8 +195,8 @@ public final class HoldDownController {
   private boolean isNeededToEndOutage(LocalServerState server, long nowNanos) {
     return server.facts().isPresent()
         && lease.isClaimable(nowNanos)
-        && (gtidTracker.dataAtRisk(server, nowNanos).isLossless()
-            || gtidTracker.hasAllAcknowledgedWrites(server));
+        && (lossEstimator.dataAtRisk(server, nowNanos).isLossless()
+            || writeEvidence.hasAllAcknowledgedWrites(server));
   }
 
   /** Returns the evidence that a failed server is safe to use again, or empty if there is none. */
@@ -196,7 +205,7 @@ public final class HoldDownController {
     if (facts.isEmpty()) {
       return Optional.empty();
     }
-    Optional<ServerObservation> active = gtidTracker.findActiveOtherThan(server.address, step);
+    Optional<ServerObservation> active = directory.findActiveOtherThan(server.address, step);
     if (active.isPresent()) {
       return facts.get().isReplicating() && !server.isErrant() && server.errantDetector.isClean()
           ? Optional.of(

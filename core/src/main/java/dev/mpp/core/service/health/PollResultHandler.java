@@ -19,7 +19,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.network.PairPeerTracker;
@@ -80,7 +80,7 @@ public final class PollResultHandler {
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
   private final PairPeerTracker pairPeer;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
   private final SingleSiteContinuity continuity;
@@ -109,7 +109,7 @@ public final class PollResultHandler {
   public PollResultHandler(
       ServiceContext context,
       PairPeerTracker pairPeer,
-      GtidTracker gtidTracker,
+      ConsistencyRiskTracker riskTracker,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
       SingleSiteContinuity continuity,
@@ -124,7 +124,7 @@ public final class PollResultHandler {
     this.localPool = context.localPool();
     this.directory = context.directory();
     this.pairPeer = pairPeer;
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
     this.continuity = continuity;
@@ -145,7 +145,7 @@ public final class PollResultHandler {
     boolean active = localPool.isActive(event.server());
     boolean mayBeWritable = active || server.isMakeWritableInFlight();
     Optional<ServerObservation> activeServer =
-        mayBeWritable ? Optional.empty() : gtidTracker.findActiveOtherThan(event.server(), step);
+        mayBeWritable ? Optional.empty() : directory.findActiveOtherThan(event.server(), step);
     ServerFacts polledFacts =
         lagEstimator.withMeasuredLag(event.facts(), activeServer, step.nowNanos());
     ServerFacts facts =
@@ -205,7 +205,7 @@ public final class PollResultHandler {
       // Its data is now the reference for all other servers.
       persistentStates.clearRisks(server.address);
     }
-    gtidTracker.persistAndJournalRisks(server.address, step);
+    riskTracker.persistAndJournalRisks(server.address, step);
     propagateMissingRows(server, step);
     if (active) {
       detectActiveReadOnly(server, event.facts(), step);
@@ -244,7 +244,7 @@ public final class PollResultHandler {
   private void propagateMissingRows(LocalServerState server, StepContext step) {
     // The last ACTIVE server's data is complete by definition.
     if (server.isIncompleteSource()
-        && !(gtidTracker.isLastWriterSite() && localPool.isLastWriter(server.address))) {
+        && !(ownership.isLastWriterSite() && localPool.isLastWriter(server.address))) {
       // Include replicas that changed their source just before this poll, but not those that left
       // when this server stepped down.
       long sinceNanos =
@@ -278,7 +278,7 @@ public final class PollResultHandler {
       for (LocalServerState server : localPool.localServers()) {
         if (!localPool.isActive(server.address)
             && persistentStates.inheritMissingRows(source, server, sinceNanos)) {
-          gtidTracker.persistAndJournalRisks(server.address, step);
+          riskTracker.persistAndJournalRisks(server.address, step);
           server.replaceFacts(
               persistentStates.mergeWithPoll(
                   server.address, server.requireFacts(), server.requireFacts().isReadOnly()));
@@ -439,7 +439,7 @@ public final class PollResultHandler {
       // A new failure must reach the status message.
       boolean sameFailure = server.pollFailure() == event.failure();
       recordPollFailure(server, event.failure(), event.error(), step);
-      gtidTracker.persistAndJournalRisks(server.address, step);
+      riskTracker.persistAndJournalRisks(server.address, step);
       if (sameFailure && isBusyWithinLagLimit(server, step.nowNanos())) {
         localPool.pollWithin(server.address, topology.service().retryIntervalNanos(), step);
         return;

@@ -11,7 +11,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.RestartGrace;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.eligibility.PromotionGate;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.network.PairPeerTracker;
@@ -98,7 +98,7 @@ public final class ProcessHandover {
   private final LocalPoolState localPool;
   private final PromotionProgress promotionProgress;
   private final PairPeerTracker pairPeer;
-  private final GtidTracker gtidTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
   private final InSyncSetController inSyncController;
   private final SingleSiteContinuity continuity;
   private final PromotionGate promotionGate;
@@ -140,7 +140,7 @@ public final class ProcessHandover {
       ServiceContext context,
       PromotionProgress promotionProgress,
       PairPeerTracker pairPeer,
-      GtidTracker gtidTracker,
+      AcknowledgedWriteEvidence writeEvidence,
       InSyncSetController inSyncController,
       SingleSiteContinuity continuity,
       PromotionGate promotionGate,
@@ -158,7 +158,7 @@ public final class ProcessHandover {
     this.localPool = context.localPool();
     this.promotionProgress = promotionProgress;
     this.pairPeer = pairPeer;
-    this.gtidTracker = gtidTracker;
+    this.writeEvidence = writeEvidence;
     this.inSyncController = inSyncController;
     this.continuity = continuity;
     this.promotionGate = promotionGate;
@@ -397,7 +397,7 @@ public final class ProcessHandover {
   public boolean canHandOver(long nowNanos) {
     return hasNoChangeInProgress(nowNanos)
         && !fencing.isRemoteHookRunning()
-        && !gtidTracker.isWriterFenceUnanswered()
+        && !writeEvidence.isWriterFenceUnanswered()
         && !promotionQueue.isWaitingForTransactions()
         && localPool.localServers().stream()
             .noneMatch(

@@ -10,8 +10,9 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.network.PairPeerTracker;
@@ -50,7 +51,8 @@ public final class ForcedTakeoverHandler {
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
   private final PairPeerTracker pairPeer;
-  private final GtidTracker gtidTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
+  private final DataAtRiskEstimator lossEstimator;
   private final PromotionCandidates candidates;
   private final EligibilityRule eligibilityRule;
   private final PoolDriver poolDriver;
@@ -64,7 +66,8 @@ public final class ForcedTakeoverHandler {
   public ForcedTakeoverHandler(
       ServiceContext context,
       PairPeerTracker pairPeer,
-      GtidTracker gtidTracker,
+      AcknowledgedWriteEvidence writeEvidence,
+      DataAtRiskEstimator lossEstimator,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
       PoolDriver poolDriver) {
@@ -76,7 +79,8 @@ public final class ForcedTakeoverHandler {
     this.directory = context.directory();
     this.lossAcceptance = context.lossAcceptance();
     this.pairPeer = pairPeer;
-    this.gtidTracker = gtidTracker;
+    this.writeEvidence = writeEvidence;
+    this.lossEstimator = lossEstimator;
     this.candidates = candidates;
     this.eligibilityRule = eligibilityRule;
     this.poolDriver = poolDriver;
@@ -184,12 +188,12 @@ public final class ForcedTakeoverHandler {
     String risk =
         candidate == null
             ? "unknown"
-            : gtidTracker.dataAtRisk(candidate, step.nowNanos()).describe();
+            : lossEstimator.dataAtRisk(candidate, step.nowNanos()).describe();
     String missingWrites =
         candidate == null
             ? ""
             : DataLossPolicy.describeMissingWrites(
-                gtidTracker.missingAcknowledgedWrites(candidate));
+                writeEvidence.missingAcknowledgedWrites(candidate));
     if (!missingWrites.isEmpty()
         && !lease.entry().lastActiveSite().equals(Optional.of(topology.localSite()))) {
       risk += "; compared with a server promoted here since then, it " + missingWrites;

@@ -15,8 +15,8 @@ import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.health.HoldDownController;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.promotion.PoolDriver;
@@ -47,7 +47,7 @@ public final class ServiceRequestHandler {
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final SiteIsolation isolation;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
   private final DataLossPolicy lossPolicy;
   private final StrictSemiSync strictMode;
   private final SingleSiteContinuity continuity;
@@ -59,7 +59,7 @@ public final class ServiceRequestHandler {
       ServiceContext context,
       LocalSwitchoverController localSwitchover,
       SiteIsolation isolation,
-      GtidTracker gtidTracker,
+      ConsistencyRiskTracker riskTracker,
       DataLossPolicy lossPolicy,
       StrictSemiSync strictMode,
       SingleSiteContinuity continuity,
@@ -73,7 +73,7 @@ public final class ServiceRequestHandler {
     this.journal = context.journal();
     this.localPool = context.localPool();
     this.isolation = isolation;
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
     this.lossPolicy = lossPolicy;
     this.strictMode = strictMode;
     this.continuity = continuity;
@@ -258,7 +258,7 @@ public final class ServiceRequestHandler {
           // Risks are cleared only for a named server, never for a whole pool.
           persistentStates.onOperatorRecover(server, command.reseeded(), step);
         }
-        gtidTracker.persistAndJournalRisks(server.address, step);
+        riskTracker.persistAndJournalRisks(server.address, step);
       }
     }
     return Stream.concat(poolResult.stream(), results.stream()).toList();

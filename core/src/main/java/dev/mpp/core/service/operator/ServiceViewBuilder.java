@@ -17,7 +17,7 @@ import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.LossReporter;
 import dev.mpp.core.service.eligibility.BlockerCollector;
 import dev.mpp.core.service.eligibility.EligibilityRule;
@@ -63,7 +63,7 @@ public final class ServiceViewBuilder {
   private final SiteIsolation isolation;
   private final SplitBrainTracker splitBrain;
   private final PairPeerTracker pairPeer;
-  private final GtidTracker gtidTracker;
+  private final DataAtRiskEstimator lossEstimator;
   private final LossReporter lossReporter;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
@@ -84,7 +84,7 @@ public final class ServiceViewBuilder {
       SiteIsolation isolation,
       SplitBrainTracker splitBrain,
       PairPeerTracker pairPeer,
-      GtidTracker gtidTracker,
+      DataAtRiskEstimator lossEstimator,
       LossReporter lossReporter,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
@@ -101,7 +101,7 @@ public final class ServiceViewBuilder {
     this.isolation = isolation;
     this.splitBrain = splitBrain;
     this.pairPeer = pairPeer;
-    this.gtidTracker = gtidTracker;
+    this.lossEstimator = lossEstimator;
     this.lossReporter = lossReporter;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
@@ -348,7 +348,7 @@ public final class ServiceViewBuilder {
           candidate == null
               ? ""
               : "; a takeover would put at risk: "
-                  + gtidTracker.dataAtRisk(candidate, nowNanos).describe();
+                  + lossEstimator.dataAtRisk(candidate, nowNanos).describe();
       blockers.add(
           PromotionBlocker.Kind.PEER_NOT_PROVEN_DOWN,
           claimBlocker.get() + risk,

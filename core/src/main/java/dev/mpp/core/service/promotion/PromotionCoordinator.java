@@ -16,8 +16,8 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.StrictSemiSync;
@@ -59,7 +59,7 @@ public final class PromotionCoordinator {
   private final PromotionState promotionState;
   private final PromotionFailures promotionFailures;
   private final InitialActiveElection initialElection;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
   private final DataLossPolicy lossPolicy;
   private final StrictSemiSync strictMode;
   private final InSyncSetController inSyncController;
@@ -78,7 +78,7 @@ public final class PromotionCoordinator {
       ServiceContext context,
       PromotionState promotionState,
       InitialActiveElection initialElection,
-      GtidTracker gtidTracker,
+      ConsistencyRiskTracker riskTracker,
       DataLossPolicy lossPolicy,
       StrictSemiSync strictMode,
       InSyncSetController inSyncController,
@@ -98,7 +98,7 @@ public final class PromotionCoordinator {
     this.promotionState = promotionState;
     this.promotionFailures = context.promotionFailures();
     this.initialElection = initialElection;
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
     this.lossPolicy = lossPolicy;
     this.strictMode = strictMode;
     this.inSyncController = inSyncController;
@@ -222,7 +222,7 @@ public final class PromotionCoordinator {
       if (other.isPotentialSuccessor()
           && other.isReachable()
           && other.requireFacts().executed().contains(required)
-          && gtidTracker.consistencyRisks(other).isEmpty()) {
+          && riskTracker.consistencyRisks(other).isEmpty()) {
         failedPromotion = null;
         String reason =
             server.address
@@ -268,7 +268,7 @@ public final class PromotionCoordinator {
                 other
                     .requireFacts()
                     .executed()
-                    .contains(GtidTracker.significantTransactions(server.requireFacts())))
+                    .contains(server.requireFacts().significantTransactions()))
         .findFirst();
   }
 

@@ -11,8 +11,9 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.replication.ReplicationReconciler;
@@ -22,6 +23,7 @@ import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.PromotionFailures;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
+import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -40,11 +42,13 @@ public final class PromotionQueue {
   private final LeaseClock lease;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
+  private final ServiceOwnership ownership;
   private final LossAcceptance lossAcceptance;
   private final PromotionState promotionState;
   private final PromotionFailures promotionFailures;
   private final InitialActiveElection initialElection;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
   private final ReplicationReconciler replication;
   private final PromotionCandidates candidates;
   private final PromotionFactory promotionFactory;
@@ -65,7 +69,8 @@ public final class PromotionQueue {
       ServiceContext context,
       PromotionState promotionState,
       InitialActiveElection initialElection,
-      GtidTracker gtidTracker,
+      ConsistencyRiskTracker riskTracker,
+      AcknowledgedWriteEvidence writeEvidence,
       ReplicationReconciler replication,
       PromotionCandidates candidates,
       PromotionFactory promotionFactory,
@@ -74,11 +79,13 @@ public final class PromotionQueue {
     this.lease = context.lease();
     this.journal = context.journal();
     this.localPool = context.localPool();
+    this.ownership = context.ownership();
     this.lossAcceptance = context.lossAcceptance();
     this.promotionState = promotionState;
     this.promotionFailures = context.promotionFailures();
     this.initialElection = initialElection;
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
+    this.writeEvidence = writeEvidence;
     this.replication = replication;
     this.candidates = candidates;
     this.promotionFactory = promotionFactory;
@@ -139,9 +146,9 @@ public final class PromotionQueue {
       }
       tailRecovery.reset();
       fetchingMissingWrites = false;
-      boolean hasAllWrites = gtidTracker.hasAllAcknowledgedWrites(server);
+      boolean hasAllWrites = writeEvidence.hasAllAcknowledgedWrites(server);
       boolean wasLastWriter =
-          hasAllWrites && gtidTracker.isLastWriterSite() && localPool.isLastWriter(server.address);
+          hasAllWrites && ownership.isLastWriterSite() && localPool.isLastWriter(server.address);
       Promotion.Coverage coverage =
           wasLastWriter
               ? Promotion.Coverage.LAST_WRITER
@@ -159,7 +166,7 @@ public final class PromotionQueue {
         started.start(
             lossAcceptance.isLossAccepted(step.nowNanos())
                 ? Optional.empty()
-                : gtidTracker.requiredPosition(server),
+                : writeEvidence.requiredPosition(server),
             step);
       }
     }
@@ -182,12 +189,8 @@ public final class PromotionQueue {
             && other.facts().isPresent()
             && server.facts().isPresent()) {
           GtidSet applied =
-              other
-                  .requireFacts()
-                  .executed()
-                  .union(GtidTracker.executedOrReceived(server.requireFacts()));
-          String unapplied =
-              GtidTracker.executedOrReceived(other.requireFacts()).formatMissingFrom(applied);
+              other.requireFacts().executed().union(server.requireFacts().executedOrReceived());
+          String unapplied = other.requireFacts().executedOrReceived().formatMissingFrom(applied);
           if (!unapplied.isEmpty()) {
             return ("is missing %s, which %s has received but not applied: repair that server"
                     + " (mpp status), or stop it to accept the loss")
@@ -200,10 +203,10 @@ public final class PromotionQueue {
       boolean awaitingEvidence =
           writer != null
               && writer.pollFailure() == null
-              && gtidTracker.isAwaitingEvidence(nowNanos);
-      Optional<ServerAddress> donor = server.facts().flatMap(gtidTracker::findDonor);
+              && writeEvidence.isAwaitingEvidence(nowNanos);
+      Optional<ServerAddress> donor = server.facts().flatMap(writeEvidence::findDonor);
       String missingReason =
-          DataLossPolicy.describeMissingWrites(gtidTracker.missingAcknowledgedWrites(server));
+          DataLossPolicy.describeMissingWrites(writeEvidence.missingAcknowledgedWrites(server));
       return missingReason.isEmpty()
               || !topology.managesReplication()
               || !(awaitingEvidence || donor.isPresent())
@@ -221,15 +224,15 @@ public final class PromotionQueue {
         || lease.entry().inSyncSites().isEmpty()) {
       return unreceived;
     }
-    WriteLoss loss = gtidTracker.missingAcknowledgedWrites(server);
+    WriteLoss loss = writeEvidence.missingAcknowledgedWrites(server);
     if (!(loss instanceof WriteLoss.None)) {
       return DataLossPolicy.describeMissingWrites(loss);
     }
-    if (gtidTracker.needsSemiSyncReplicaStopped(server)) {
+    if (writeEvidence.needsSemiSyncReplicaStopped(server)) {
       return "may lack acknowledged commits: the semi-sync replica has not stopped its I/O thread";
     }
-    return gtidTracker.isRelayLogIntact(server)
-        ? ConsistencyRisk.describe(gtidTracker.consistencyRisks(server))
+    return writeEvidence.isRelayLogIntact(server)
+        ? ConsistencyRisk.describe(riskTracker.consistencyRisks(server))
         : "may be missing acknowledged commits: another server was the semi-sync replica";
   }
 
@@ -254,7 +257,7 @@ public final class PromotionQueue {
 
   /**
    * Returns whether to keep waiting for missing commits, and polls all servers quickly meanwhile.
-   * The wait ends after {@link GtidTracker#EVIDENCE_WAIT_NANOS}.
+   * The wait ends after {@link AcknowledgedWriteEvidence#EVIDENCE_WAIT_NANOS}.
    *
    * @param missingReason empty if nothing is missing, which resets the wait
    */
@@ -262,7 +265,7 @@ public final class PromotionQueue {
     delayedSinceNanos =
         LeaseClock.trackTrueSince(!missingReason.isEmpty(), delayedSinceNanos, step.nowNanos());
     if (missingReason.isEmpty()
-        || step.nowNanos() - delayedSinceNanos >= GtidTracker.EVIDENCE_WAIT_NANOS) {
+        || step.nowNanos() - delayedSinceNanos >= AcknowledgedWriteEvidence.EVIDENCE_WAIT_NANOS) {
       delayedSinceNanos = LeaseClock.NEVER;
       return false;
     }
@@ -284,10 +287,10 @@ public final class PromotionQueue {
         || fetchingMissingWrites
         || server.hasPendingReplicationCommand()
         || !topology.managesReplication()
-        || !(gtidTracker.missingAcknowledgedWrites(server) instanceof WriteLoss.Known loss)) {
+        || !(writeEvidence.missingAcknowledgedWrites(server) instanceof WriteLoss.Known loss)) {
       return;
     }
-    ServerAddress donor = gtidTracker.findDonor(facts).orElse(null);
+    ServerAddress donor = writeEvidence.findDonor(facts).orElse(null);
     if (donor != null && !(facts.hasSource(donor) && facts.isReplicating())) {
       fetchingMissingWrites = true;
       if (server.isSemiSyncSourceEnabled()) {
@@ -303,8 +306,8 @@ public final class PromotionQueue {
     LocalServerState candidate =
         queue.isEmpty() ? null : localPool.localServerOrNull(queue.getFirst().server());
     return candidate != null
-        && (gtidTracker.needsSemiSyncReplicaStopped(candidate)
+        && (writeEvidence.needsSemiSyncReplicaStopped(candidate)
             || (topology.service().fastCrashDetection()
-                && gtidTracker.willNeedSemiSyncReplicaStopped(candidate)));
+                && writeEvidence.willNeedSemiSyncReplicaStopped(candidate)));
   }
 }

@@ -6,8 +6,9 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.WriteLoss;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.LossReporter;
+import dev.mpp.core.service.consistency.UnsentWriteDetector;
 import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.state.LossAcceptance;
@@ -27,19 +28,24 @@ public final class PromotionRiskRecorder {
   private final LeaseClock lease;
   private final ServiceJournal journal;
   private final LossAcceptance lossAcceptance;
-  private final GtidTracker gtidTracker;
+  private final UnsentWriteDetector unsentWrites;
+  private final DataAtRiskEstimator lossEstimator;
   private final LossReporter lossReporter;
 
   /** The server that took the last writes before the current promotion. */
   private Optional<ServerAddress> replacedWriter = Optional.empty();
 
   public PromotionRiskRecorder(
-      ServiceContext context, GtidTracker gtidTracker, LossReporter lossReporter) {
+      ServiceContext context,
+      UnsentWriteDetector unsentWrites,
+      DataAtRiskEstimator lossEstimator,
+      LossReporter lossReporter) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.journal = context.journal();
     this.lossAcceptance = context.lossAcceptance();
-    this.gtidTracker = gtidTracker;
+    this.unsentWrites = unsentWrites;
+    this.lossEstimator = lossEstimator;
     this.lossReporter = lossReporter;
   }
 
@@ -49,13 +55,13 @@ public final class PromotionRiskRecorder {
    */
   void assessPreparedPromotion(Promotion promotion, StepContext step) {
     GtidSet executed = promotion.executed().orElse(null);
-    gtidTracker.onPromotionPrepared(
+    unsentWrites.onPromotionPrepared(
         promotion.address(),
         executed == null ? promotion.server.requireFacts().executed() : executed);
     DataAtRisk risk =
         executed == null
-            ? gtidTracker.dataAtRisk(promotion.server, step.nowNanos())
-            : gtidTracker.dataAtRisk(
+            ? lossEstimator.dataAtRisk(promotion.server, step.nowNanos())
+            : lossEstimator.dataAtRisk(
                 promotion.address(), executed, Optional.empty(), step.nowNanos(), step.nowNanos());
     boolean boundApplies = !promotion.inSync && !lossAcceptance.isLossAccepted(step.nowNanos());
     // An unconfirmed promotion accepted writes only briefly, so its loss is within any bound, but
@@ -86,7 +92,7 @@ public final class PromotionRiskRecorder {
                 .flatMap(
                     bound ->
                         risk.findBoundViolation(
-                            bound, GtidTracker.staleAfterNanos(topology.config().timing())))
+                            bound, DataAtRiskEstimator.staleAfterNanos(topology.config().timing())))
             : Optional.empty());
     DataAtRisk exact = promotion.risk().orElse(risk);
     replacedWriter = risk.formerActive().map(ActivePosition::server).or(lease.entry()::writer);

@@ -6,7 +6,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.server.LocalServerState;
@@ -42,7 +42,7 @@ public final class TruncatedTailRecovery {
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
   private final ReplicationReconciler replication;
 
   private boolean running;
@@ -53,7 +53,9 @@ public final class TruncatedTailRecovery {
   private long fetchDeadlineNanos = LeaseClock.NEVER;
 
   public TruncatedTailRecovery(
-      ServiceContext context, GtidTracker gtidTracker, ReplicationReconciler replication) {
+      ServiceContext context,
+      ConsistencyRiskTracker riskTracker,
+      ReplicationReconciler replication) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.ownership = context.ownership();
@@ -61,7 +63,7 @@ public final class TruncatedTailRecovery {
     this.localPool = context.localPool();
     this.directory = context.directory();
     this.lossAcceptance = context.lossAcceptance();
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
     this.replication = replication;
   }
 
@@ -128,7 +130,7 @@ public final class TruncatedTailRecovery {
   private boolean canChangeSource(
       LocalServerState candidate, LocalServerState writer, long nowNanos) {
     if (!ownership.hasEverHadActive()
-        || !gtidTracker.isLastWriterSite()
+        || !ownership.isLastWriterSite()
         || lossAcceptance.isLossAccepted(nowNanos)
         || writer.pollFailure() != null
         || writer.facts().isEmpty()
@@ -138,9 +140,9 @@ public final class TruncatedTailRecovery {
     ServerFacts facts = candidate.requireFacts();
     return writer.requireFacts().isReadOnly()
         && !candidate.isSemiSyncSourceEnabled()
-        && gtidTracker.consistencyRisks(writer).isEmpty()
+        && riskTracker.consistencyRisks(writer).isEmpty()
         && facts.executed().contains(writer.requireFacts().executed())
-        && facts.executed().contains(GtidTracker.executedOrReceived(facts))
+        && facts.executed().contains(facts.executedOrReceived())
         && !facts.integrity().relayLog().isContinuationOf(lease.entry().relayLog());
   }
 
@@ -151,7 +153,7 @@ public final class TruncatedTailRecovery {
         .filter(server -> topology.managesReplication() || candidate.hasSource(server.address()))
         .filter(
             server ->
-                gtidTracker.consistencyRisks(server).isEmpty()
+                riskTracker.consistencyRisks(server).isEmpty()
                     && !server.requireFacts().integrity().isIncompleteSource())
         .filter(
             server ->
@@ -164,7 +166,7 @@ public final class TruncatedTailRecovery {
   private static GtidSet expectedPosition(ServerObservation replica) {
     ServerFacts facts = replica.requireFacts();
     return facts.replication().filter(ServerFacts.ReplicationStatus::applierRunning).isPresent()
-        ? GtidTracker.executedOrReceived(facts)
+        ? facts.executedOrReceived()
         : facts.executed();
   }
 

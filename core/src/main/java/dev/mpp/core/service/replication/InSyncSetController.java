@@ -17,7 +17,8 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.SemiSyncAssignment;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.replication.SemiSyncProblem.Kind;
 import dev.mpp.core.service.server.LocalServerState;
@@ -91,7 +92,8 @@ public final class InSyncSetController {
   private final ServerDirectory directory;
   private final PromotionProgress promotionProgress;
   private final InSyncSetState inSyncSet;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
+  private final AcknowledgedWriteEvidence writeEvidence;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
 
@@ -170,7 +172,8 @@ public final class InSyncSetController {
       ServiceContext context,
       PromotionProgress promotionProgress,
       InSyncSetState inSyncSet,
-      GtidTracker gtidTracker,
+      ConsistencyRiskTracker riskTracker,
+      AcknowledgedWriteEvidence writeEvidence,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode) {
     this.topology = context.topology();
@@ -182,7 +185,8 @@ public final class InSyncSetController {
     this.directory = context.directory();
     this.promotionProgress = promotionProgress;
     this.inSyncSet = inSyncSet;
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
+    this.writeEvidence = writeEvidence;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
     this.localSite = topology.localSite();
@@ -249,7 +253,7 @@ public final class InSyncSetController {
       }
     } else if (canAct
         && localPool.pool().writesAllowed()
-        && ((!ownership.isPaused() && gtidTracker.isWriterFenceUnanswered())
+        && ((!ownership.isPaused() && writeEvidence.isWriterFenceUnanswered())
             || replicaStopRequested)) {
       directory
           .findObservation(
@@ -771,11 +775,11 @@ public final class InSyncSetController {
     ServerFacts.SemiSyncStatus semiSync = facts.semiSync();
     ServerObservation replica = observedReplica.orElse(null);
     ServerFacts replicaFacts = replica == null ? null : replica.requireFacts();
-    if (replica != null && !gtidTracker.consistencyRisks(replica).isEmpty()) {
+    if (replica != null && !riskTracker.consistencyRisks(replica).isEmpty()) {
       return Kind.CONSISTENCY_RISK.withMessage(
           replica.address()
               + " "
-              + ConsistencyRisk.describe(gtidTracker.consistencyRisks(replica)));
+              + ConsistencyRisk.describe(riskTracker.consistencyRisks(replica)));
     }
     if (semiSync.clients() == 0) {
       // A replica reports itself connected while the source is still closing its previous session.
@@ -825,7 +829,7 @@ public final class InSyncSetController {
     Map<ConsistencyRisk, String> risks =
         assigned
             .filter(server -> server.facts().isPresent())
-            .map(gtidTracker::consistencyRisks)
+            .map(riskTracker::consistencyRisks)
             .orElse(Map.of());
     if (!risks.isEmpty()) {
       return Kind.CONSISTENCY_RISK.withMessage(
@@ -1018,7 +1022,7 @@ public final class InSyncSetController {
         && replicaFacts.isReplicating()
         && isNearlyCaughtUp(replica, active)
         && active.integrity().binlogProblem().isEmpty()
-        && gtidTracker.consistencyRisks(replica).isEmpty();
+        && riskTracker.consistencyRisks(replica).isEmpty();
   }
 
   /** Returns whether commits would not have to wait long for the replica. */

@@ -16,12 +16,12 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.SemiSyncAssignment;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.service.consistency.GtidTracker;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
+import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
@@ -63,8 +63,8 @@ public final class ReplicationReconciler {
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
+  private final ServerDirectory directory;
   private final PromotionProgress promotionProgress;
-  private final GtidTracker gtidTracker;
   private final SemiSyncReplicaSelector replicaSelector;
 
   /** Ensures that no assignment is executed twice. */
@@ -73,7 +73,6 @@ public final class ReplicationReconciler {
   public ReplicationReconciler(
       ServiceContext context,
       PromotionProgress promotionProgress,
-      GtidTracker gtidTracker,
       SemiSyncReplicaSelector replicaSelector) {
     this.topology = context.topology();
     this.lease = context.lease();
@@ -82,8 +81,8 @@ public final class ReplicationReconciler {
     this.ownership = context.ownership();
     this.journal = context.journal();
     this.localPool = context.localPool();
+    this.directory = context.directory();
     this.promotionProgress = promotionProgress;
-    this.gtidTracker = gtidTracker;
     this.replicaSelector = replicaSelector;
   }
 
@@ -119,7 +118,7 @@ public final class ReplicationReconciler {
       } else if (isIdle(server)) {
         active =
             active == null
-                ? gtidTracker.findActiveOtherThan(server.address, step).orElse(null)
+                ? directory.findActiveOtherThan(server.address, step).orElse(null)
                 : active;
         if (active != null) {
           reconcileReplica(server, active, assignment, step);
@@ -174,7 +173,7 @@ public final class ReplicationReconciler {
   private void executeAckAssignment(SemiSyncAssignment assignment, StepContext step) {
     LocalServerState server = localPool.localServerOrNull(assignment.server());
     ServerObservation active =
-        gtidTracker.findActiveOtherThan(assignment.server(), step).orElse(null);
+        directory.findActiveOtherThan(assignment.server(), step).orElse(null);
     if (server != null
         && active != null
         && isIdle(server)
@@ -426,7 +425,7 @@ public final class ReplicationReconciler {
   private boolean isInSyncStandby() {
     return topology.service().semiSync()
         && lease.entry().inSyncSites().contains(topology.config().localSite())
-        && (localPool.pool().active().isEmpty() || gtidTracker.isDeposed());
+        && (localPool.pool().active().isEmpty() || directory.isLocalSiteDeposed());
   }
 
   /**
@@ -529,7 +528,7 @@ public final class ReplicationReconciler {
   }
 
   private Optional<GtidSet> activePosition(LocalServerState server, StepContext step) {
-    return gtidTracker
+    return directory
         .findActiveOtherThan(server.address, step)
         .map(active -> active.requireFacts().executed());
   }

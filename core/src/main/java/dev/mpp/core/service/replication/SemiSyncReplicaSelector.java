@@ -15,7 +15,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.SemiSyncAssignment;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
@@ -122,7 +122,7 @@ public final class SemiSyncReplicaSelector {
   private final SiteMaintenanceRegistry siteMaintenance;
   private final ServiceOwnership ownership;
   private final ServerDirectory directory;
-  private final GtidTracker gtidTracker;
+  private final ConsistencyRiskTracker riskTracker;
 
   /**
    * Keyed by server address, and by site for the site's last server that failed without
@@ -141,14 +141,14 @@ public final class SemiSyncReplicaSelector {
   private long longestBudgetNanos = CHANGE_SOURCE_BUDGET_NANOS;
   private long betterReplicaSinceNanos = LeaseClock.NEVER;
 
-  public SemiSyncReplicaSelector(ServiceContext context, GtidTracker gtidTracker) {
+  public SemiSyncReplicaSelector(ServiceContext context, ConsistencyRiskTracker riskTracker) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.commandIds = context.commandIds();
     this.siteMaintenance = context.siteMaintenance();
     this.ownership = context.ownership();
     this.directory = context.directory();
-    this.gtidTracker = gtidTracker;
+    this.riskTracker = riskTracker;
   }
 
   /** Returns the assignment to publish in this site's view. */
@@ -356,7 +356,7 @@ public final class SemiSyncReplicaSelector {
         .filter(
             replica ->
                 replica.requireFacts().isReadOnly()
-                    && gtidTracker.consistencyRisks(replica).isEmpty())
+                    && riskTracker.consistencyRisks(replica).isEmpty())
         .filter(
             replica ->
                 !ownership.isPaused()
@@ -490,7 +490,7 @@ public final class SemiSyncReplicaSelector {
   private static boolean isNearlyCaughtUp(ServerObservation replica, ServerFacts active) {
     return active
             .executed()
-            .transactionsMissingFrom(GtidTracker.executedOrReceived(replica.requireFacts()))
+            .transactionsMissingFrom(replica.requireFacts().executedOrReceived())
             .count()
         <= MAX_LAG_TRANSACTIONS;
   }

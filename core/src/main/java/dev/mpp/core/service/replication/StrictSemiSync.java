@@ -11,7 +11,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.service.consistency.GtidTracker;
+import dev.mpp.core.service.consistency.OlderCopyDetector;
 import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
@@ -49,7 +49,7 @@ public final class StrictSemiSync {
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
-  private final GtidTracker gtidTracker;
+  private final OlderCopyDetector olderCopies;
 
   /** The ACTIVE server that is read-only or just being made writable; null if there is none. */
   private @Nullable LocalServerState suspended;
@@ -73,7 +73,7 @@ public final class StrictSemiSync {
   /** Whether the semi-sync connection may have been replaced since that replica last advanced. */
   private boolean connectionChanged;
 
-  public StrictSemiSync(ServiceContext context, GtidTracker gtidTracker) {
+  public StrictSemiSync(ServiceContext context, OlderCopyDetector olderCopies) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.commandIds = context.commandIds();
@@ -81,7 +81,7 @@ public final class StrictSemiSync {
     this.journal = context.journal();
     this.localPool = context.localPool();
     this.directory = context.directory();
-    this.gtidTracker = gtidTracker;
+    this.olderCopies = olderCopies;
   }
 
   /** Whether strict mode is configured and no operator has overridden it. */
@@ -255,7 +255,7 @@ public final class StrictSemiSync {
         && server.pollFailure() == null
         && server.hasWorkingDeadMan()
         && !server.fence.isHookRunning()
-        && gtidTracker.lostTransactionCount(server.address) == 0;
+        && olderCopies.lostTransactionCount(server.address) == 0;
   }
 
   /** Requests the dead-man lock and a command that makes the suspended server writable again. */

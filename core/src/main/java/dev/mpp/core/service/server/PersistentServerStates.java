@@ -306,6 +306,29 @@ public final class PersistentServerStates {
   // Last ACTIVE position
 
   /**
+   * Returns the position that a local server had while ACTIVE as stored on disk, without monotonic
+   * times, or null.
+   */
+  public @Nullable ActivePosition storedActivePosition(ServerObservation observation) {
+    PersistentServerState stored = get(observation.address());
+    long never = LeaseClock.NEVER;
+    return stored
+        .lastActivePosition()
+        .map(
+            formerPosition ->
+                new ActivePosition(
+                    observation.site(),
+                    observation.address(),
+                    formerPosition,
+                    never,
+                    never,
+                    stored.positionWallMillis(),
+                    false,
+                    never))
+        .orElse(null);
+  }
+
+  /**
    * Persists the local ACTIVE server's position, normally at most once a minute.
    *
    * @param durable whether the position is certainly on the server's disk

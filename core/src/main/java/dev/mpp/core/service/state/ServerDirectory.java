@@ -2,7 +2,10 @@ package dev.mpp.core.service.state;
 
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.service.server.ServerObservation;
@@ -20,6 +23,8 @@ import java.util.function.Predicate;
  */
 public final class ServerDirectory {
   private final ServiceTopology topology;
+  private final LeaseClock lease;
+  private final ServiceOwnership ownership;
   private final LocalPoolState localPool;
 
   private final Map<SiteId, CachedObservations> observationCache = new HashMap<>();
@@ -27,8 +32,14 @@ public final class ServerDirectory {
   /** A site's observations, valid while {@code cacheKey} is the identical object. */
   private record CachedObservations(Object cacheKey, List<ServerObservation> observations) {}
 
-  public ServerDirectory(ServiceTopology topology, LocalPoolState localPool) {
+  public ServerDirectory(
+      ServiceTopology topology,
+      LeaseClock lease,
+      ServiceOwnership ownership,
+      LocalPoolState localPool) {
     this.topology = topology;
+    this.lease = lease;
+    this.ownership = ownership;
     this.localPool = localPool;
   }
 
@@ -87,6 +98,44 @@ public final class ServerDirectory {
       observationCache.put(site, cached);
     }
     return cached.observations();
+  }
+
+  /**
+   * Returns the ACTIVE server other than the given one, from local polls or a recent view of the
+   * holder. A local server whose site has lost the lease to another site does not count, because no
+   * replica may acknowledge to it.
+   */
+  public Optional<ServerObservation> findActiveOtherThan(ServerAddress address, StepContext step) {
+    SiteId localSite = topology.localSite();
+    for (ServerObservation observation : observationsAt(localSite, step)) {
+      if (observation.state() == ServerState.ACTIVE
+          && !observation.address().equals(address)
+          && !isLocalSiteDeposed()) {
+        return Optional.of(observation).filter(local -> local.facts().isPresent());
+      }
+    }
+    LeaseEntry entry = lease.entry();
+    SiteId holder = entry.serving() ? entry.holder().orElse(localSite) : localSite;
+    for (ServerObservation observation :
+        holder.equals(localSite) ? List.<ServerObservation>of() : observationsAt(holder, step)) {
+      if (observation.state() == ServerState.ACTIVE
+          && observation.consecutiveFailures() <= 1
+          && observation.facts().isPresent()) {
+        return Optional.of(observation);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns whether another site has taken over, so that a local server can be ACTIVE only because
+   * its fence has not completed.
+   */
+  public boolean isLocalSiteDeposed() {
+    return ownership.isHeldByOtherSite()
+        || (localPool.hasPendingFenceOrUnfence()
+            && ownership.hasEverHadActive()
+            && !ownership.isLastWriterSite());
   }
 
   public void invalidateLocalObservations() {

@@ -55,7 +55,7 @@ public record ServiceContext(
         ownership,
         journal,
         localPool,
-        new ServerDirectory(topology, localPool),
+        new ServerDirectory(topology, lease, ownership, localPool),
         new LossAcceptance(topology, ownership, journal),
         new PromotionFailures(topology, lease));
   }

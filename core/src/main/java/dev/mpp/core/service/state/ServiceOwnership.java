@@ -59,6 +59,11 @@ public final class ServiceOwnership {
     return lease.entry().lastActiveSite().isPresent();
   }
 
+  /** Returns whether any server of this site accepted the last writes. */
+  public boolean isLastWriterSite() {
+    return lease.entry().wasLastWriter(topology.localSite());
+  }
+
   public boolean isPaused() {
     return lease.entry().paused().isPresent();
   }

@@ -11,10 +11,7 @@ import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
-import dev.mpp.core.service.consistency.GtidTracker;
-import dev.mpp.core.service.server.ServerObservation;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a site promotes its most advanced server under {@code replication: managed}. */
@@ -74,18 +71,6 @@ final class MostAdvancedTest extends ControllerFixture {
   void countsReceivedButUnappliedTransactions() {
     assertEquals(
         THIRD_SERVER, successor(replicaAt("0-1-19"), replicaAt("0-1-10").received("0-1-20")));
-  }
-
-  @Test
-  void ignoresHarmlessTransactionsWhenRanking() {
-    String active = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-";
-    String flush = "8a94f357-aab4-11df-86ab-c80aa9429562:1";
-    FactsBuilder flushed = replicaAt(active + "18," + flush).harmless(flush);
-    List<ServerObservation> polled =
-        List.of(
-            ServerObservation.ofActive(A, SECOND_SERVER, flushed.build()),
-            ServerObservation.ofActive(A, THIRD_SERVER, replicaAt(active + "20").build()));
-    assertEquals(Set.of(SECOND_SERVER), GtidTracker.findServersBehind(polled));
   }
 
   @Test

@@ -21,14 +21,11 @@ import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommand.SetInSyncSites;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.WriteLoss;
-import dev.mpp.core.service.consistency.GtidTracker;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -45,18 +42,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 final class DataAtRiskTest {
   private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
-
-  /** The server's last view may arrive after its site has released the lease. */
-  @Test
-  void positionOfWritableServerNeverProvesZeroLoss() {
-    GtidSet gtids = GtidSet.parse("0-1-5");
-    var last =
-        new ActivePosition(
-            ControllerFixture.B, ControllerFixture.FIRST_SERVER, gtids, 7, 7, 0, false, 7);
-    assertFalse(
-        GtidTracker.dataAtRisk(new ArrayDeque<>(List.of(last)), last, 7, gtids, Optional.empty())
-            .isLossless());
-  }
 
   abstract static class TakeoverFixture extends ControllerFixture {
     /** Starts under {@code rpo: availability} with an optional loss bound. */

@@ -387,7 +387,7 @@ public final class ObservedService implements RunningService {
         && localServers.get(event.server()) instanceof LocalServerState local) {
       local.recordFailedPoll(event.failure(), context.nowNanos(), event.wallMillis());
       journalPollFailureChange(local, Optional.of(event.failure()), event.error(), context);
-      boolean everPolled = local.facts().isPresent();
+      boolean everPolled = local.polls.facts().isPresent();
       PollResult failure =
           everPolled
               ? new PollResult.ConnectFailure(event.error())
@@ -515,9 +515,9 @@ public final class ObservedService implements RunningService {
       Optional<PollFailure> failure,
       String error,
       ObserverContext context) {
-    Optional<PollFailure> before = Optional.ofNullable(local.pollFailure());
+    Optional<PollFailure> before = Optional.ofNullable(local.polls.pollFailure());
     if (!before.equals(failure)) {
-      local.recordPollFailure(failure.orElse(null));
+      local.polls.recordPollFailure(failure.orElse(null));
       String from = before.map(PollFailure::code).orElse("");
       String to = failure.map(PollFailure::code).orElse("answered");
       context.journal(JournalKind.POLL, local.address.toString(), from, to, error);
@@ -526,7 +526,7 @@ public final class ObservedService implements RunningService {
 
   private void applyPollResult(LocalServerState local, PollResult result, ObserverContext context) {
     PoolState.Server server = pool.findServer(local.address).orElseThrow();
-    local.recordDiagnosis(result.cause());
+    local.health.recordDiagnosis(result.cause());
     int consecutiveFailures = Math.max(server.consecutiveFailures(), 0) + 1;
     boolean failed = consecutiveFailures >= service.pool().failureLimit();
     String reason = "it is responding";
@@ -937,7 +937,7 @@ public final class ObservedService implements RunningService {
     Optional<ServerFacts> candidateFacts =
         pool.byPriority().stream()
             .filter(PoolState.Server::isCandidate)
-            .flatMap(server -> localServer(server.address()).facts().stream())
+            .flatMap(server -> localServer(server.address()).polls.facts().stream())
             .findFirst();
     // A site that manages the service must not wait for a site that only observes it.
     boolean eligible =

@@ -551,7 +551,7 @@ public final class ServiceController implements RunningService {
     return server.state() == ServerState.ACTIVE
         ? context.lease().canActAsHolder(nowNanos)
         : server.state() == ServerState.STANDBY
-            && !localState.isErrant()
+            && !localState.divergence.isErrant()
             && localState.errantDetector.isClean();
   }
 
@@ -611,7 +611,7 @@ public final class ServiceController implements RunningService {
 
   private boolean areAllServersHealthy() {
     for (LocalServerState server : context.localPool().localServers()) {
-      if (server.healthySinceNanos() == LeaseClock.NEVER) {
+      if (server.health.healthySinceNanos() == LeaseClock.NEVER) {
         return false;
       }
     }

@@ -155,7 +155,7 @@ public final class AcknowledgedWriteEvidence {
    * afterwards, from the writer or its semi-sync replica, is complete (R20).
    */
   public WriteLoss missingAcknowledgedWrites(LocalServerState server) {
-    Optional<ServerFacts> facts = server.facts();
+    Optional<ServerFacts> facts = server.polls.facts();
     if (!topology.service().rpoZero()
         || !ownership.isLastWriterSite()
         || localPool.isLastWriter(server.address)) {
@@ -210,7 +210,7 @@ public final class AcknowledgedWriteEvidence {
    * may have discarded that relay log.
    */
   public boolean isRelayLogIntact(LocalServerState server) {
-    ServerFacts serverFacts = server.facts().orElse(null);
+    ServerFacts serverFacts = server.polls.facts().orElse(null);
     if (serverFacts == null || ownership.isLastWriterSite()) {
       return serverFacts != null;
     }
@@ -228,6 +228,7 @@ public final class AcknowledgedWriteEvidence {
   public Optional<GtidSet> requiredPosition(LocalServerState server) {
     GtidSet available =
         server
+            .polls
             .facts()
             .filter(serverFacts -> !localPool.isLastWriter(server.address))
             .map(ServerFacts::executedOrReceived)
@@ -247,7 +248,7 @@ public final class AcknowledgedWriteEvidence {
    */
   public boolean needsSemiSyncReplicaStopped(LocalServerState candidate) {
     return !localPool.isLastWriter(candidate.address)
-        && !isIntactSemiSyncReplica(candidate.facts())
+        && !isIntactSemiSyncReplica(candidate.polls.facts())
         && !completeServers.stream().allMatch(this::isFinalPosition)
         && requiredPosition(candidate).isEmpty();
   }
@@ -260,9 +261,9 @@ public final class AcknowledgedWriteEvidence {
   public boolean willNeedSemiSyncReplicaStopped(LocalServerState candidate) {
     LocalServerState writer = lease.entry().writer().map(localPool::localServerOrNull).orElse(null);
     return writer != null
-        && writer.fencedAtNanos() != LeaseClock.NEVER
-        && writer.isFencedOnlyByRefusal()
-        && writer.pollFailure() == PollFailure.REFUSED
+        && writer.writability.fencedAtNanos() != LeaseClock.NEVER
+        && writer.writability.isFencedOnlyByRefusal()
+        && writer.polls.pollFailure() == PollFailure.REFUSED
         && inSyncRelayLog().isKnown()
         && missingAcknowledgedWrites(candidate) instanceof WriteLoss.Unknown;
   }
@@ -275,7 +276,7 @@ public final class AcknowledgedWriteEvidence {
   private boolean isFinalPosition(ServerObservation server) {
     LocalServerState writer = lease.entry().writer().map(localPool::localServerOrNull).orElse(null);
     return writer == null
-        || !writer.isFencedOnlyByRefusal()
+        || !writer.writability.isFencedOnlyByRefusal()
         || server.address().equals(writer.address)
         || !server.isIoThreadStarted();
   }
@@ -318,7 +319,7 @@ public final class AcknowledgedWriteEvidence {
             && topology.service().rpoZero()
             && localPool.localServers().size() > 1
             && ownership.isLastWriterSite()
-            && server.fencedAtNanos() == LeaseClock.NEVER
+            && server.writability.fencedAtNanos() == LeaseClock.NEVER
             && server.fence.isPending()
             && !server.fence.lastFailure().isEmpty()
         ? server.fence.startedAtNanos()
@@ -341,7 +342,7 @@ public final class AcknowledgedWriteEvidence {
    */
   private long fencedAtNanos(@Nullable ServerAddress address) {
     LocalServerState server = localPool.localServerOrNull(address);
-    return server == null ? LeaseClock.NEVER : server.fencedAtNanos();
+    return server == null ? LeaseClock.NEVER : server.writability.fencedAtNanos();
   }
 
   /**

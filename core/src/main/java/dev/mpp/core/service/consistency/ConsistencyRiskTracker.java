@@ -70,7 +70,7 @@ public final class ConsistencyRiskTracker {
    */
   public Map<ConsistencyRisk, String> consistencyRisks(LocalServerState server) {
     Map<ConsistencyRisk, String> risks = new TreeMap<>();
-    server.facts().ifPresent(serverFacts -> risks.putAll(serverFacts.integrity().risks()));
+    server.polls.facts().ifPresent(serverFacts -> risks.putAll(serverFacts.integrity().risks()));
     risks.remove(ConsistencyRisk.OLDER_COPY); // Recomputed below from the current position.
     if (ownership.isLastWriterSite() && localPool.isLastWriter(server.address)) {
       risks.keySet().removeIf(risk -> !risk.affectsOwnWrites());

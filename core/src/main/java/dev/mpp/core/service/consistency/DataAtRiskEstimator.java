@@ -58,12 +58,12 @@ public final class DataAtRiskEstimator {
    */
   public DataAtRisk dataAtRisk(LocalServerState server, long nowNanos) {
     Optional<GtidSet> received =
-        server.requireFacts().replication().map(ServerFacts.ReplicationStatus::received);
+        server.polls.requireFacts().replication().map(ServerFacts.ReplicationStatus::received);
     return dataAtRisk(
         server.address,
-        server.requireFacts().executed(),
+        server.polls.requireFacts().executed(),
         received,
-        server.factsAtNanos(),
+        server.polls.factsAtNanos(),
         nowNanos);
   }
 

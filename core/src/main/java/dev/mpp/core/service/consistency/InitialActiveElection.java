@@ -134,7 +134,7 @@ public final class InitialActiveElection {
     LocalServerState server = localPool.localServerOrNull(observation.address());
     boolean polledAfterFence =
         observation.isReachable()
-            && (server == null || server.wasPolledSince(server.fencedAtNanos()));
+            && (server == null || server.polls.wasPolledSince(server.writability.fencedAtNanos()));
     return polledAfterFence
         ? observation
         : new ServerObservation(

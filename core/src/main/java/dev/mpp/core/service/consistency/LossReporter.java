@@ -121,8 +121,8 @@ public final class LossReporter {
     }
     LocalServerState active = localPool.activeServer();
     if (active == null
-        || active.pollFailure() != null
-        || !active.wasPolledSince(active.promotedAtNanos())
+        || active.polls.pollFailure() != null
+        || !active.polls.wasPolledSince(active.writability.promotedAtNanos())
         || !lease.canActAsHolder(step.nowNanos())
         || !lease.entry().serving()) {
       return;
@@ -145,7 +145,7 @@ public final class LossReporter {
    * loss report. Waits while the check of its semi-sync counters is incomplete.
    */
   private void evaluate(ServerObservation server, LocalServerState active, StepContext step) {
-    GtidSet activeExecuted = active.requireFacts().executed();
+    GtidSet activeExecuted = active.polls.requireFacts().executed();
     CommitAudit audit = findAudit(server, step);
     if (audit != null && !audit.complete()) {
       return;
@@ -164,7 +164,7 @@ public final class LossReporter {
             .compare(
                 server.requireFacts(),
                 ServerObservation.ofActive(
-                    topology.localSite(), active.address, active.requireFacts()),
+                    topology.localSite(), active.address, active.polls.requireFacts()),
                 step.nowNanos());
     if (comparison instanceof WriteLoss.Known errant) {
       atRiskSummary = "";

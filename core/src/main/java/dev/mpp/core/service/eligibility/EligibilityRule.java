@@ -17,6 +17,7 @@ import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.FirstActiveSelector;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.network.PairPeerTracker;
+import dev.mpp.core.service.server.DeadManEvidence;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -122,14 +123,14 @@ public final class EligibilityRule {
     if (writer != null) {
       String outcome =
           ownership.hasEverHadActive() ? "remains ACTIVE" : "becomes the first ACTIVE server";
-      long progress = writer.requireFacts().executed().progress();
+      long progress = writer.polls.requireFacts().executed().progress();
       return new Eligibility(true, () -> writer.address + " is writable and " + outcome, progress);
     }
     LocalServerState candidate = Objects.requireNonNull(candidates.bestCandidate());
     return new Eligibility(
         true,
         () -> "ready to take over with " + candidate.address,
-        candidate.requireFacts().progress());
+        candidate.polls.requireFacts().progress());
   }
 
   /** Collects everything except the pool's health that blocks the site, most important first. */
@@ -236,7 +237,7 @@ public final class EligibilityRule {
   private void checkCandidateServer(
       LocalServerState candidate, long nowNanos, BlockerCollector blockers) {
     ServerAddress address = candidate.address;
-    ServerFacts facts = candidate.requireFacts();
+    ServerFacts facts = candidate.polls.requireFacts();
     if (!facts.isReadOnly()) {
       blockers.addLazy(
           PromotionBlocker.Kind.NOT_FENCED,
@@ -259,7 +260,7 @@ public final class EligibilityRule {
     if (!facts.deadManWorking()) {
       blockers.addLazy(
           PromotionBlocker.Kind.NO_DEAD_MAN,
-          () -> address + " has " + LocalServerState.NO_DEAD_MAN,
+          () -> address + " has " + DeadManEvidence.NO_DEAD_MAN,
           "run: mpp mysql prepare " + address + ", and set event_scheduler=ON there");
     }
     if (!candidate.unwritableReason().isEmpty() && !isLastResort(nowNanos)) {
@@ -333,7 +334,7 @@ public final class EligibilityRule {
               && inSync
               && entry.inSyncSites().size() == 1
               && !promotionFailures.hasFailedRecently(nowNanos)
-              && candidate.facts().flatMap(writeEvidence::findDonor).isPresent();
+              && candidate.polls.facts().flatMap(writeEvidence::findDonor).isPresent();
       if (!(loss instanceof WriteLoss.None) && !awaitingEvidence && !canFetchMissing) {
         blockers.addLazy(
             PromotionBlocker.Kind.NOT_IN_SYNC,
@@ -343,7 +344,7 @@ public final class EligibilityRule {
                 + forcedTakeoverHint());
       }
     }
-    boolean replicating = candidate != null && candidate.requireFacts().isReplicating();
+    boolean replicating = candidate != null && candidate.polls.requireFacts().isReplicating();
     if (!inSync
         && replicating
         && entry.inSyncSites().size() > 1
@@ -359,7 +360,7 @@ public final class EligibilityRule {
       boolean semiSyncDisabled =
           candidate != null
               && !topology.service().hasMoreThanTwoServers()
-              && !candidate.requireFacts().semiSync().acknowledging();
+              && !candidate.polls.requireFacts().semiSync().acknowledging();
       String address = candidate == null ? "" : candidate.address.toString();
       String reason =
           semiSyncDisabled

@@ -91,7 +91,7 @@ public final class PromotionCandidates {
 
   /** Returns whether the PRIMARY could replace a healthy ACTIVE server without harm. */
   public boolean isReadyForFailback(LocalServerState primary) {
-    return primary.isCaughtUp()
+    return primary.health.isCaughtUp()
         && !failbackBlocked.contains(primary.address)
         && localPool.blockingLargeWrite().isEmpty()
         && primary.unwritableReason().isEmpty()
@@ -163,7 +163,7 @@ public final class PromotionCandidates {
               topology.service().rpoZero()
                   && !awaitingEvidence
                   && !hasProvenAcknowledgedWrites(server),
-              server.facts().isPresent()
+              server.polls.facts().isPresent()
                   && lossPolicy.findRpoViolation(server, nowNanos).isPresent(),
               !riskTracker.consistencyRisks(server).isEmpty(),
               behind.contains(server.address),
@@ -183,6 +183,7 @@ public final class PromotionCandidates {
         ? writeEvidence.missingAcknowledgedWrites(server) instanceof WriteLoss.None
         : !inSyncRelayLog.isKnown()
             || server
+                .polls
                 .facts()
                 .filter(facts -> facts.integrity().relayLog().isContinuationOf(inSyncRelayLog))
                 .isPresent();
@@ -202,7 +203,7 @@ public final class PromotionCandidates {
     long sendingEndedAtNanos =
         sendingServer == null
             ? activeUnhealthySinceNanos
-            : Math.max(activeUnhealthySinceNanos, sendingServer.fencedAtNanos());
+            : Math.max(activeUnhealthySinceNanos, sendingServer.writability.fencedAtNanos());
     long earliestPollNanos =
         Math.max(sendingEndedAtNanos, nowNanos - 3 * topology.service().pollIntervalNanos());
     return PositionComparison.findServersBehind(
@@ -236,8 +237,8 @@ public final class PromotionCandidates {
               && poolServer.respondedToLastPoll();
       boolean idle =
           !server.fence.isPending()
-              && server.facts().isPresent()
-              && !server.hasPendingReplicationCommand();
+              && server.polls.facts().isPresent()
+              && !server.replicationChanges.hasPendingCommand();
       if (idle && (pinned || (!onlyPinned && poolServer.isCandidate()))) {
         if (pinned || !pool.behind().contains(poolServer.address())) {
           return server;
@@ -260,10 +261,10 @@ public final class PromotionCandidates {
   public boolean hasCaughtUpWithActive(LocalServerState server) {
     LocalServerState active = localPool.activeServer();
     return active != null
-        && server.facts().isPresent()
+        && server.polls.facts().isPresent()
         && active
             .previousActivePosition()
-            .filter(server.requireFacts().executed()::contains)
+            .filter(server.polls.requireFacts().executed()::contains)
             .isPresent();
   }
 

@@ -58,8 +58,8 @@ public final class PromotionGate {
    * that was merely processed later may have waited in the queue.
    */
   private boolean hasNewPoll(LocalServerState server) {
-    return server.factsAtNanos() > pollsRequiredAfterNanos
-        && server.wasPolledSince(pollsRequiredAfterNanos);
+    return server.polls.factsAtNanos() > pollsRequiredAfterNanos
+        && server.polls.wasPolledSince(pollsRequiredAfterNanos);
   }
 
   /**

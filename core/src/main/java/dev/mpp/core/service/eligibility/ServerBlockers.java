@@ -125,7 +125,7 @@ public final class ServerBlockers {
           "the role is pinned to a server other than " + poolServer.address(),
           sitePrefix + "run mpp server unset for the pinned server");
     }
-    if (localState.hasPendingReplicationCommand()) {
+    if (localState.replicationChanges.hasPendingCommand()) {
       return blocker(
           poolServer.address(),
           "replication is starting on " + poolServer.address(),

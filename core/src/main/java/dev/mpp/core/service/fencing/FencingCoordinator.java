@@ -26,6 +26,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.service.server.WritabilityState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
@@ -173,8 +174,8 @@ public final class FencingCoordinator {
     LocalServerState server = localPool.localServer(poolServer);
     return poolServer.pending() != PoolState.Pending.NONE
         || poolServer.state() == ServerState.ACTIVE
-        || server.isMakeWritableInFlight()
-        || server.isWritableDespiteFence()
+        || server.writability.isMakeWritableInFlight()
+        || server.deadMan.isWritableDespiteFence()
         || (poolServer.state() == ServerState.STANDBY && server.fence.isPending())
         || (poolServer.state() == ServerState.UNKNOWN && server.fence.isUnresolved(nowNanos));
   }
@@ -190,7 +191,7 @@ public final class FencingCoordinator {
     boolean refused = done.outcome() == FenceOutcome.DOWN;
     if (server != null
         && refused
-        && !server.isFirewalled()
+        && !server.writability.isFirewalled()
         && server.fence.isPending()
         && hasConnectedReplica(server, step)) {
       if (step.nowNanos() - server.fence.startedAtNanos() < PendingFence.SHUTDOWN_GRACE_NANOS) {
@@ -199,17 +200,17 @@ public final class FencingCoordinator {
         localPool.pollAll(0, step);
         return;
       }
-      server.markFirewalled();
+      server.writability.markFirewalled();
     }
     SiteEvent.FenceDone result =
-        server != null && server.isFirewalled() && refused
+        server != null && server.writability.isFirewalled() && refused
             ? new SiteEvent.FenceDone(
                 topology.name(),
                 server.address,
                 done.commandId(),
                 FenceOutcome.FAILED,
                 0,
-                LocalServerState.FIREWALL_MESSAGE)
+                WritabilityState.FIREWALL_MESSAGE)
             : done;
     Promotion promotion = promotionState.currentPromotion();
     if (promotion != null && promotion.acceptRemoteFenceResult(result)) {
@@ -220,8 +221,8 @@ public final class FencingCoordinator {
     }
     server.auditor.onFenceResult(result);
     runHooksIfDue(result, server, step);
-    if (result.safe() && !server.isMakeWritableInFlight()) {
-      server.markFenced(refused, step.nowNanos());
+    if (result.safe() && !server.writability.isMakeWritableInFlight()) {
+      server.writability.markFenced(refused, step.nowNanos());
       completeFence(
           server,
           "%s in %.1f ms: %s"
@@ -273,8 +274,8 @@ public final class FencingCoordinator {
         && server.fence.acceptHookResult(result, step.nowNanos())
         && result.verified()
         && server.fence.isHookForCurrentFence()
-        && !server.isMakeWritableInFlight()) {
-      server.markFenced(false, step.nowNanos());
+        && !server.writability.isMakeWritableInFlight()) {
+      server.writability.markFenced(false, step.nowNanos());
       completeFence(server, "FENCED by a hook: " + result.detail(), step);
     }
   }
@@ -309,12 +310,12 @@ public final class FencingCoordinator {
         continue;
       }
       if (isDeclaredDownByOperator(server)) {
-        server.markConfirmedDown();
+        server.deadMan.markConfirmedDown();
       }
       if (server.fence.hasDeadManTimeoutPassed(step.nowNanos())
-          && (server.canRelyOnDeadMan() || isDeclaredDownByOperator(server))
-          && !server.isWritableDespiteFence()
-          && !server.isMakeWritableInFlight()
+          && (server.deadMan.isReliable() || isDeclaredDownByOperator(server))
+          && !server.deadMan.isWritableDespiteFence()
+          && !server.writability.isMakeWritableInFlight()
           && localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
         String reason =
             server.fence.reason() + " — not verified (" + server.fence.lastFailure() + "): ";
@@ -338,11 +339,11 @@ public final class FencingCoordinator {
    */
   public boolean canHandOverFence(LocalServerState server, long nowNanos) {
     return server.fence.hasDeadManTimeoutPassed(nowNanos)
-        && (server.pollFailure() != null || server.facts().isEmpty())
+        && (server.polls.pollFailure() != null || server.polls.facts().isEmpty())
         && server.fence.wasPossiblyWritable()
-        && server.canRelyOnDeadMan()
-        && !server.isWritableDespiteFence()
-        && !server.isMakeWritableInFlight()
+        && server.deadMan.isReliable()
+        && !server.deadMan.isWritableDespiteFence()
+        && !server.writability.isMakeWritableInFlight()
         && !localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING);
   }
 
@@ -367,9 +368,9 @@ public final class FencingCoordinator {
    * FAILED_OFFLINE.
    */
   private boolean isDeclaredDownByOperator(LocalServerState server) {
-    return server.pollFailure() != null
+    return server.polls.pollFailure() != null
         // This failure shows that the server is writable.
-        && server.pollFailure() != PollFailure.MISSING_PRIVILEGES
+        && server.polls.pollFailure() != PollFailure.MISSING_PRIVILEGES
         && localPool
             .pool()
             .findServer(server.address)
@@ -380,7 +381,7 @@ public final class FencingCoordinator {
 
   /** Describes what can be assumed about a server whose dead-man timeout has passed. */
   private static String describeUnverifiedFence(LocalServerState server) {
-    if (server.pollFailure() == PollFailure.REFUSED) {
+    if (server.polls.pollFailure() == PollFailure.REFUSED) {
       return "the server is not listening; after a restart it either boots read-only or"
           + " is fenced by its dead-man switch";
     }

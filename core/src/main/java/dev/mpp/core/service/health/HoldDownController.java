@@ -166,8 +166,9 @@ public final class HoldDownController {
       }
       LocalServerState server = localPool.localServer(poolServer);
       if (!server.fence.isPending()
-          && server.healthySinceNanos() != LeaseClock.NEVER
-          && (step.nowNanos() - server.healthySinceNanos() >= topology.service().holdDownNanos()
+          && server.health.healthySinceNanos() != LeaseClock.NEVER
+          && (step.nowNanos() - server.health.healthySinceNanos()
+                  >= topology.service().holdDownNanos()
               || isNeededToEndOutage(server, step.nowNanos())
               || areWritesSuspended(server, step))) {
         findRecoveryProof(server, step)
@@ -193,7 +194,7 @@ public final class HoldDownController {
 
   /** Returns whether the lease is claimable and promoting this server would lose nothing. */
   private boolean isNeededToEndOutage(LocalServerState server, long nowNanos) {
-    return server.facts().isPresent()
+    return server.polls.facts().isPresent()
         && lease.isClaimable(nowNanos)
         && (lossEstimator.dataAtRisk(server, nowNanos).isLossless()
             || writeEvidence.hasAllAcknowledgedWrites(server));
@@ -201,20 +202,22 @@ public final class HoldDownController {
 
   /** Returns the evidence that a failed server is safe to use again, or empty if there is none. */
   private Optional<String> findRecoveryProof(LocalServerState server, StepContext step) {
-    Optional<ServerFacts> facts = server.facts().filter(ServerFacts::isReadOnly);
+    Optional<ServerFacts> facts = server.polls.facts().filter(ServerFacts::isReadOnly);
     if (facts.isEmpty()) {
       return Optional.empty();
     }
     Optional<ServerObservation> active = directory.findActiveOtherThan(server.address, step);
     if (active.isPresent()) {
-      return facts.get().isReplicating() && !server.isErrant() && server.errantDetector.isClean()
+      return facts.get().isReplicating()
+              && !server.divergence.isErrant()
+              && server.errantDetector.isClean()
           ? Optional.of(
               "it replicates from ACTIVE "
                   + active.get().address()
                   + " and has no errant transactions")
           : Optional.empty();
     }
-    return lease.isClaimable(step.nowNanos()) && !server.isErrant()
+    return lease.isClaimable(step.nowNanos()) && !server.divergence.isErrant()
         ? Optional.of(
             isNeededToEndOutage(server, step.nowNanos())
                 ? "read-only, with every acknowledged write, while no site is ACTIVE"

@@ -29,6 +29,7 @@ import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.service.server.WritabilityState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
@@ -143,7 +144,7 @@ public final class PollResultHandler {
       return;
     }
     boolean active = localPool.isActive(event.server());
-    boolean mayBeWritable = active || server.isMakeWritableInFlight();
+    boolean mayBeWritable = active || server.writability.isMakeWritableInFlight();
     Optional<ServerObservation> activeServer =
         mayBeWritable ? Optional.empty() : directory.findActiveOtherThan(event.server(), step);
     ServerFacts polledFacts =
@@ -162,19 +163,24 @@ public final class PollResultHandler {
         writerSiteViewAt(event.startedAtNanos(), step),
         step.nowNanos(),
         event.wallMillis());
-    if (server.fencedAtNanos() == LeaseClock.NEVER
+    if (server.writability.fencedAtNanos() == LeaseClock.NEVER
         && facts.isReadOnly()
         && !mayBeWritable
         && !server.fence.isPending()) {
-      server.markObservedReadOnly(step.nowNanos()); // It does not matter who made it read-only.
+      // It does not matter who made it read-only.
+      server.writability.markObservedReadOnly(step.nowNanos());
     }
-    boolean expectsOneAcker = active && topology.service().usesSemiSyncReplica();
-    long ackerSeenAfterNanos =
-        server.mayHaveUnknownReplicas() ? knownAckerSeenAfterNanos(server, step) : LeaseClock.NEVER;
-    server.updateUnknownReplicas(
-        expectsOneAcker ? 1 : Integer.MAX_VALUE, ackerSeenAfterNanos, step.nowNanos());
+    if (active && topology.service().usesSemiSyncReplica()) {
+      long ackerSeenAfterNanos =
+          server.unknownReplicas.isSuspected()
+              ? knownAckerSeenAfterNanos(server, step)
+              : LeaseClock.NEVER;
+      server.unknownReplicas.update(facts.semiSync(), ackerSeenAfterNanos, step.nowNanos());
+    } else {
+      server.unknownReplicas.clear();
+    }
     if (!mayBeWritable) {
-      server.recordCaughtUp(candidates.hasCaughtUpWithActive(server));
+      server.health.recordCaughtUp(candidates.hasCaughtUpWithActive(server));
     }
     recordPollFailure(server, null, "", step);
     if (active) {
@@ -182,7 +188,7 @@ public final class PollResultHandler {
       activeRefusingSinceNanos = LeaseClock.NEVER;
       replicaProgress.clear();
     }
-    if (server.hasIoThreadChanged() || positionAwaited) {
+    if (server.polls.hasIoThreadChanged() || positionAwaited) {
       // A promotion at another site may be waiting for this.
       step.emit(new SiteCommand.PublishSnapshot());
     }
@@ -191,7 +197,7 @@ public final class PollResultHandler {
     if (!event.facts().isReadOnly()
         && !mayBeWritable
         && !server.fence.isPending()
-        && server.wasPolledSince(server.fencedAtNanos())
+        && server.polls.wasPolledSince(server.writability.fencedAtNanos())
         && ownership.hasEverHadActive()
         && lease.isCaughtUp()
         && !ownership.mustUnmanageServers()
@@ -213,7 +219,7 @@ public final class PollResultHandler {
     PollResult result = evaluateHealth(server, mayBeWritable, activeServer, step);
     journalErrantTransactions(server, activeServer, step);
     auditCommits(server, active);
-    server.recordHealth(result instanceof PollResult.Healthy, step.nowNanos());
+    server.health.recordHealth(result instanceof PollResult.Healthy, step.nowNanos());
     submitToPool(event.server(), result, step);
   }
 
@@ -224,7 +230,7 @@ public final class PollResultHandler {
    * @param active whether the server is ACTIVE
    */
   private static void auditCommits(LocalServerState server, boolean active) {
-    ServerFacts facts = server.requireFacts();
+    ServerFacts facts = server.polls.requireFacts();
     if (server.fence.isPending()) {
       return; // The fence itself changes the counters.
     }
@@ -232,7 +238,9 @@ public final class PollResultHandler {
       server.auditor.onWritablePoll(facts);
     } else if (!active && facts.isReplicating() && server.errantDetector.isClean()) {
       server.auditor.reset();
-    } else if (!active && facts.isReadOnly() && server.wasPolledSince(server.fencedAtNanos())) {
+    } else if (!active
+        && facts.isReadOnly()
+        && server.polls.wasPolledSince(server.writability.fencedAtNanos())) {
       server.auditor.onFencedPoll(facts);
     }
   }
@@ -243,19 +251,19 @@ public final class PollResultHandler {
    */
   private void propagateMissingRows(LocalServerState server, StepContext step) {
     // The last ACTIVE server's data is complete by definition.
-    if (server.isIncompleteSource()
+    if (server.polls.isIncompleteSource()
         && !(ownership.isLastWriterSite() && localPool.isLastWriter(server.address))) {
       // Include replicas that changed their source just before this poll, but not those that left
       // when this server stepped down.
       long sinceNanos =
           Math.max(
               step.nowNanos() - 2 * topology.service().pollIntervalNanos(),
-              server.fencedAtNanos() + REPOINT_WINDOW_NANOS);
-      markReplicasOf(server.address, server.requireFacts(), sinceNanos, step);
+              server.writability.fencedAtNanos() + REPOINT_WINDOW_NANOS);
+      markReplicasOf(server.address, server.polls.requireFacts(), sinceNanos, step);
     }
     LeaseEntry entry = lease.entry();
     for (ServerObservation other :
-        server.requireFacts().isIoThreadStarted()
+        server.polls.requireFacts().isIoThreadStarted()
             ? directory.allObservations(step)
             : List.<ServerObservation>of()) {
       if (other.isReachable()
@@ -279,9 +287,11 @@ public final class PollResultHandler {
         if (!localPool.isActive(server.address)
             && persistentStates.inheritMissingRows(source, server, sinceNanos)) {
           riskTracker.persistAndJournalRisks(server.address, step);
-          server.replaceFacts(
+          server.polls.replaceFacts(
               persistentStates.mergeWithPoll(
-                  server.address, server.requireFacts(), server.requireFacts().isReadOnly()));
+                  server.address,
+                  server.polls.requireFacts(),
+                  server.polls.requireFacts().isReadOnly()));
           directory.invalidateLocalObservations();
         }
       }
@@ -324,7 +334,9 @@ public final class PollResultHandler {
   private boolean shouldFailForFullDisk(LocalServerState server, StepContext step) {
     diskFullSinceNanos =
         LeaseClock.trackTrueSince(
-            server.requireFacts().commitProbe().diskFull(), diskFullSinceNanos, step.nowNanos());
+            server.polls.requireFacts().commitProbe().diskFull(),
+            diskFullSinceNanos,
+            step.nowNanos());
     if (diskFullSinceNanos == LeaseClock.NEVER
         || step.nowNanos() - diskFullSinceNanos < DISK_FULL_GRACE_NANOS) {
       return false;
@@ -332,7 +344,7 @@ public final class PollResultHandler {
     LocalServerState candidate = candidates.bestCandidate();
     return (candidate != null
             && candidate != server
-            && candidate.requireFacts().vitals().unwritableReason().isEmpty())
+            && candidate.polls.requireFacts().vitals().unwritableReason().isEmpty())
         || topology
             .otherSites()
             .flatMap(site -> directory.peerPool(site, step).stream())
@@ -350,13 +362,13 @@ public final class PollResultHandler {
       boolean mayBeWritable,
       Optional<ServerObservation> activeServer,
       StepContext step) {
-    ServerFacts facts = server.requireFacts();
+    ServerFacts facts = server.polls.requireFacts();
     long nowNanos = step.nowNanos();
     if (mayBeWritable) {
       boolean failOnStall =
           topology.service().failOnCommitStall() || shouldFailForFullDisk(server, step);
       return new ServerWarnings(failOnStall, topology.service().rpoZero())
-          .evaluateActive(facts, server.confirmedUnknownReplicas(nowNanos));
+          .evaluateActive(facts, server.unknownReplicas.confirmedCount(nowNanos));
     }
     PollResult replicaHealth =
         new ReplicaHealthEvaluator(
@@ -372,16 +384,18 @@ public final class PollResultHandler {
   private void journalErrantTransactions(
       LocalServerState server, Optional<ServerObservation> activeServer, StepContext step) {
     // Ignore the lower bound, which moves as the ACTIVE server commits.
-    String gtids = MariaDbGtidSet.Range.omitLowerBounds(server.errantGtids());
-    if (gtids.isEmpty() || gtids.equals(server.journaledErrantGtids()) || activeServer.isEmpty()) {
+    String gtids = MariaDbGtidSet.Range.omitLowerBounds(server.divergence.errantGtids());
+    if (gtids.isEmpty()
+        || gtids.equals(server.divergence.journaledErrantGtids())
+        || activeServer.isEmpty()) {
       return;
     }
-    server.markErrantSetJournaled(gtids);
+    server.divergence.markErrantSetJournaled(gtids);
     String message =
         "errant transactions missing from ACTIVE "
             + activeServer.get()
             + ": "
-            + server.errantGtids();
+            + server.divergence.errantGtids();
     journal.append(step, JournalKind.ERRANT, server.address, "", message);
   }
 
@@ -391,9 +405,9 @@ public final class PollResultHandler {
   private void recordPollFailure(
       LocalServerState server, @Nullable PollFailure failure, String error, StepContext step) {
     directory.invalidateLocalObservations();
-    PollFailure before = server.pollFailure();
+    PollFailure before = server.polls.pollFailure();
     if (failure != before) {
-      server.recordPollFailure(failure);
+      server.polls.recordPollFailure(failure);
       String to = failure == null ? "answered" : failure.code();
       journal.append(
           step, JournalKind.POLL, server.address, before == null ? "" : before.code(), to, error);
@@ -406,7 +420,7 @@ public final class PollResultHandler {
    */
   private void detectActiveReadOnly(LocalServerState server, ServerFacts facts, StepContext step) {
     if (facts.access() == ServerFacts.WriteAccess.ALL
-        || !server.wasPolledSince(server.promotedAtNanos())
+        || !server.polls.wasPolledSince(server.writability.promotedAtNanos())
         || strictMode.isSuspended(server.address)) {
       return;
     }
@@ -427,17 +441,17 @@ public final class PollResultHandler {
     if (server != null) {
       var unreachable = PollFailure.FIREWALLED;
       SiteEvent.PollFailed event =
-          server.isFirewalled() && poll.failure() == PollFailure.REFUSED
+          server.writability.isFirewalled() && poll.failure() == PollFailure.REFUSED
               ? new SiteEvent.PollFailed(
                   poll.service(),
                   server.address,
                   unreachable,
-                  unreachable.describe(LocalServerState.FIREWALL_MESSAGE),
+                  unreachable.describe(WritabilityState.FIREWALL_MESSAGE),
                   poll.wallMillis())
               : poll;
       server.recordFailedPoll(event.failure(), step.nowNanos(), event.wallMillis());
       // A new failure must reach the status message.
-      boolean sameFailure = server.pollFailure() == event.failure();
+      boolean sameFailure = server.polls.pollFailure() == event.failure();
       recordPollFailure(server, event.failure(), event.error(), step);
       riskTracker.persistAndJournalRisks(server.address, step);
       if (sameFailure && isBusyWithinLagLimit(server, step.nowNanos())) {
@@ -448,7 +462,7 @@ public final class PollResultHandler {
           localPool.isActive(event.server()) ? findServingEvidence(event, step) : "";
       submitToPool(
           event.server(),
-          server.facts().isEmpty() && servingEvidence.isEmpty()
+          server.polls.facts().isEmpty() && servingEvidence.isEmpty()
               ? new PollResult.NeverReached(event.error())
               : new PollResult.ConnectFailure(event.error(), servingEvidence),
           step);
@@ -460,9 +474,10 @@ public final class PollResultHandler {
    * from being promoted; further ones count only after {@code lag-limit}.
    */
   private boolean isBusyWithinLagLimit(LocalServerState server, long nowNanos) {
-    return server.pollFailure() == PollFailure.APPLIER_BUSY
-        && server.facts().isPresent()
-        && nowNanos - server.factsAtNanos() < topology.service().lagLimitSeconds() * 1_000_000_000L
+    return server.polls.pollFailure() == PollFailure.APPLIER_BUSY
+        && server.polls.facts().isPresent()
+        && nowNanos - server.polls.factsAtNanos()
+            < topology.service().lagLimitSeconds() * 1_000_000_000L
         && localPool
             .pool()
             .findServer(server.address)
@@ -477,10 +492,10 @@ public final class PollResultHandler {
   /** Applies the poll result to the pool and schedules the server's next poll. */
   private void submitToPool(ServerAddress address, PollResult result, StepContext step) {
     LocalServerState server = localPool.localServer(address);
-    if (server.pollFailure() != null && server.pollFailure().indicatesServerDown()) {
-      server.clearPromotionFailure();
+    if (server.polls.pollFailure() != null && server.polls.pollFailure().indicatesServerDown()) {
+      server.health.clearPromotionFailure();
     }
-    server.recordDiagnosis(
+    server.health.recordDiagnosis(
         result instanceof PollResult.Healthy
             ? diagnoseHealthyServer(server, step.nowNanos())
             : result.cause());
@@ -557,8 +572,8 @@ public final class PollResultHandler {
       if (source.pollFailure().filter(PollFailure::indicatesServerDown).isPresent()
           && source.facts().filter(facts -> !facts.isReadOnly()).isPresent()) {
         for (LocalServerState replica : localPool.localServers()) {
-          if (replica.isConnectedToSource()
-              && (!topology.hasMoreThanTwoServers() || replica.hasSource(source.address()))) {
+          if (replica.polls.isConnectedToSource()
+              && (!topology.hasMoreThanTwoServers() || replica.polls.hasSource(source.address()))) {
             localPool.pollWithin(replica.address, 2 * FAST_POLL_INTERVAL_NANOS, step);
           }
         }
@@ -641,7 +656,7 @@ public final class PollResultHandler {
           long advancedAtNanos =
               Objects.requireNonNull(replicaProgress.get(other.address())).advancedAtNanos();
           if (refused && advancedAtNanos - activeRefusingSinceNanos > SHUTDOWN_DRAIN_NANOS) {
-            localPool.localServer(poll.server()).markFirewalled();
+            localPool.localServer(poll.server()).writability.markFirewalled();
           }
         }
       }
@@ -687,8 +702,8 @@ public final class PollResultHandler {
 
   private HealthCause diagnoseHealthyServer(LocalServerState server, long nowNanos) {
     HealthCause known = server.persistentCause();
-    ServerFacts facts = server.facts().orElse(null);
-    int unexpected = server.confirmedUnknownReplicas(nowNanos);
+    ServerFacts facts = server.polls.facts().orElse(null);
+    int unexpected = server.unknownReplicas.confirmedCount(nowNanos);
     return known.equals(HealthCause.NONE)
             && unexpected > 0
             && facts != null

@@ -51,7 +51,7 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
       Optional<ServerObservation> active,
       long nowNanos) {
     if (active.isEmpty()) {
-      server.resetReplicationGrace();
+      server.health.resetReplicationGrace();
       server.errantDetector.reset();
       return PollResult.HEALTHY;
     }
@@ -63,16 +63,16 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
                   facts.version(), active.get().address(), active.get().requireFacts().version()));
     }
     WriteLoss errant = server.errantDetector.compare(facts, active.get(), nowNanos);
-    server.recordComparison(errant);
-    if (server.isErrant()) {
+    server.divergence.recordComparison(errant);
+    if (server.divergence.isErrant()) {
       String gtidReuseCause = facts.integrity().causeOf(ConsistencyRisk.GTID_REUSE);
       if (!gtidReuseCause.isEmpty()) {
         return rejoinRequired("it must be reseeded, because " + gtidReuseCause);
       }
       return new PollResult.ReplicationFailure(
           "errant transactions that ACTIVE %s does not have: %s"
-              .formatted(active.get().address(), server.errantGtids()),
-          HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail(server.errantGtids()));
+              .formatted(active.get().address(), server.divergence.errantGtids()),
+          HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail(server.divergence.errantGtids()));
     }
     if (facts.replication().isEmpty()) {
       return managed && startOrCheckGrace(server, nowNanos)
@@ -90,8 +90,8 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
       ServerFacts facts,
       ServerFacts.ReplicationStatus status,
       ServerObservation active) {
-    server.resetReplicationGrace();
-    server.clearSourceErrors();
+    server.health.resetReplicationGrace();
+    server.divergence.clearSourceErrors();
     String configuredDelay = facts.integrity().causeOf(ConsistencyRisk.REPLICATION_DELAY);
     if (status.lagSeconds().isPresent() && status.lagSeconds().getAsLong() > lagLimitSeconds) {
       return new PollResult.ReplicationFailure(
@@ -128,22 +128,23 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
     boolean withinGrace = startOrCheckGrace(server, nowNanos);
     if (status.hasDiverged() && (!managed || status.source().equals(active.address().toString()))) {
       // Remember the error, because the next start attempt clears it on the server.
-      server.recordDivergenceError(status.error());
+      server.divergence.recordDivergenceError(status.error());
     }
     if (status.needsPurgedBinlogs() || !status.error().isEmpty()) {
-      server.recordPurgedLogError(status.needsPurgedBinlogs() ? status.error() : "");
+      server.divergence.recordPurgedLogError(status.needsPurgedBinlogs() ? status.error() : "");
     }
     if (withinGrace) {
       return PollResult.HEALTHY;
     }
-    if (!server.divergenceError().isEmpty()) {
-      server.markErrant();
+    if (!server.divergence.divergenceError().isEmpty()) {
+      server.divergence.markErrant();
       return rejoinRequired(
           "its data has diverged from ACTIVE %s: %s"
-              .formatted(active.address(), server.divergenceError()));
+              .formatted(active.address(), server.divergence.divergenceError()));
     }
-    if (!server.purgedBinlogError().isEmpty()) {
-      return rejoinRequired("it must be reseeded, because " + server.purgedBinlogError());
+    if (!server.divergence.purgedBinlogError().isEmpty()) {
+      return rejoinRequired(
+          "it must be reseeded, because " + server.divergence.purgedBinlogError());
     }
     String thread = status.ioThreadConnected() ? "SQL thread" : "I/O thread";
     boolean connecting = status.ioThreadStarted() && !status.ioThreadConnected();
@@ -181,8 +182,8 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
    * period for reconnecting.
    */
   private static boolean startOrCheckGrace(LocalServerState server, long nowNanos) {
-    server.recordNotReplicating(nowNanos);
-    return nowNanos - server.notReplicatingSinceNanos() < DISCONNECT_GRACE_NANOS;
+    server.health.recordNotReplicating(nowNanos);
+    return nowNanos - server.health.notReplicatingSinceNanos() < DISCONNECT_GRACE_NANOS;
   }
 
   /** Creates a replication failure that includes why MPP cannot repair it, if known. */

@@ -142,7 +142,7 @@ public final class PoolReloadValidator {
       boolean fenceUnresolved = server.fence.isUnresolved(nowNanos);
       if ((removed || topology.isSingleSite())
           && (fenceUnresolved
-              || server.isMakeWritableInFlight()
+              || server.writability.isMakeWritableInFlight()
               || promotionState.isAdopting(server.address))) {
         obstacles.add(
             OperatorResult.refused(
@@ -180,7 +180,7 @@ public final class PoolReloadValidator {
           server.address + " keeps the role while the service is paused",
           "mpp resume first, then reload again");
     }
-    ServerFacts facts = server.facts().orElse(null);
+    ServerFacts facts = server.polls.facts().orElse(null);
     if (facts != null && !facts.isReadOnly()) {
       return OperatorResult.refused(
           server.address + " is writable", "make it read-only, then reload again");
@@ -191,7 +191,7 @@ public final class PoolReloadValidator {
             : "this node has not read the lease store since it started (mpp status)";
     // Before the first ACTIVE server, an unobserved server may be the one that the application
     // uses.
-    if (!ownership.hasEverHadActive() && (facts == null || server.pollFailure() != null)) {
+    if (!ownership.hasEverHadActive() && (facts == null || server.polls.pollFailure() != null)) {
       return OperatorResult.refused(
           server.address + " is unreachable and may be writable, and " + noActiveReason,
           "start the server; if it is permanently lost, restart MPP without it");
@@ -200,7 +200,7 @@ public final class PoolReloadValidator {
     boolean dataExistsElsewhere =
         localPool.localServers().stream()
             .filter(other -> facts != null && remaining.contains(other.address))
-            .flatMap(other -> other.facts().stream())
+            .flatMap(other -> other.polls.facts().stream())
             .anyMatch(other -> other.executed().contains(Objects.requireNonNull(facts).executed()));
     if (serviceRemains && !ownership.hasEverHadActive() && !dataExistsElsewhere) {
       return OperatorResult.refused(
@@ -213,12 +213,12 @@ public final class PoolReloadValidator {
     // The ACTIVE server accepts an ACK from any replica.
     boolean acknowledges =
         !topology.hasMoreThanTwoServers()
-            || server.hasPendingReplicationCommand()
+            || server.replicationChanges.hasPendingCommand()
             || (facts != null && facts.semiSync().acknowledging());
     return serviceRemains
             && topology.service().rpoZero()
-            && server.pollFailure() == null
-            && server.isIoThreadStarted()
+            && server.polls.pollFailure() == null
+            && server.polls.isIoThreadStarted()
             && acknowledges
         ? OperatorResult.refused(
             server.address

@@ -20,6 +20,7 @@ import dev.mpp.core.service.promotion.DeadManLockRenewer;
 import dev.mpp.core.service.promotion.PromotionCoordinator;
 import dev.mpp.core.service.promotion.PromotionQueue;
 import dev.mpp.core.service.replication.InSyncSetController;
+import dev.mpp.core.service.server.DeadManEvidence;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
@@ -242,7 +243,7 @@ public final class ProcessHandover {
           restart ? LeaseClock.NEVER : predecessor.mayBeWritableUntilNanos());
       // The server may never respond to this process. A lease survives a restart only with a
       // working dead-man switch.
-      server.inheritDeadManStatus(
+      server.deadMan.inheritStatus(
           predecessor.serversWithDeadMan().contains(server.address)
               || (restart && localPool.isActive(server.address)));
       if (inheritsLease && localPool.isActive(server.address)) {
@@ -252,7 +253,7 @@ public final class ProcessHandover {
         server.fence.request("the other instance may have made it writable", step);
       } else if (inheritsLease && persistentStates.get(server.address).fencePending()) {
         server.fence.resumeFromPredecessor(step);
-        server.inheritDeadManStatus(true);
+        server.deadMan.inheritStatus(true);
       } else if (predecessor.kind() == PredecessorState.Kind.INSTANCE) {
         // If this process promoted the server when it last acted, the server would otherwise never
         // replicate.
@@ -322,7 +323,7 @@ public final class ProcessHandover {
       return Optional.of("a server state change is in progress");
     }
     for (LocalServerState server : localPool.localServers()) {
-      if (server.isWritableDespiteFence()
+      if (server.deadMan.isWritableDespiteFence()
           || (server.fence.wasPossiblyWritable() && server.fence.isUnresolved(nowNanos))) {
         return Optional.of(server.address + " is being fenced");
       }
@@ -331,16 +332,17 @@ public final class ProcessHandover {
       return Optional.of("its lease was not renewed recently");
     }
     return activeServers().stream()
-        .filter(server -> !server.hasWorkingDeadMan())
+        .filter(server -> !server.deadMan.isWorking())
         .findFirst()
-        .map(server -> server.address + " has " + LocalServerState.NO_DEAD_MAN);
+        .map(server -> server.address + " has " + DeadManEvidence.NO_DEAD_MAN);
   }
 
   private boolean hasNoChangeInProgress(long nowNanos) {
     return !promotionProgress.hasPromotionOrAdoption()
         && !inSyncController.hasChangeInProgress(nowNanos)
         && !ownership.isReleasing()
-        && localPool.localServers().stream().noneMatch(server -> server.isMakeWritableInFlight());
+        && localPool.localServers().stream()
+            .noneMatch(server -> server.writability.isMakeWritableInFlight());
   }
 
   /**
@@ -383,14 +385,17 @@ public final class ProcessHandover {
     return !lease.canActAsHolder(nowNanos)
         && !promotionProgress.hasPromotionOrAdoption()
         && localPool.pool().active().isEmpty()
-        && localPool.localServers().stream().noneMatch(server -> server.isMakeWritableInFlight());
+        && localPool.localServers().stream()
+            .noneMatch(server -> server.writability.isMakeWritableInFlight());
   }
 
   /** Returns whether every local server has a working dead-man switch or is known to be fenced. */
   public boolean areAllServersSelfFencing() {
     return localPool.localServers().stream()
         .allMatch(
-            server -> server.canRelyOnDeadMan() || server.fencedAtNanos() != LeaseClock.NEVER);
+            server ->
+                server.deadMan.isReliable()
+                    || server.writability.fencedAtNanos() != LeaseClock.NEVER);
   }
 
   /** Returns whether no operation is in progress that only this process could complete. */

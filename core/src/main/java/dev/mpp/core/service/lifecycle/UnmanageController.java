@@ -99,9 +99,9 @@ public final class UnmanageController {
         .filter(server -> !promotionProgress.hasPromotion())
         .filter(
             server ->
-                server.pollFailure() == null
-                    && server.facts().filter(facts -> !facts.isReadOnly()).isPresent())
-        .filter(server -> !server.fence.isPending() && !server.isMakeWritableInFlight())
+                server.polls.pollFailure() == null
+                    && server.polls.facts().filter(facts -> !facts.isReadOnly()).isPresent())
+        .filter(server -> !server.fence.isPending() && !server.writability.isMakeWritableInFlight())
         .findFirst()
         .orElse(null);
   }
@@ -111,8 +111,8 @@ public final class UnmanageController {
     return localPool.localServers().stream()
         .filter(
             server ->
-                server.pollFailure() == null
-                    && server.facts().isPresent()
+                server.polls.pollFailure() == null
+                    && server.polls.facts().isPresent()
                     && !disarmed.contains(server.address))
         .findFirst()
         .orElse(null);

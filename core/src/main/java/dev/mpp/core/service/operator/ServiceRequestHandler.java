@@ -21,6 +21,7 @@ import dev.mpp.core.service.health.HoldDownController;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.replication.StrictSemiSync;
+import dev.mpp.core.service.server.DeadManEvidence;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
@@ -253,7 +254,7 @@ public final class ServiceRequestHandler {
     for (LocalServerState server : localPool.localServers()) {
       if (!dryRun && (address.isEmpty() || (accepted && address.get().equals(server.address)))) {
         server.replicationRetry.reset();
-        server.clearPromotionFailure();
+        server.health.clearPromotionFailure();
         if (address.isPresent()) {
           // Risks are cleared only for a named server, never for a whole pool.
           persistentStates.onOperatorRecover(server, command.reseeded(), step);
@@ -268,15 +269,15 @@ public final class ServiceRequestHandler {
   private Optional<OperatorResult> checkPin(SiteEvent.OperatorOverride command) {
     LocalServerState server =
         command.override().pinsActive() ? localPool.localServerOrNull(command.server()) : null;
-    if (server == null || server.facts().isEmpty() || localPool.isActive(command.server())) {
+    if (server == null || server.polls.facts().isEmpty() || localPool.isActive(command.server())) {
       return Optional.empty();
     }
     String risks = ConsistencyRisk.describe(lossPolicy.blockingRisks(server));
     boolean blockedByRisk = !risks.isEmpty() && localPool.pool().active().isPresent();
     return refuseActivation(
         command.server(),
-        !server.hasWorkingDeadMan()
-            ? LocalServerState.NO_DEAD_MAN
+        !server.deadMan.isWorking()
+            ? DeadManEvidence.NO_DEAD_MAN
             : blockedByRisk ? "it " + risks : "");
   }
 

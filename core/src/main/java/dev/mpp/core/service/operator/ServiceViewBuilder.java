@@ -193,7 +193,7 @@ public final class ServiceViewBuilder {
         eligibility.eligible(),
         pool.active().isPresent() ? summary(decision) : reason,
         Optional.ofNullable(candidates.bestCandidate())
-            .map(server -> server.requireFacts().executed()),
+            .map(server -> server.polls.requireFacts().executed()),
         eligibility.progress(),
         servers,
         ownership.switchoverPhase() == SwitchoverPhase.NONE
@@ -300,8 +300,8 @@ public final class ServiceViewBuilder {
           localPool.localServers().stream()
               .filter(
                   server ->
-                      server.isWritableDespiteFence()
-                          || (server.needsOperatorToConfirmFence(nowNanos)
+                      server.deadMan.isWritableDespiteFence()
+                          || (server.deadMan.needsOperatorToConfirmFence(nowNanos)
                               && localPool.hasPendingCommand(
                                   server.address, PoolState.Pending.FENCING)))
               .findFirst()

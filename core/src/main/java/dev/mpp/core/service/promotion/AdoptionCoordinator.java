@@ -136,7 +136,7 @@ public final class AdoptionCoordinator {
           "adopted as ACTIVE because it was already writable; from now on it fences"
               + " itself if it loses contact with MPP";
       journal.append(step, JournalKind.ADOPTION, result.server(), AppendJournal.WRITABLE, reason);
-      server.markPossiblyWritable();
+      server.writability.markPossiblyWritable();
       strictMode.onAdopted(step.nowNanos());
       promotionCoordinator.markActive(server, new PoolEvent.Adopted(result.server()), step);
     } else {
@@ -168,11 +168,12 @@ public final class AdoptionCoordinator {
       // A MySQL promotion clears its two flags one after the other.
       boolean promotedOrActive =
           promotionState.isPromoting(server.address)
-              || server.isMakeWritableInFlight()
+              || server.writability.isMakeWritableInFlight()
               || localPool.isActive(server.address);
       if (!promotedOrActive
-          && !server.hasPendingReplicationCommand()
-          && step.nowNanos() >= server.replicationCommandAtNanos() + READ_ONLY_RETRY_NANOS) {
+          && !server.replicationChanges.hasPendingCommand()
+          && step.nowNanos()
+              >= server.replicationChanges.lastCommandAtNanos() + READ_ONLY_RETRY_NANOS) {
         long id = replication.beginReplicationCommand(server, step);
         step.emit(new SiteCommand.SetReadOnly(topology.name(), server.address, id));
         String reason = "making a writable replica read-only";

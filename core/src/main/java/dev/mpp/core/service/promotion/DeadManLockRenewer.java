@@ -52,7 +52,7 @@ public final class DeadManLockRenewer {
               || mayHaveArmed(promotionState.currentPromotion(), server)
               || mayHaveArmed(promotionState.adoption(), server);
       boolean suspended =
-          strictMode.isSuspended(server.address) && !server.isMakeWritableInFlight();
+          strictMode.isSuspended(server.address) && !server.writability.isMakeWritableInFlight();
       if (mayBeWritable && !suspended && !server.fence.isPending()) {
         step.emit(new SiteCommand.HoldDeadManLock(topology.name(), server.address, untilNanos));
       }

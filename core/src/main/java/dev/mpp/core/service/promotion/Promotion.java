@@ -20,6 +20,7 @@ import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.DataAtRisk;
+import dev.mpp.core.service.server.DeadManEvidence;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
@@ -246,7 +247,8 @@ public final class Promotion {
     boolean canKeepPartner =
         handoverPosition.isPresent()
             && topology.service().usesSemiSyncReplica()
-            && nowNanos >= server.semiSyncCommandAtNanos() + SEMI_SYNC_SETTLE_NANOS;
+            && nowNanos
+                >= server.replicationChanges.semiSyncCommandAtNanos() + SEMI_SYNC_SETTLE_NANOS;
     this.partner =
         entry
             .lastActiveSite()
@@ -326,6 +328,7 @@ public final class Promotion {
     if (inSync && !wasLastWriter) {
       relayLogPosition =
           server
+              .polls
               .facts()
               .flatMap(facts -> facts.replication())
               .filter(status -> status.ioThreadStarted() || status.applierRunning())
@@ -515,13 +518,13 @@ public final class Promotion {
   /** Advances through as many stages as possible now. */
   void advance(StepContext step) {
     long nowNanos = step.nowNanos();
-    if (!adoption && !server.hasWorkingDeadMan()) {
-      abort(LocalServerState.NO_DEAD_MAN);
+    if (!adoption && !server.deadMan.isWorking()) {
+      abort(DeadManEvidence.NO_DEAD_MAN);
     }
     if (!adoption
         && prepared
-        && server.pollFailure() != null
-        && server.pollFailure().indicatesServerDown()) {
+        && server.polls.pollFailure() != null
+        && server.polls.pollFailure().indicatesServerDown()) {
       // Aborting before STATE keeps the other sites in the in-sync set.
       abort("the server is down");
     }
@@ -533,7 +536,7 @@ public final class Promotion {
     if (stage == Stage.JOIN) {
       awaitPartner(step);
     }
-    if (stage == Stage.STATE && !server.wasPolledSince(pollRequiredAfterNanos)) {
+    if (stage == Stage.STATE && !server.polls.wasPolledSince(pollRequiredAfterNanos)) {
       localPool.pollWithin(address(), 0, step);
       if (nowNanos - pollRequiredAfterNanos >= WRITABLE_BUDGET_NANOS) {
         fail("it has not responded since MPP tried to make it writable");
@@ -555,7 +558,7 @@ public final class Promotion {
       stage = Stage.SEMISYNC;
       boolean semiSyncMayBeOn =
           semiSyncRequested
-              || server.facts().map(facts -> facts.semiSync().sourceEnabled()).orElse(true);
+              || server.polls.facts().map(facts -> facts.semiSync().sourceEnabled()).orElse(true);
       if (!adoption && !hasPartner() && semiSyncMayBeOn) {
         setSemiSync(false, step);
       } else {
@@ -595,7 +598,7 @@ public final class Promotion {
           new SiteCommand.AdoptServer(service, address(), commandId, epoch, writableBudgetNanos));
       return;
     }
-    server.beginMakeWritable();
+    server.writability.beginMakeWritable();
     boolean firstActive = lease.entry().lastActiveSite().isEmpty();
     step.emit(
         new SiteCommand.MakeWritable(
@@ -605,7 +608,7 @@ public final class Promotion {
   /** Requests that the server being promoted start or stop waiting for semi-sync ACKs. */
   private void setSemiSync(boolean enabled, StepContext step) {
     commandId = commandIds.next();
-    server.recordSemiSyncCommand(step.nowNanos());
+    server.replicationChanges.recordSemiSyncCommand(step.nowNanos());
     step.emit(
         new SiteCommand.SetSemiSync(
             service, address(), commandId, enabled ? Action.ON : Action.OFF));

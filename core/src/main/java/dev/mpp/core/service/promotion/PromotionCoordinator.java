@@ -172,9 +172,9 @@ public final class PromotionCoordinator {
                             + " has already finished"));
       }
       current.advance(step);
-      if (server.isMakeWritableInFlight()) {
+      if (server.writability.isMakeWritableInFlight()) {
         // Whatever the command's result, the server may acknowledge commits from now on.
-        server.markPossiblyWritable();
+        server.writability.markPossiblyWritable();
         lossAcceptance.onMakingWritable(server);
         server.auditor.reset();
       }
@@ -203,7 +203,8 @@ public final class PromotionCoordinator {
     }
     LocalServerState server = current.server;
     boolean polledSinceFence =
-        server.fencedAtNanos() != LeaseClock.NEVER && server.wasPolledSince(server.fencedAtNanos());
+        server.writability.fencedAtNanos() != LeaseClock.NEVER
+            && server.polls.wasPolledSince(server.writability.fencedAtNanos());
     if (!current.inSync
         || current.executed().isEmpty()
         || !localPool.isLastWriter(server.address)
@@ -212,8 +213,10 @@ public final class PromotionCoordinator {
     }
     GtidSet required =
         server
+            .polls
             .requireFacts()
-            .excludeHarmless(current.executed().get().union(server.requireFacts().executed()));
+            .excludeHarmless(
+                current.executed().get().union(server.polls.requireFacts().executed()));
     SiteId site = lease.entry().lastActiveSite().orElseThrow();
     if (directory.peerPool(site, step).filter(PoolView::isReadyIfInSync).isEmpty()) {
       return; // That site would not claim, and this site no longer could.
@@ -262,13 +265,15 @@ public final class PromotionCoordinator {
         .flatMap(site -> directory.observationsAt(site, step).stream())
         .filter(
             other ->
-                other.isPotentialSuccessor() && other.isReachable() && server.facts().isPresent())
+                other.isPotentialSuccessor()
+                    && other.isReachable()
+                    && server.polls.facts().isPresent())
         .filter(
             other ->
                 other
                     .requireFacts()
                     .executed()
-                    .contains(server.requireFacts().significantTransactions()))
+                    .contains(server.polls.requireFacts().significantTransactions()))
         .findFirst();
   }
 
@@ -307,7 +312,7 @@ public final class PromotionCoordinator {
     if (server == null) {
       return;
     }
-    server.endMakeWritable();
+    server.writability.endMakeWritable();
     strictMode.onWritableResult(result, step);
     journalKilledClients(result.server(), result.killedClients(), step);
     Promotion current = promotionState.currentPromotion();
@@ -318,7 +323,7 @@ public final class PromotionCoordinator {
     } else if (current != null && current.stage() == Promotion.Stage.DONE) {
       completePromotion(current, server, step);
     } else if (!retrying && !localPool.isActive(result.server())) {
-      server.recordPromotionFailure(
+      server.health.recordPromotionFailure(
           result.ok()
               ? HealthCause.NONE
               : HealthCause.Kind.PROMOTION_FAILED.withDetail(result.detail()));

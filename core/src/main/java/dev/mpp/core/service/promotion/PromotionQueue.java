@@ -134,7 +134,7 @@ public final class PromotionQueue {
       if (continueWaitingForCommits(missingReason, step)
           || (missingReason.isEmpty()
               && fetchingMissingWrites
-              && server.hasPendingReplicationCommand())) {
+              && server.replicationChanges.hasPendingCommand())) {
         fetchMissingWrites(server, step);
         queue.addFirst(request);
         return;
@@ -185,12 +185,17 @@ public final class PromotionQueue {
         nowNanos)) { // A forced takeover gives up lost data, not data that can still be fetched.
       for (LocalServerState other : localPool.localServers()) {
         if (other != server
-            && other.pollFailure() == null
-            && other.facts().isPresent()
-            && server.facts().isPresent()) {
+            && other.polls.pollFailure() == null
+            && other.polls.facts().isPresent()
+            && server.polls.facts().isPresent()) {
           GtidSet applied =
-              other.requireFacts().executed().union(server.requireFacts().executedOrReceived());
-          String unapplied = other.requireFacts().executedOrReceived().formatMissingFrom(applied);
+              other
+                  .polls
+                  .requireFacts()
+                  .executed()
+                  .union(server.polls.requireFacts().executedOrReceived());
+          String unapplied =
+              other.polls.requireFacts().executedOrReceived().formatMissingFrom(applied);
           if (!unapplied.isEmpty()) {
             return ("is missing %s, which %s has received but not applied: repair that server"
                     + " (mpp status), or stop it to accept the loss")
@@ -202,9 +207,9 @@ public final class PromotionQueue {
           lease.entry().writer().map(localPool::localServerOrNull).orElse(null);
       boolean awaitingEvidence =
           writer != null
-              && writer.pollFailure() == null
+              && writer.polls.pollFailure() == null
               && writeEvidence.isAwaitingEvidence(nowNanos);
-      Optional<ServerAddress> donor = server.facts().flatMap(writeEvidence::findDonor);
+      Optional<ServerAddress> donor = server.polls.facts().flatMap(writeEvidence::findDonor);
       String missingReason =
           DataLossPolicy.describeMissingWrites(writeEvidence.missingAcknowledgedWrites(server));
       return missingReason.isEmpty()
@@ -246,11 +251,12 @@ public final class PromotionQueue {
       return "";
     }
     boolean receivedAll =
-        server.fencedAtNanos() != LeaseClock.NEVER
-            && server.wasPolledSince(server.fencedAtNanos())
+        server.writability.fencedAtNanos() != LeaseClock.NEVER
+            && server.polls.wasPolledSince(server.writability.fencedAtNanos())
             && candidate
+                .polls
                 .facts()
-                .filter(facts -> facts.hasReached(server.requireFacts().executed()))
+                .filter(facts -> facts.hasReached(server.polls.requireFacts().executed()))
                 .isPresent();
     return receivedAll ? "" : "has not received all transactions of " + server.address;
   }
@@ -282,10 +288,10 @@ public final class PromotionQueue {
 
   /** Points the server at a donor that has its missing acknowledged commits. */
   private void fetchMissingWrites(LocalServerState server, StepContext step) {
-    ServerFacts facts = server.facts().orElse(null);
+    ServerFacts facts = server.polls.facts().orElse(null);
     if (facts == null
         || fetchingMissingWrites
-        || server.hasPendingReplicationCommand()
+        || server.replicationChanges.hasPendingCommand()
         || !topology.managesReplication()
         || !(writeEvidence.missingAcknowledgedWrites(server) instanceof WriteLoss.Known loss)) {
       return;
@@ -293,7 +299,7 @@ public final class PromotionQueue {
     ServerAddress donor = writeEvidence.findDonor(facts).orElse(null);
     if (donor != null && !(facts.hasSource(donor) && facts.isReplicating())) {
       fetchingMissingWrites = true;
-      if (server.isSemiSyncSourceEnabled()) {
+      if (server.polls.isSemiSyncSourceEnabled()) {
         replication.disableSemiSyncSource(server, step);
       }
       String reason = "fetching " + loss.missing() + " before promotion";

@@ -57,7 +57,7 @@ public final class PromotionRiskRecorder {
     GtidSet executed = promotion.executed().orElse(null);
     unsentWrites.onPromotionPrepared(
         promotion.address(),
-        executed == null ? promotion.server.requireFacts().executed() : executed);
+        executed == null ? promotion.server.polls.requireFacts().executed() : executed);
     DataAtRisk risk =
         executed == null
             ? lossEstimator.dataAtRisk(promotion.server, step.nowNanos())
@@ -150,7 +150,12 @@ public final class PromotionRiskRecorder {
         risk.kind() == DataAtRisk.Basis.SAME_SERVER || risk.kind() == DataAtRisk.Basis.FIRST_ACTIVE;
     return noOtherWriter
         ? ""
-        : promotion.server.facts().map(facts -> facts.integrity().missingRowCauses()).orElse("");
+        : promotion
+            .server
+            .polls
+            .facts()
+            .map(facts -> facts.integrity().missingRowCauses())
+            .orElse("");
   }
 
   /**

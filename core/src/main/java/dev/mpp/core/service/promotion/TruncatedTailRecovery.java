@@ -87,9 +87,9 @@ public final class TruncatedTailRecovery {
     running =
         fetching == null
             ? start(candidate, step)
-            : candidate.hasPendingReplicationCommand()
+            : candidate.replicationChanges.hasPendingCommand()
                 || (step.nowNanos() < fetchDeadlineNanos
-                    && !candidate.requireFacts().executed().contains(fetching));
+                    && !candidate.polls.requireFacts().executed().contains(fetching));
     return running;
   }
 
@@ -104,10 +104,10 @@ public final class TruncatedTailRecovery {
     LocalServerState writer = lease.entry().writer().map(localPool::localServerOrNull).orElse(null);
     if (writer == null
         || !canChangeSource(candidate, writer, step.nowNanos())
-        || !(candidate.requireFacts().executed() instanceof MariaDbGtidSet executed)) {
+        || !(candidate.polls.requireFacts().executed() instanceof MariaDbGtidSet executed)) {
       return false;
     }
-    if (step.nowNanos() < writer.lastSeenDownAtNanos() + REPLICA_RESTART_WAIT_NANOS
+    if (step.nowNanos() < writer.polls.lastSeenDownAtNanos() + REPLICA_RESTART_WAIT_NANOS
         && directory
             .findObservation(server -> server.pollFailure().isPresent(), step)
             .isPresent()) {
@@ -117,7 +117,7 @@ public final class TruncatedTailRecovery {
     if (donor == null) {
       return false;
     }
-    if (!candidate.hasPendingReplicationCommand()) {
+    if (!candidate.replicationChanges.hasPendingCommand()) {
       fetch(candidate, donor, step);
     }
     return true;
@@ -132,16 +132,16 @@ public final class TruncatedTailRecovery {
     if (!ownership.hasEverHadActive()
         || !ownership.isLastWriterSite()
         || lossAcceptance.isLossAccepted(nowNanos)
-        || writer.pollFailure() != null
-        || writer.facts().isEmpty()
-        || candidate.facts().isEmpty()) {
+        || writer.polls.pollFailure() != null
+        || writer.polls.facts().isEmpty()
+        || candidate.polls.facts().isEmpty()) {
       return false;
     }
-    ServerFacts facts = candidate.requireFacts();
-    return writer.requireFacts().isReadOnly()
-        && !candidate.isSemiSyncSourceEnabled()
+    ServerFacts facts = candidate.polls.requireFacts();
+    return writer.polls.requireFacts().isReadOnly()
+        && !candidate.polls.isSemiSyncSourceEnabled()
         && riskTracker.consistencyRisks(writer).isEmpty()
-        && facts.executed().contains(writer.requireFacts().executed())
+        && facts.executed().contains(writer.polls.requireFacts().executed())
         && facts.executed().contains(facts.executedOrReceived())
         && !facts.integrity().relayLog().isContinuationOf(lease.entry().relayLog());
   }
@@ -150,7 +150,8 @@ public final class TruncatedTailRecovery {
       LocalServerState candidate, MariaDbGtidSet executed, StepContext step) {
     return directory.allObservations(step).stream()
         .filter(server -> server.isReachable() && server.requireFacts().isReadOnly())
-        .filter(server -> topology.managesReplication() || candidate.hasSource(server.address()))
+        .filter(
+            server -> topology.managesReplication() || candidate.polls.hasSource(server.address()))
         .filter(
             server ->
                 riskTracker.consistencyRisks(server).isEmpty()
@@ -187,6 +188,6 @@ public final class TruncatedTailRecovery {
         "",
         donor.address(),
         "before its promotion it fetches the transactions that the last ACTIVE server truncated at its restart: "
-            + position.transactionsMissingFrom(candidate.requireFacts().executed()));
+            + position.transactionsMissingFrom(candidate.polls.requireFacts().executed()));
   }
 }

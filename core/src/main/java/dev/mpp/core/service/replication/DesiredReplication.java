@@ -94,6 +94,7 @@ public record DesiredReplication(
     // connection.
     boolean restartedWithAcksOn =
         replica
+            .polls
             .facts()
             .filter(facts -> facts.semiSync().replicaEnabled() && !facts.isIoThreadStarted())
             .isPresent();
@@ -112,6 +113,7 @@ public record DesiredReplication(
    */
   private static boolean hasNoOtherSource(LocalServerState local, ServerAddress source) {
     return local
+        .polls
         .facts()
         .filter(facts -> facts.replication().isEmpty() || facts.hasSource(source))
         .isPresent();
@@ -167,7 +169,7 @@ public record DesiredReplication(
           new RelayCandidate(
               poolServer.address(),
               poolServer.state(),
-              !local.isErrant() && !local.isIncompleteSource(),
+              !local.divergence.isErrant() && !local.polls.isIncompleteSource(),
               idle));
     }
     return candidates;

@@ -23,6 +23,7 @@ import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.replication.SemiSyncProblem.Kind;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.service.server.UnknownReplicaCounter;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
 import dev.mpp.core.service.state.ServerDirectory;
@@ -243,13 +244,13 @@ public final class InSyncSetController {
     boolean canAct = lease.canActAsHolder(step.nowNanos());
     inSyncSet.clearResolvedInvalidation();
     if (canAct && active != null && !active.fence.isPending()) {
-      if (active.wasPolledSince(active.promotedAtNanos())) {
+      if (active.polls.wasPolledSince(active.writability.promotedAtNanos())) {
         if (topology.service().usesSemiSyncReplica()) {
-          maintainSemiSync(active, active.requireFacts(), step);
+          maintainSemiSync(active, active.polls.requireFacts(), step);
         } else {
           phaseOutSemiSync(active, step);
         }
-        active.recordSemiSyncCommand(lastCommandAtNanos);
+        active.replicationChanges.recordSemiSyncCommand(lastCommandAtNanos);
       }
     } else if (canAct
         && localPool.pool().writesAllowed()
@@ -280,10 +281,11 @@ public final class InSyncSetController {
         || inSyncSet.isInvalid()
         || commandId != 0
         || nowNanos < unsettledUntilNanos
-        || !active.wasPolledSince(Math.max(pollsValidFromNanos, active.promotedAtNanos()))) {
+        || !active.polls.wasPolledSince(
+            Math.max(pollsValidFromNanos, active.writability.promotedAtNanos()))) {
       return false;
     }
-    ServerFacts facts = active.requireFacts();
+    ServerFacts facts = active.polls.requireFacts();
     return facts.semiSync().sourceEnabled()
         && facts.semiSync().clients() == 1
         && findActiveProblem(facts).isNone();
@@ -326,9 +328,9 @@ public final class InSyncSetController {
             topology.hasMoreThanTwoServers() && !assessment.replicaProblem().isNone(),
             replicaProblemSinceNanos,
             step.nowNanos());
-    if (active.wasPolledSince(replicaProblemSinceNanos)) {
+    if (active.polls.wasPolledSince(replicaProblemSinceNanos)) {
       applyAssessment(active, facts, assessment, step);
-    } else if (active.pollFailure() == null) {
+    } else if (active.polls.pollFailure() == null) {
       localPool.pollWithin(active.address, 0, step);
     }
   }
@@ -338,7 +340,7 @@ public final class InSyncSetController {
    * administrator may have enabled it, it is disabled only when commits are blocked.
    */
   private void phaseOutSemiSync(LocalServerState active, StepContext step) {
-    ServerFacts.SemiSyncStatus semiSync = active.requireFacts().semiSync();
+    ServerFacts.SemiSyncStatus semiSync = active.polls.requireFacts().semiSync();
     String reason = "a semi-sync replica is no longer required";
     replicaSelector.withdrawAssignment();
     catchUpTarget = null;
@@ -353,7 +355,7 @@ public final class InSyncSetController {
             && semiSync.waitingSessions() > 0;
     if (inSyncSet.mayReplicaBeRecorded()) {
       proposeReplicaRemoval(reason, step);
-    } else if (commandId == 0 && !active.wasPolledSince(pollsValidFromNanos)) {
+    } else if (commandId == 0 && !active.polls.wasPolledSince(pollsValidFromNanos)) {
       return; // The poll predates the last command.
     } else if (semiSync.sourceEnabled() && (enabledByMpp || commitsBlocked)) {
       if (commandId == 0) {
@@ -404,7 +406,7 @@ public final class InSyncSetController {
     if (nowNanos < ackSessionsKilledAtNanos + STALE_CLIENT_COUNT_NANOS
         && facts.semiSync().clients() < 2) {
       // The extra client was a killed session.
-      active.updateUnknownReplicas(Integer.MAX_VALUE, LeaseClock.NEVER, nowNanos);
+      active.unknownReplicas.clear();
     }
     boolean relayLogRestarted = detectRelayLogRestart(replica, nowNanos);
     if (!semiSyncOn) {
@@ -412,7 +414,7 @@ public final class InSyncSetController {
     }
     boolean pollCurrent =
         commandId == 0
-            && active.wasPolledSince(pollsValidFromNanos)
+            && active.polls.wasPolledSince(pollsValidFromNanos)
             && nowNanos >= unsettledUntilNanos;
     detectAsyncFallback(facts.semiSync(), pollCurrent);
     SemiSyncProblem activeProblem = semiSyncOn ? findActiveProblem(facts) : SemiSyncProblem.NONE;
@@ -427,7 +429,7 @@ public final class InSyncSetController {
               "the replica or its replication was restarted, so unapplied relay log events"
                   + " may be lost");
     } else if (semiSyncOn && activeProblem.isNone()) {
-      replicaProblem = findReplicaProblem(facts, replica, active.factsAtNanos());
+      replicaProblem = findReplicaProblem(facts, replica, active.polls.factsAtNanos());
     }
     boolean betterReplicaAvailable =
         moreThanTwo && replicaSelector.shouldReplaceAssigned(assigned, active.address, facts, step);
@@ -475,7 +477,7 @@ public final class InSyncSetController {
       localPool.pollWithin(address, QUICK_POLL_NANOS, step);
     }
     boolean replicaUnfit =
-        active.wasPolledSince(pollsValidFromNanos) && !assessment.replicaProblem().isNone();
+        active.polls.wasPolledSince(pollsValidFromNanos) && !assessment.replicaProblem().isNone();
     if (!mayBeRecorded
         && replicaSelector.isConfirmed()
         && (assessment.betterReplicaAvailable() || replicaUnfit)) {
@@ -498,7 +500,7 @@ public final class InSyncSetController {
           !semiSyncOn
               || !assessment.activeProblem().isNone()
               || problem.kind() == Kind.UNKNOWN_REPLICA_ACKS;
-      if (invalid || active.mayHaveUnknownReplicas()) {
+      if (invalid || active.unknownReplicas.isSuspected()) {
         inSyncSet.invalidateKeepingReason();
       }
       proposeReplicaRemoval(semiSyncOn ? problem.message() : "semi-sync was disabled", step);
@@ -517,7 +519,7 @@ public final class InSyncSetController {
               .filter(observed -> hasReceivedWaitingCommits(observed, facts))
               .isPresent(),
           step);
-    } else if (semiSyncOn && active.mayHaveUnknownReplicas()) {
+    } else if (semiSyncOn && active.unknownReplicas.isSuspected()) {
       // A commit may exist only on a replica that is never promoted. If the extra client is just a
       // stale session, the replica is out of the set for a few seconds.
       catchUpTarget = null;
@@ -557,7 +559,7 @@ public final class InSyncSetController {
    */
   private void resolveBlockedCommits(
       LocalServerState active, boolean ackWillNotRepeat, StepContext step) {
-    commitsBlockedDuringAssignment = stalledSinceNanos < active.factsAtNanos();
+    commitsBlockedDuringAssignment = stalledSinceNanos < active.polls.factsAtNanos();
     localPool.pollWithin(active.address, QUICK_POLL_NANOS, step);
     if (commitsBlockedDuringAssignment && ackWillNotRepeat) {
       commitsBlockedDuringAssignment = false;
@@ -701,7 +703,7 @@ public final class InSyncSetController {
   private void disableSemiSync(LocalServerState active, SemiSyncProblem reason, StepContext step) {
     catchUpTarget = null;
     if (commandId == 0
-        && !active.wasPolledSince(pollsValidFromNanos)
+        && !active.polls.wasPolledSince(pollsValidFromNanos)
         && lastAction != Action.DISCONNECT_REPLICAS) {
       return;
     }
@@ -802,7 +804,7 @@ public final class InSyncSetController {
     disconnectedSinceNanos =
         LeaseClock.trackTrueSince(disconnectedAndBehind, disconnectedSinceNanos, polledAtNanos);
     if (disconnectedAndBehind
-        && polledAtNanos - disconnectedSinceNanos >= LocalServerState.STALE_SESSION_NANOS) {
+        && polledAtNanos - disconnectedSinceNanos >= UnknownReplicaCounter.STALE_SESSION_NANOS) {
       return ACKED_BY_UNKNOWN_REPLICA;
     }
     long progress = facts.executed().progress();
@@ -922,7 +924,9 @@ public final class InSyncSetController {
     ServerObservation replica = observedReplica.orElse(null);
     if (target == null) {
       catchUpTarget =
-          active.wasPolledSince(replicaSelector.exclusiveFromNanos()) ? facts.executed() : null;
+          active.polls.wasPolledSince(replicaSelector.exclusiveFromNanos())
+              ? facts.executed()
+              : null;
     } else if (replica != null
         && replica.requireFacts().isConnectedToSource()
         && hasPosition(replica.requireFacts(), target)
@@ -993,7 +997,7 @@ public final class InSyncSetController {
    */
   public Optional<RelayLogId> findAcknowledgingRelayLog(
       SiteId site, LocalServerState source, StepContext step) {
-    ServerFacts sourceFacts = source.facts().orElse(null);
+    ServerFacts sourceFacts = source.polls.facts().orElse(null);
     if (sourceFacts == null
         || !sourceFacts.semiSync().sourceEnabled()
         || sourceFacts.semiSync().clients() != 1) {

@@ -108,11 +108,11 @@ public final class ReplicationReconciler {
       if (localPool.isActive(server.address)) {
         stopReplicationOnActive(server, step);
       } else if (simplePair
-          && server.pollFailure() == null
-          && server.isConnectedToSource()
-          && !server.isReplicationStopped()
-          && !server.isSemiSyncSourceEnabled()
-          && !server.isErrant()) {
+          && server.polls.pollFailure() == null
+          && server.polls.isConnectedToSource()
+          && !server.polls.isReplicationStopped()
+          && !server.polls.isSemiSyncSourceEnabled()
+          && !server.divergence.isErrant()) {
         // Fast path for the common case, because this runs after every event.
         server.replicationRetry.recordPoll(true, step.nowNanos());
       } else if (isIdle(server)) {
@@ -133,8 +133,10 @@ public final class ReplicationReconciler {
    * is left alone, since stopping it blocks for the whole connection attempt.
    */
   private void stopReplicationOnActive(LocalServerState server, StepContext step) {
-    if ((topology.managesReplication() ? server.isIoThreadStarted() : server.isConnectedToSource())
-        && server.wasPolledSince(server.promotedAtNanos())) {
+    if ((topology.managesReplication()
+            ? server.polls.isIoThreadStarted()
+            : server.polls.isConnectedToSource())
+        && server.polls.wasPolledSince(server.writability.promotedAtNanos())) {
       stopReplication(server, "the ACTIVE server must not replicate", step);
     }
   }
@@ -155,7 +157,7 @@ public final class ReplicationReconciler {
   private void executeStopRequest(SemiSyncAssignment assignment, StepContext step) {
     LocalServerState server = localPool.localServerOrNull(assignment.server());
     if (server != null
-        && !server.hasPendingReplicationCommand()
+        && !server.replicationChanges.hasPendingCommand()
         && !promotionProgress.isPromoting(server.address)) {
       lastExecutedAssignment = assignment;
       step.emit(
@@ -177,9 +179,10 @@ public final class ReplicationReconciler {
     if (server != null
         && active != null
         && isIdle(server)
-        && !server.isErrant()
-        && !server.isSemiSyncSourceEnabled()
+        && !server.divergence.isErrant()
+        && !server.polls.isSemiSyncSourceEnabled()
         && server
+            .polls
             .facts()
             .filter(
                 facts ->
@@ -197,8 +200,8 @@ public final class ReplicationReconciler {
    */
   private boolean isIdle(LocalServerState server) {
     return !server.fence.isPending()
-        && !server.isMakeWritableInFlight()
-        && !server.hasPendingReplicationCommand()
+        && !server.writability.isMakeWritableInFlight()
+        && !server.replicationChanges.hasPendingCommand()
         && !promotionProgress.isPromoting(server.address);
   }
 
@@ -207,7 +210,7 @@ public final class ReplicationReconciler {
       ServerObservation active,
       Optional<SemiSyncAssignment> assignment,
       StepContext step) {
-    ServerFacts facts = server.facts().filter(ServerFacts::isReadOnly).orElse(null);
+    ServerFacts facts = server.polls.facts().filter(ServerFacts::isReadOnly).orElse(null);
     boolean assignmentPending = assignment.isPresent() && isExecutable(assignment.get(), step);
     DesiredReplication desired =
         DesiredReplication.of(
@@ -217,21 +220,23 @@ public final class ReplicationReconciler {
             .source()
             .map(preferred -> shouldBypassRelay(server, preferred) ? active.address() : preferred)
             .orElse(null);
-    if (server.pollFailure() != null) {
+    if (server.polls.pollFailure() != null) {
       server.replicationRetry.reset(); // The server may return with different data.
-      server.recordPurgedLogError("");
+      server.divergence.recordPurgedLogError("");
     }
     // A poll taken during the last command must not trigger the next one.
     boolean stale =
         topology.hasMoreThanTwoServers()
-            && (!server.wasPolledSince(server.replicationCommandAtNanos())
-                || server.pollFailure() != null);
+            && (!server.polls.wasPolledSince(server.replicationChanges.lastCommandAtNanos())
+                || server.polls.pollFailure() != null);
     if (facts == null || source == null || stale || !hasRecentPoll(server, step)) {
       return;
     }
     server.replicationRetry.setDesiredSource(source);
     server.replicationRetry.recordPoll(isReplicatingFrom(facts, source), step.nowNanos());
-    if (server.isErrant() && server.isIoThreadStarted() && server.divergenceError().isEmpty()) {
+    if (server.divergence.isErrant()
+        && server.polls.isIoThreadStarted()
+        && server.divergence.divergenceError().isEmpty()) {
       if (!isInSyncStandby()) {
         stopReplication(
             server, "it has transactions that ACTIVE " + active.address() + " lacks", step);
@@ -241,7 +246,7 @@ public final class ReplicationReconciler {
     Optional<ServerFacts> sourceFacts =
         Optional.ofNullable(localPool.localServerOrNull(source))
             .filter(localSource -> hasRecentPoll(localSource, step))
-            .flatMap(LocalServerState::facts);
+            .flatMap(local -> local.polls.facts());
     boolean assigned = desired.ackMode() == SemiSyncAckMode.ONCE;
     long budgetNanos = assigned ? assignment.orElseThrow().budgetNanos() : 0;
     ReplicationRepairRule.Action action =
@@ -257,9 +262,9 @@ public final class ReplicationReconciler {
                 desired.inSyncReplica(),
                 server.replicationRetry.attempts(),
                 server.replicationRetry.downtimeNanos(step.nowNanos())));
-    if (server.isSemiSyncSourceEnabled()
-        && (startsReplication(action) || !server.isReplicationStopped())
-        && isRetryDue(server.semiSyncCommandAtNanos(), step)) {
+    if (server.polls.isSemiSyncSourceEnabled()
+        && (startsReplication(action) || !server.polls.isReplicationStopped())
+        && isRetryDue(server.replicationChanges.semiSyncCommandAtNanos(), step)) {
       disableSemiSyncSource(server, step);
     }
     perform(
@@ -270,11 +275,11 @@ public final class ReplicationReconciler {
         budgetNanos,
         step);
     if (action instanceof ReplicationRepairRule.NoAction
-        && (assigned || isRetryDue(server.replicationCommandAtNanos(), step))) {
+        && (assigned || isRetryDue(server.replicationChanges.lastCommandAtNanos(), step))) {
       correctAckMode(server, facts.semiSync(), desired.ackMode(), budgetNanos, step);
     }
     if (assigned
-        && server.hasPendingReplicationCommand()
+        && server.replicationChanges.hasPendingCommand()
         && !(action instanceof ReplicationRepairRule.Stop)) {
       lastExecutedAssignment = assignment.orElseThrow();
     }
@@ -286,22 +291,24 @@ public final class ReplicationReconciler {
    * its start bypasses it until it has caught up.
    */
   private boolean shouldBypassRelay(LocalServerState server, ServerAddress relay) {
-    ServerFacts facts = server.facts().orElse(null);
+    ServerFacts facts = server.polls.facts().orElse(null);
     LocalServerState relayState =
         localPool.isActive(relay) ? null : localPool.localServerOrNull(relay);
     if (facts == null || relayState == null) {
       return false;
     }
     if (facts.hasSource(relay) && facts.replication().orElseThrow().needsPurgedBinlogs()) {
-      server.bypassRelayUntil(relayState.facts().map(ServerFacts::executed));
+      server.replicationChanges.bypassRelayUntil(
+          relayState.polls.facts().map(ServerFacts::executed));
     }
-    server.endRelayBypassIfReached(facts.executed());
-    return server.relayBypassTarget().isPresent();
+    server.replicationChanges.endRelayBypassIfReached(facts.executed());
+    return server.replicationChanges.relayBypassTarget().isPresent();
   }
 
   /** Returns whether the server's facts are at most three poll intervals old. */
   private boolean hasRecentPoll(LocalServerState server, StepContext step) {
-    return step.nowNanos() - server.factsAtNanos() <= 3 * topology.service().pollIntervalNanos();
+    return step.nowNanos() - server.polls.factsAtNanos()
+        <= 3 * topology.service().pollIntervalNanos();
   }
 
   private static boolean isRetryDue(long lastAttemptNanos, StepContext step) {
@@ -363,7 +370,7 @@ public final class ReplicationReconciler {
       case ReplicationRepairRule.Wait wait -> recordWaitReason(wait.reason(), server, step);
       case ReplicationRepairRule.Stop stop -> {
         if (ackMode == SemiSyncAckMode.ONCE) {
-          server.skipReplicationRetryDelay();
+          server.replicationChanges.skipRetryDelay();
         }
         stopReplication(server, stop.reason(), step);
       }
@@ -406,9 +413,10 @@ public final class ReplicationReconciler {
         };
     boolean due =
         desired == SemiSyncAckMode.ONCE
-            || step.nowNanos() >= server.ackModeCorrectedAtNanos() + ACK_MODE_RETRY_NANOS;
-    if (wrong && due && server.isIoThreadStarted() && !server.isReplicationStopped()) {
-      server.recordAckModeCommand(
+            || step.nowNanos()
+                >= server.replicationChanges.ackModeCorrectedAtNanos() + ACK_MODE_RETRY_NANOS;
+    if (wrong && due && server.polls.isIoThreadStarted() && !server.polls.isReplicationStopped()) {
+      server.replicationChanges.recordAckModeCommand(
           desired == SemiSyncAckMode.ONCE ? LeaseClock.NEVER : step.nowNanos());
       startReplication(
           server,
@@ -434,8 +442,8 @@ public final class ReplicationReconciler {
    */
   public void onCommandResult(SiteEvent.ChangeDone result, StepContext step) {
     LocalServerState server = localPool.localServerOrNull(result.server());
-    if (server != null && server.replicationCommandId() == result.commandId()) {
-      server.endReplicationCommand(
+    if (server != null && server.replicationChanges.pendingCommandId() == result.commandId()) {
+      server.replicationChanges.endCommand(
           step.nowNanos()); // Polls from before this result must not trigger another command.
       if (!result.ok()) {
         journal.append(step, JournalKind.REPLICATION, result.server(), "FAILED", result.detail());
@@ -493,6 +501,7 @@ public final class ReplicationReconciler {
             budgetNanos > 0 ? budgetNanos : SemiSyncReplicaSelector.CHANGE_SOURCE_BUDGET_NANOS));
     String formerSource =
         server
+            .polls
             .facts()
             .flatMap(ServerFacts::replication)
             .map(ServerFacts.ReplicationStatus::source)
@@ -538,8 +547,8 @@ public final class ReplicationReconciler {
    * another command is pending or was sent recently.
    */
   void stopReplication(LocalServerState server, String reason, StepContext step) {
-    if (!server.hasPendingReplicationCommand()
-        && isRetryDue(server.replicationCommandAtNanos(), step)) {
+    if (!server.replicationChanges.hasPendingCommand()
+        && isRetryDue(server.replicationChanges.lastCommandAtNanos(), step)) {
       step.emit(
           new SiteCommand.StopReplication(
               topology.name(), server.address, beginReplicationCommand(server, step)));
@@ -554,8 +563,8 @@ public final class ReplicationReconciler {
   public void stopReceiving(LocalServerState server, String reason, StepContext step) {
     if (!topology.service().rpoZero()) {
       stopReplication(server, reason, step);
-    } else if (!server.hasPendingReplicationCommand()
-        && isRetryDue(server.replicationCommandAtNanos(), step)) {
+    } else if (!server.replicationChanges.hasPendingCommand()
+        && isRetryDue(server.replicationChanges.lastCommandAtNanos(), step)) {
       step.emit(
           new SiteCommand.StopIoThread(
               topology.name(), server.address, beginReplicationCommand(server, step)));
@@ -568,7 +577,7 @@ public final class ReplicationReconciler {
    * otherwise wait forever.
    */
   public void disableSemiSyncSource(LocalServerState server, StepContext step) {
-    server.recordSemiSyncCommand(step.nowNanos());
+    server.replicationChanges.recordSemiSyncCommand(step.nowNanos());
     step.emit(
         new SiteCommand.SetSemiSync(
             topology.name(), server.address, commandIds.next(), Action.OFF));
@@ -576,7 +585,7 @@ public final class ReplicationReconciler {
 
   /** Returns a new command ID and marks the server busy until its result arrives. */
   public long beginReplicationCommand(LocalServerState server, StepContext step) {
-    server.beginReplicationCommand(commandIds.next(), step.nowNanos());
-    return server.replicationCommandId();
+    server.replicationChanges.beginCommand(commandIds.next(), step.nowNanos());
+    return server.replicationChanges.pendingCommandId();
   }
 }

@@ -15,6 +15,7 @@ import dev.mpp.core.service.consistency.OlderCopyDetector;
 import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.service.server.UnknownReplicaCounter;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
@@ -163,11 +164,11 @@ public final class StrictSemiSync {
         || resumeCommandId != 0
         || server.fence.isPending()
         || fenceReason.isPresent()
-        || !server.wasPolledSince(server.promotedAtNanos())) {
+        || !server.polls.wasPolledSince(server.writability.promotedAtNanos())) {
       return;
     }
-    if (!server.requireFacts().isReadOnly()) {
-      server.markPossiblyWritable();
+    if (!server.polls.requireFacts().isReadOnly()) {
+      server.writability.markPossiblyWritable();
       requestFence(
           server.address, "the server was made writable while writes were suspended", step);
     } else if ((inSync || !isEnforced()) && canResume(server, step.nowNanos())) {
@@ -182,21 +183,21 @@ public final class StrictSemiSync {
   private void fenceIfOnlyUnknownReplicaAcks(boolean inSync, StepContext step) {
     long nowNanos = step.nowNanos();
     LocalServerState active = requiresSemiSync(nowNanos) ? localPool.activeServer() : null;
-    if (active == null || active.facts().isEmpty()) {
+    if (active == null || active.polls.facts().isEmpty()) {
       unverifiedSinceNanos = LeaseClock.NEVER;
       connectionChanged = false;
       return;
     }
     boolean receiving = trackReplicaProgress(active, step);
     connectionChanged =
-        active.requireFacts().semiSync().clients() != 1 || (connectionChanged && !receiving);
+        active.polls.requireFacts().semiSync().clients() != 1 || (connectionChanged && !receiving);
     // The in-sync replica needs no further evidence, so writes continue while its node is down.
     if (receiving || (inSync && !connectionChanged && !isOnlyReplicaDown(active, step))) {
       unverifiedSinceNanos = LeaseClock.NEVER;
       return;
     }
     unverifiedSinceNanos = LeaseClock.trackTrueSince(true, unverifiedSinceNanos, nowNanos);
-    if (nowNanos - unverifiedSinceNanos >= LocalServerState.STALE_SESSION_NANOS) {
+    if (nowNanos - unverifiedSinceNanos >= UnknownReplicaCounter.STALE_SESSION_NANOS) {
       requestFence(
           active.address,
           "no configured replica is seen to receive the commits; an unknown replica may be sending the semi-sync ACKs",
@@ -241,7 +242,7 @@ public final class StrictSemiSync {
     long previous = replicaProgress;
     replicaProgress = replica.requireFacts().progress();
     return replicaProgress > previous
-        || replicaProgress >= active.requireFacts().executed().progress();
+        || replicaProgress >= active.polls.requireFacts().executed().progress();
   }
 
   /**
@@ -252,8 +253,8 @@ public final class StrictSemiSync {
     return localPool.pool().writesAllowed()
         && lease.isRecentlyRenewed(nowNanos)
         && lease.deadManLockDeadlineNanos() > nowNanos
-        && server.pollFailure() == null
-        && server.hasWorkingDeadMan()
+        && server.polls.pollFailure() == null
+        && server.deadMan.isWorking()
         && !server.fence.isHookRunning()
         && olderCopies.lostTransactionCount(server.address) == 0;
   }
@@ -261,8 +262,8 @@ public final class StrictSemiSync {
   /** Requests the dead-man lock and a command that makes the suspended server writable again. */
   private void resume(LocalServerState server, StepContext step) {
     resumeCommandId = commandIds.next();
-    server.beginMakeWritable();
-    server.markPossiblyWritable();
+    server.writability.beginMakeWritable();
+    server.writability.markPossiblyWritable();
     server.auditor.reset();
     step.emit(
         new SiteCommand.HoldDeadManLock(
@@ -294,7 +295,8 @@ public final class StrictSemiSync {
     suspended = null;
     resumeCommandId = 0;
     firstPromotion = false;
-    server.recordWritesResumed(step.nowNanos()); // earlier polls still show the server read-only
+    // Earlier polls still show the server read-only.
+    server.writability.recordWritesResumed(step.nowNanos());
     localPool.pollWithin(server.address, 0, step);
     journal.append(
         step,

@@ -400,9 +400,9 @@ public final class RoleDecider {
 
   /** Describes why the fence will not complete by itself, or returns an empty string. */
   private String describeStuckFence(LocalServerState server, long nowNanos) {
-    return server.isWritableDespiteFence()
+    return server.deadMan.isWritableDespiteFence()
         ? "; fencing failed (" + server.fence.lastFailure() + "), and the server is still writable"
-        : server.needsOperatorToConfirmFence(nowNanos)
+        : server.deadMan.needsOperatorToConfirmFence(nowNanos)
                 && localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)
             ? "; the server is unreachable, and its dead-man switch is not known to work"
             : "";
@@ -464,8 +464,8 @@ public final class RoleDecider {
             && localPool.promotionCandidates().stream()
                 .noneMatch(
                     server ->
-                        server.hasPendingReplicationCommand()
-                            && nowNanos - server.replicationCommandAtNanos()
+                        server.replicationChanges.hasPendingCommand()
+                            && nowNanos - server.replicationChanges.lastCommandAtNanos()
                                 < REPLICATION_COMMAND_WAIT_NANOS));
   }
 

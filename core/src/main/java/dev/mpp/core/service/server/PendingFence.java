@@ -105,7 +105,7 @@ public final class PendingFence {
   public void resumeFromPredecessor(StepContext step) {
     begin("it was unreachable when the previous MPP process tried to fence it", true, step);
     // Backdated so that the first poll showing it writable counts.
-    startedAtNanos -= deadManWorstCaseNanos + LocalServerState.MAX_POLL_AGE_NANOS;
+    startedAtNanos -= deadManWorstCaseNanos + PollHistory.MAX_POLL_AGE_NANOS;
     otherInstanceDeadlineNanos = LeaseClock.NEVER;
   }
 

@@ -196,9 +196,12 @@ public final class PersistentServerStates {
    */
   public void refreshFacts(LocalServerState server) {
     server
+        .polls
         .facts()
         .ifPresent(
-            facts -> server.replaceFacts(mergeWithPoll(server.address, facts, facts.isReadOnly())));
+            facts ->
+                server.polls.replaceFacts(
+                    mergeWithPoll(server.address, facts, facts.isReadOnly())));
   }
 
   /**
@@ -209,7 +212,7 @@ public final class PersistentServerStates {
    */
   public boolean inheritMissingRows(
       ServerAddress source, LocalServerState server, long sinceNanos) {
-    boolean received = server.hasReceivedFrom(source, sinceNanos);
+    boolean received = server.polls.hasReceivedFrom(source, sinceNanos);
     if (received) {
       addRisk(
           server.address, ConsistencyRisk.SKIPPED_CHANGES, "inherited from its source " + source);
@@ -229,7 +232,7 @@ public final class PersistentServerStates {
     boolean reportedByPolls =
         risks.contains(ConsistencyRisk.SKIPPED_CHANGES)
             || risks.contains(ConsistencyRisk.RECOVERED_XA);
-    if ((reportedByPolls || reseeded) && server.pollFailure() == null) {
+    if ((reportedByPolls || reseeded) && server.polls.pollFailure() == null) {
       step.emit(new SiteCommand.MarkRepaired(service, server.address));
     }
     clearRisks(server.address);

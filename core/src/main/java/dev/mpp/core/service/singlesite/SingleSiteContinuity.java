@@ -203,8 +203,8 @@ public final class SingleSiteContinuity {
                 .anyMatch(
                     server ->
                         server != null
-                            && server.pollFailure() == null
-                            && server.isConnectedToSource()));
+                            && server.polls.pollFailure() == null
+                            && server.polls.isConnectedToSource()));
   }
 
   /**
@@ -222,7 +222,7 @@ public final class SingleSiteContinuity {
     LocalServerState server = topology.isSingleSite() ? localPool.activeServer() : null;
     if (server == null
         || server.fence.isPending()
-        || !server.wasPolledSince(server.promotedAtNanos())
+        || !server.polls.wasPolledSince(server.writability.promotedAtNanos())
         || strictMode.isSuspended(server.address)) {
       return;
     }
@@ -332,7 +332,9 @@ public final class SingleSiteContinuity {
   private void awaitSelfFence(LocalServerState possibleWriter, StepContext step) {
     // Stopping the replicas early would make a firewall look like a crash.
     long graceNanos =
-        possibleWriter.pollFailure() == PollFailure.REFUSED ? PendingFence.SHUTDOWN_GRACE_NANOS : 0;
+        possibleWriter.polls.pollFailure() == PollFailure.REFUSED
+            ? PendingFence.SHUTDOWN_GRACE_NANOS
+            : 0;
     boolean fenceOverdue =
         step.nowNanos() - possibleWriter.fence.startedAtNanos() >= USUAL_FENCE_NANOS + graceNanos;
     String waitReason = disconnectReplicasOf(possibleWriter.address, fenceOverdue, step);
@@ -473,19 +475,19 @@ public final class SingleSiteContinuity {
       ServerAddress possibleWriter,
       boolean fenceOverdue,
       StepContext step) {
-    if (other.pollFailure() == PollFailure.REFUSED) {
+    if (other.polls.pollFailure() == PollFailure.REFUSED) {
       return ""; // It is down and does not start replication when it boots.
     }
     boolean recent =
-        other.factsAtNanos() != LeaseClock.NEVER
-            && step.nowNanos() - other.factsAtNanos()
+        other.polls.factsAtNanos() != LeaseClock.NEVER
+            && step.nowNanos() - other.polls.factsAtNanos()
                 <= 3 * topology.service().pollIntervalNanos() + RETRY_NANOS;
-    if (other.pollFailure() != null || !recent) {
+    if (other.polls.pollFailure() != null || !recent) {
       return "%s is unreachable and may be replicating from %s"
           .formatted(other.address, possibleWriter);
     }
-    if (!other.hasPendingReplicationCommand()
-        && (!other.isIoThreadStarted() || hasOtherLocalSource(other, possibleWriter))) {
+    if (!other.replicationChanges.hasPendingCommand()
+        && (!other.polls.isIoThreadStarted() || hasOtherLocalSource(other, possibleWriter))) {
       return "";
     }
     if (fenceOverdue && !other.fence.isPending()) {
@@ -500,7 +502,7 @@ public final class SingleSiteContinuity {
   private boolean hasOtherLocalSource(LocalServerState other, ServerAddress possibleWriter) {
     return localPool.localServers().stream()
         .filter(server -> !server.address.equals(possibleWriter) && server != other)
-        .anyMatch(server -> other.hasSource(server.address));
+        .anyMatch(server -> other.polls.hasSource(server.address));
   }
 
   /**
@@ -516,7 +518,7 @@ public final class SingleSiteContinuity {
         .anyMatch(
             server ->
                 (requiresReplicaCheck() && !server.fence.hasDeadManTimeoutPassed(nowNanos))
-                    || server.isWritableDespiteFence());
+                    || server.deadMan.isWritableDespiteFence());
   }
 
   /**
@@ -599,7 +601,7 @@ public final class SingleSiteContinuity {
       return "an operator has taken this site out of service";
     }
     List<LocalServerState> writers =
-        localPool.localServers().stream().filter(LocalServerState::isWritable).toList();
+        localPool.localServers().stream().filter(local -> local.polls.isWritable()).toList();
     if (writers.size() > 1) {
       return "several servers are writable: " + formatAddresses(writers);
     }
@@ -628,9 +630,9 @@ public final class SingleSiteContinuity {
   private String checkNoWriterTimeout(long elapsedNanos) {
     long timeoutNanos = 0;
     for (LocalServerState server : localPool.localServers()) {
-      boolean polled = server.pollFailure() != null || server.facts().isPresent();
+      boolean polled = server.polls.pollFailure() != null || server.polls.facts().isPresent();
       boolean unreachable =
-          server.pollFailure() != null && server.pollFailure() != PollFailure.REFUSED;
+          server.polls.pollFailure() != null && server.polls.pollFailure() != PollFailure.REFUSED;
       timeoutNanos =
           Math.max(
               timeoutNanos,
@@ -651,7 +653,7 @@ public final class SingleSiteContinuity {
     if (topology.service().usesSemiSyncReplica() && !localPool.isLastWriter(writer.address)) {
       return writer.address + " is writable, but the lease store records a different writer";
     }
-    if (writer.isIoThreadStarted()) {
+    if (writer.polls.isIoThreadStarted()) {
       return writer.address + " is writable and replicates from another server";
     }
     if (previouslyActive.contains(writer.address)) {
@@ -673,11 +675,11 @@ public final class SingleSiteContinuity {
    */
   private String transactionsMissingOnWriter(
       LocalServerState other, LocalServerState writer, long nowNanos) {
-    if (other.facts().isEmpty()) {
+    if (other.polls.facts().isEmpty()) {
       return "";
     }
-    ServerFacts writerFacts = writer.requireFacts();
-    if (!writerFacts.executed().isComparableTo(other.facts().get().executed())) {
+    ServerFacts writerFacts = writer.polls.requireFacts();
+    if (!writerFacts.executed().isComparableTo(other.polls.facts().get().executed())) {
       return "transactions of a different flavor (MySQL or MariaDB)";
     }
     WriteLoss errant =
@@ -685,7 +687,7 @@ public final class SingleSiteContinuity {
             .computeIfAbsent(
                 other.address, address -> new ErrantTransactionDetector(topology::settleTimeNanos))
             .compare(
-                other.facts().get(),
+                other.polls.facts().get(),
                 ServerObservation.ofActive(topology.localSite(), writer.address, writerFacts),
                 nowNanos);
     return errant instanceof WriteLoss.Known known ? known.missing().gtids() : "";
@@ -701,7 +703,7 @@ public final class SingleSiteContinuity {
     }
     return localPool.localServers().stream()
         // This includes servers that have not been polled yet.
-        .filter(other -> other != writer && other.pollFailure() == null)
+        .filter(other -> other != writer && other.polls.pollFailure() == null)
         .map(other -> errantDetectors.get(other.address))
         .allMatch(detector -> detector != null && detector.isClean());
   }

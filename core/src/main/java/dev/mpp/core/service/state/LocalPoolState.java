@@ -89,7 +89,7 @@ public final class LocalPoolState {
    */
   public String blockingLargeWrite() {
     LocalServerState server = activeServer();
-    return server == null ? "" : server.facts().map(f -> f.vitals().largeWrite()).orElse("");
+    return server == null ? "" : server.polls.facts().map(f -> f.vitals().largeWrite()).orElse("");
   }
 
   public boolean isActive(ServerAddress address) {
@@ -158,7 +158,9 @@ public final class LocalPoolState {
    * writable.
    */
   public boolean hasPendingFenceOrUnfence() {
-    return findFirst(server -> server.fence.isPending() || server.isMakeWritableInFlight()) != null;
+    return findFirst(
+            server -> server.fence.isPending() || server.writability.isMakeWritableInFlight())
+        != null;
   }
 
   /**
@@ -169,14 +171,14 @@ public final class LocalPoolState {
     return findFirst(
             server ->
                 server.fence.isUnresolved(nowNanos)
-                    || server.isWritableDespiteFence()
-                    || server.isMakeWritableInFlight())
+                    || server.deadMan.isWritableDespiteFence()
+                    || server.writability.isMakeWritableInFlight())
         != null;
   }
 
   /** Returns a server that is writable and cannot be fenced, or null. */
   public @Nullable LocalServerState findUnfenceableWriter() {
-    return findFirst(LocalServerState::isWritableDespiteFence);
+    return findFirst(local -> local.deadMan.isWritableDespiteFence());
   }
 
   private @Nullable LocalServerState findFirst(Predicate<LocalServerState> condition) {

@@ -13,6 +13,7 @@ import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolStep;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.promotion.PoolDriver;
+import dev.mpp.core.service.server.DeadManEvidence;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
@@ -205,7 +206,7 @@ public final class LocalSwitchoverController {
   private Optional<String> findBlocker(ServerAddress address) {
     LocalServerState server = localPool.localServerOrNull(address);
     if (server == null
-        || server.facts().isEmpty()
+        || server.polls.facts().isEmpty()
         || localPool.pool().active().isEmpty()
         || localPool.isActive(address)) {
       return Optional.empty();
@@ -220,11 +221,11 @@ public final class LocalSwitchoverController {
    * it.
    */
   private String findActivationBlocker(LocalServerState server) {
-    String risks = ConsistencyRisk.describe(server.requireFacts().integrity().risks());
+    String risks = ConsistencyRisk.describe(server.polls.requireFacts().integrity().risks());
     if (ownership.isPaused()) {
       return topology.name() + " is paused; run mpp resume first";
-    } else if (!server.hasWorkingDeadMan()) {
-      return LocalServerState.NO_DEAD_MAN;
+    } else if (!server.deadMan.isWorking()) {
+      return DeadManEvidence.NO_DEAD_MAN;
     } else if (!server.unwritableReason().isEmpty()) {
       return "it would be unable to accept writes: " + server.unwritableReason();
     } else if (!risks.isEmpty()) {
@@ -232,7 +233,7 @@ public final class LocalSwitchoverController {
     } else if (!localPool.blockingLargeWrite().isEmpty()) {
       return localPool.blockingLargeWrite();
     }
-    return server.isCaughtUp()
+    return server.health.isCaughtUp()
         ? ""
         : "it has not caught up with the ACTIVE server; try again shortly";
   }

@@ -229,7 +229,9 @@ public final class SwitchoverController {
    */
   private void replicateFromTarget(SwitchoverEntry switchover, StepContext step) {
     LocalServerState server = localPool.localServerOrNull(source);
-    if (server == null || server.hasPendingReplicationCommand() || server.fence.isPending()) {
+    if (server == null
+        || server.replicationChanges.hasPendingCommand()
+        || server.fence.isPending()) {
       return;
     }
     // The new source is the server that the target would promote first.
@@ -238,14 +240,14 @@ public final class SwitchoverController {
     boolean cannotStart =
         topology.managesReplication()
             ? newSource == null
-                || server.isIoThreadStarted()
+                || server.polls.isIoThreadStarted()
                 || !server.replicationRetry.isAttemptDue(step.nowNanos())
             // With more sites, its configured source may not be the target.
-            : !server.isReplicationStopped() || topology.service().pools().size() != 2;
+            : !server.polls.isReplicationStopped() || topology.service().pools().size() != 2;
     if (cannotStart) {
       return;
     }
-    if (server.isSemiSyncSourceEnabled()) {
+    if (server.polls.isSemiSyncSourceEnabled()) {
       replication.disableSemiSyncSource(server, step);
     }
     // Treat the fence as a semi-sync assignment. No other replica joins the in-sync set while it is
@@ -320,8 +322,8 @@ public final class SwitchoverController {
       return;
     }
     localPool.pollWithin(candidate.address, QUICK_POLL_NANOS, step);
-    if (!candidate.requireFacts().executed().equals(publishedPosition)) {
-      publishedPosition = candidate.requireFacts().executed();
+    if (!candidate.polls.requireFacts().executed().equals(publishedPosition)) {
+      publishedPosition = candidate.polls.requireFacts().executed();
       step.emit(new SiteCommand.PublishSnapshot());
     }
   }
@@ -485,9 +487,9 @@ public final class SwitchoverController {
     }
     LocalServerState active = localPool.activeServer();
     GtidSet sourceExecuted =
-        active == null || active.facts().isEmpty()
+        active == null || active.polls.facts().isEmpty()
             ? EMPTY_POSITION
-            : active.requireFacts().executed();
+            : active.polls.requireFacts().executed();
     long behind = sourceExecuted.progress() - pool.get().progress();
     if (behind > MAX_LAG_TRANSACTIONS) {
       return Optional.of("%s is %d transactions behind".formatted(switchover.target(), behind));
@@ -534,13 +536,13 @@ public final class SwitchoverController {
       cancel(switchover, "the old ACTIVE server is no longer in the pool", step);
       return;
     }
-    if (!server.wasPolledSince(
+    if (!server.polls.wasPolledSince(
         fenceVerifiedAtNanos)) { // A poll that began earlier may have missed the last write.
       localPool.pollWithin(server.address, 0, step);
       return;
     }
-    if (server.requireFacts().isReadOnly()) {
-      finalPosition = withoutGaps(server.requireFacts().executed());
+    if (server.polls.requireFacts().isReadOnly()) {
+      finalPosition = withoutGaps(server.polls.requireFacts().executed());
       enterPhase(
           SwitchoverPhase.APPLY,
           switchover,

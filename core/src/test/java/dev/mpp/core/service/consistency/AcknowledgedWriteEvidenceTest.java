@@ -56,7 +56,7 @@ final class AcknowledgedWriteEvidenceTest extends ServiceContextFixture {
   private void fenceWriter(boolean byRefusal) {
     nowNanos += SECOND;
     LocalServerState writer = server(FIRST_SERVER);
-    writer.markFenced(byRefusal, nowNanos);
+    writer.writability.markFenced(byRefusal, nowNanos);
     evidence.update(step());
   }
 

@@ -73,11 +73,11 @@ final class ReplicaHealthEvaluatorTest {
   @Test
   void reportsDivergenceAfterGraceAndDuringRetry() {
     assertHealthyAt(10, diverged());
-    assertFalse(server.isErrant(), "the error may be of an earlier role");
+    assertFalse(server.divergence.isErrant(), "the error may be of an earlier role");
     PollResult.ReplicationFailure failure = assertFailsAt(13, diverged());
     assertContains(
         failure.error(), "has diverged from ACTIVE " + REMOTE_SERVER, "it never had 0-1-105");
-    assertTrue(server.isErrant(), "it is not promoted even if no server is ACTIVE");
+    assertTrue(server.divergence.isErrant(), "it is not promoted even if no server is ACTIVE");
     assertEquals(
         failure, evaluateAt(14, withIoThreadStopped("")), "its receiver was just started again");
   }
@@ -90,7 +90,7 @@ final class ReplicaHealthEvaluatorTest {
     assertEquals(
         "replication I/O thread is not running",
         assertFailsAt(24, withIoThreadStopped("")).error());
-    assertFalse(server.isErrant());
+    assertFalse(server.divergence.isErrant());
   }
 
   /** {@code mpp recover} alone fixes none of the first three causes. */
@@ -145,7 +145,7 @@ final class ReplicaHealthEvaluatorTest {
   @Test
   void recommendsRemovingConfiguredDelay() {
     FactsBuilder late = replica("0-1-105").lag(OptionalLong.of(4000)).withDelay(3600);
-    server.replaceFacts(late.build());
+    server.polls.replaceFacts(late.build());
     assertEndsWith(remedy(evaluateAt(10, late)), "set its replication delay to 0");
   }
 
@@ -154,7 +154,7 @@ final class ReplicaHealthEvaluatorTest {
   }
 
   private String remedy(PollResult failure, ServerState state) {
-    server.recordDiagnosis(failure.cause());
+    server.health.recordDiagnosis(failure.cause());
     PoolState.Server failed =
         PoolState.Server.of(
             FIRST_SERVER,
@@ -181,7 +181,7 @@ final class ReplicaHealthEvaluatorTest {
     assertHealthyAt(10, replica("0-1-105")); // The ACTIVE server's position may be out of date.
     assertHealthyAt(17, replica("0-1-105"));
     assertEndsWith(assertFailsAt(18, replica("0-1-105")).error(), "does not have: 0-1-100..105");
-    assertTrue(server.isErrant());
+    assertTrue(server.divergence.isErrant());
     assertFalse(server.errantDetector.isClean(), "not proven");
   }
 

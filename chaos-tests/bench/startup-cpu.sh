@@ -21,7 +21,6 @@ print_row() { printf '%-46s %10s %8s   %s\n' "$@"; }
 
 # median_cpu_millis COMMAND...: prints the median CPU time of nine runs.
 median_cpu_millis() {
-  local i
   for _ in 1 2 3 4 5 6 7 8 9; do
     { TIMEFORMAT='%U %S'; time "$@" >/dev/null 2>&1; } 2>&1 | awk '{ printf "%d\n", ($1 + $2) * 1000 }'
   done | sort -n | sed -n 5p

@@ -154,7 +154,7 @@ abstract class StandbyGuardContract extends RealServerTestBase {
             .toList();
     assertTrue(
         entries.contains(
-            "safety-check" + server.delegate.address() + ": found writable without being ACTIVE"),
+            "safety-check " + server.delegate.address() + ": found writable without being ACTIVE"),
         entries::toString);
     assertTrue(
         entries.getLast().startsWith("fence " + server.delegate.address() + ": found writable"),

@@ -68,6 +68,7 @@ public final class IntegrationsCommand extends Subcommand {
 
   static {
     FILE_DESCRIPTIONS.put("haproxy.cfg", "HAProxy, for writes and reads");
+    FILE_DESCRIPTIONS.put("haproxy-state.conf", "systemd drop-in that saves HAProxy's routing");
     FILE_DESCRIPTIONS.put("keepalived-SITE.conf", "LVS with keepalived, one director per site");
     FILE_DESCRIPTIONS.put("ldirectord-SITE.cf", "LVS with ldirectord, one director per site");
     FILE_DESCRIPTIONS.put("keepalived.conf", "LVS with keepalived, one director for all sites");

@@ -193,7 +193,7 @@ final class IntegrationsCommandIT {
         "unbound-checkconf unbound.conf",
         "dnsmasq --test -C dnsmasq.conf",
         "named-checkconf named.conf",
-        "sh -n mpp-check",
+        "bash -n mpp-check",
       })
   void generatedFilesPassNativeSyntaxChecks(String command) throws Exception {
     List<String> args = new ArrayList<>(List.of(command.split(" ")));

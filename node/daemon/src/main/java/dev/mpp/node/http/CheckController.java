@@ -17,13 +17,17 @@ import io.micronaut.http.annotation.Produces;
 import java.util.Optional;
 
 /**
- * Serves {@code /check/{rw|ro|local}/[{service}/]{host:port}} with 200 for UP, 503 for DOWN or
- * UNKNOWN, and 404 for an unknown server.
+ * Serves {@code /check/{rw|ro|local}/[{service}/]{host:port}} with 200 for UP, 503 for DOWN, 504
+ * for UNKNOWN, and 404 for an unknown server. UNKNOWN has its own status so that a proxy can retry
+ * it at another node.
  */
 @Controller("/check")
 @Requires(beans = LoadBalancerCheckSource.class)
 @Produces(MediaType.TEXT_PLAIN)
 final class CheckController {
+  /** Tells a load balancer that an UP for one Galera writer does not replace the other writers. */
+  private static final String WRITERS_HEADER = "MPP-Writers";
+
   private final LoadBalancerCheckSource source;
 
   CheckController(LoadBalancerCheckSource source) {
@@ -32,7 +36,7 @@ final class CheckController {
 
   /**
    * Answers a load balancer health check with HTTP 200 if the server should receive traffic, 503 if
-   * not, or 404 if it is unknown.
+   * not, 504 if this node cannot tell, or 404 if there is no such server.
    *
    * @param kind {@code rw}, {@code ro} or {@code local}
    * @param node the database server's address
@@ -47,7 +51,7 @@ final class CheckController {
 
   /**
    * Answers a load balancer health check for one service with HTTP 200 if the server should receive
-   * traffic, 503 if not, or 404 if it is unknown.
+   * traffic, 503 if not, 504 if this node cannot tell, or 404 if there is no such server.
    *
    * @param kind {@code rw}, {@code ro} or {@code local}
    * @param node the database server's address
@@ -62,8 +66,8 @@ final class CheckController {
   }
 
   /**
-   * Returns HTTP 200 if the server passes the check, 503 if it fails or its state is unknown, and
-   * 404 for an unknown server or malformed path.
+   * Returns HTTP 200 if the server passes the check, 503 if it fails, 504 if its state is unknown,
+   * and 404 for an unknown server or malformed path.
    */
   private MutableHttpResponse<String> evaluate(
       HttpRequest<?> request, String kind, Optional<String> service, String server) {
@@ -79,10 +83,17 @@ final class CheckController {
     HttpStatus status =
         switch (verdict.answer()) {
           case UP -> HttpStatus.OK;
-          case DOWN, UNKNOWN -> HttpStatus.SERVICE_UNAVAILABLE;
+          case DOWN -> HttpStatus.SERVICE_UNAVAILABLE;
+          case UNKNOWN -> HttpStatus.GATEWAY_TIMEOUT;
           case NO_SUCH_NODE -> HttpStatus.NOT_FOUND;
         };
-    return HttpResponse.<String>status(status).body(verdict.responseLine() + "\n");
+    var response = HttpResponse.<String>status(status).body(verdict.responseLine() + "\n");
+    if (verdict.writers().size() > 1) {
+      response.header(
+          WRITERS_HEADER,
+          String.join(",", verdict.writers().stream().map(Object::toString).sorted().toList()));
+    }
+    return response;
   }
 
   /**

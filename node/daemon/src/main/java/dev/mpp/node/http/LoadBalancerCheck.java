@@ -1,10 +1,15 @@
 package dev.mpp.node.http;
 
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -34,9 +39,16 @@ import java.util.Optional;
  * lease state suffices for an unreachable site with one server, unless a view sent after the role
  * was confirmed contradicts it.
  *
+ * <p>A load balancer closes sessions on DOWN and keeps its routing on UNKNOWN. A server that is not
+ * UP is therefore DOWN only if current evidence rules it out. A problem of MPP itself, such as a
+ * restart, a lost quorum or an expired lease, is no such evidence (ADR 51).
+ *
  * @param lease the maximum usable age of the snapshot and the lease state
  */
 public record LoadBalancerCheck(Duration lease) {
+
+  /** How long an unreachable site keeps its reads. Long enough for a restart of its node. */
+  private static final Duration UNREACHABLE_READER_GRACE = Duration.ofSeconds(30);
 
   /** The kind of traffic that a check is for. */
   public enum Kind {
@@ -55,8 +67,16 @@ public record LoadBalancerCheck(Duration lease) {
     NO_SUCH_NODE
   }
 
-  /** A result with a one-line reason. */
-  public record Verdict(Answer answer, String reason) {
+  /**
+   * A result with a one-line reason.
+   *
+   * @param writers all of the service's writers if a write check is UP, otherwise empty
+   */
+  public record Verdict(Answer answer, String reason, List<ServerAddress> writers) {
+    Verdict(Answer answer, String reason) {
+      this(answer, reason, List.of());
+    }
+
     /** The line for the response body, for example {@code DOWN 10.0.0.1:3306 STANDBY/OK}. */
     public String responseLine() {
       return (answer == Answer.NO_SUCH_NODE ? Answer.DOWN : answer) + " " + reason;
@@ -84,6 +104,18 @@ public record LoadBalancerCheck(Duration lease) {
     /** Returns whether the server is in the site's configured or reported pool. */
     boolean exists() {
       return siteAddress.pool().contains(server) || view().isPresent();
+    }
+
+    SiteId site() {
+      return siteAddress.site();
+    }
+
+    /** Returns the service's writers, given that this server is one of them. */
+    List<ServerAddress> writers() {
+      return pool.flatMap(PoolView::cluster)
+          .map(ClusterView::writers)
+          .filter(writers -> writers.contains(server))
+          .orElse(List.of(server));
     }
 
     String describe() {
@@ -152,11 +184,12 @@ public record LoadBalancerCheck(Duration lease) {
                 p ->
                     kind == Kind.RW
                         ? evaluateReadWrite(p, snapshot, nowNanos)
-                        : evaluateReadOrLocal(kind, p, snapshot))
+                        : evaluateReadOrLocal(kind, p, snapshot, nowNanos))
             .toList();
     return verdicts.stream()
-        .filter(v -> v.answer() != Answer.UP)
+        .filter(v -> v.answer() == Answer.DOWN)
         .findFirst()
+        .or(() -> verdicts.stream().filter(v -> v.answer() == Answer.UNKNOWN).findFirst())
         .orElse(verdicts.getLast());
   }
 
@@ -190,81 +223,153 @@ public record LoadBalancerCheck(Duration lease) {
   }
 
   private Verdict evaluateReadWrite(PoolMember member, NodeSnapshot snapshot, long nowNanos) {
-    if (snapshot.additionalWriterSites(member.service()).contains(member.siteAddress())) {
+    Verdict confirmation = confirmWriter(member, snapshot, nowNanos);
+    if (confirmation.answer() == Answer.UP) {
+      return new Verdict(Answer.UP, confirmation.reason(), member.writers());
+    }
+    return findReportedExclusion(member, snapshot)
+        .or(() -> findReplacement(member, snapshot, nowNanos))
+        .orElse(confirmation);
+  }
+
+  /** Returns UP if the server is a confirmed writer, and otherwise UNKNOWN with what is missing. */
+  private Verdict confirmWriter(PoolMember member, NodeSnapshot snapshot, long nowNanos) {
+    NodeSnapshot.Service service = member.service();
+    if (snapshot.additionalWriterSites(service).contains(member.siteAddress())) {
       return member.view().filter(LoadBalancerCheck::isUsableActive).isPresent()
           ? up(member.describe() + ", additional writer")
-          : down(member.describe());
+          : unknown(member.describe());
     }
-
-    NodeSnapshot.Service v = member.service();
-    boolean isLocal = member.siteAddress().site().equals(snapshot.localView().site());
+    boolean isLocal = member.site().equals(snapshot.localView().site());
     boolean hasSiteReport = isLocal || member.siteAddress().reportedInEpoch();
-    Optional<Verdict> contradiction = hasSiteReport ? findContradiction(member) : Optional.empty();
-    if (contradiction.isPresent()) {
-      return contradiction.get();
+    if (hasSiteReport && isContradictedBySite(member)) {
+      return unknown(member.describe() + ", not reported as a writer by " + member.site());
     }
     if (isLocal && member.view().filter(n -> n.consecutiveFailures() < 0).isPresent()) {
       return unknown(member.describe() + ", not polled yet");
     }
-    boolean observed = v.entry().settings().hasMode(ManagementState.Mode.OBSERVED);
-    if (!v.entry().publishedSite().equals(Optional.of(member.siteAddress().site()))) {
-      return observed
-          ? down(
-              member.describe()
-                  + ", observed, and the sites have not agreed that this is the writable server")
-          : down(
-              member.describe()
-                  + ", but "
-                  + member.siteAddress().site()
-                  + " does not hold the lease");
+    boolean observed = service.entry().settings().hasMode(ManagementState.Mode.OBSERVED);
+    if (!service.entry().publishedSite().equals(Optional.of(member.site()))) {
+      return unknown(member.describe() + ", but " + member.site() + " is not confirmed as ACTIVE");
     }
-    if (isLocal && !observed && !v.holdsLease()) {
-      return v.isRestarting()
-          ? unknown(
-              member.describe() + ": this node was just started and does not hold the lease yet")
-          : down(member.describe() + ", but this site does not hold the lease");
+    if (isLocal && !observed && !service.holdsLease()) {
+      return unknown(member.describe() + ", but this node does not hold the lease");
     }
-    Optional<NodeSnapshot.Route> serving = snapshot.findRoute(v, lease.toNanos());
+    Optional<NodeSnapshot.Route> serving = snapshot.findRoute(service, lease.toNanos());
     if (serving.isEmpty() || !isConfirmedActiveServer(member, serving.get(), isLocal)) {
       return unknown(
-          member.server()
-              + ": "
-              + member.siteAddress().site()
-              + " has not recently reported its ACTIVE server");
+          member.server() + ": " + member.site() + " has not recently reported its ACTIVE server");
     }
-    long leaseEndNanos = serving.get().leaseEndNanos();
-    if ((isLocal && !observed && v.validUntilNanos() - nowNanos <= 0)
-        || leaseEndNanos - nowNanos <= 0) {
+    if ((isLocal && !observed && service.validUntilNanos() - nowNanos <= 0)
+        || serving.get().leaseEndNanos() - nowNanos <= 0) {
       return serving.get().activeConfirmed() || observed
-          ? down(member.describe() + ", but the lease has expired")
-          : down(member.describe() + ", but its promotion is not confirmed yet");
+          ? unknown(member.describe() + ", but the lease has expired")
+          : unknown(member.describe() + ", but its promotion is not confirmed yet");
     }
     return up(
         (hasSiteReport ? member.describe() : member.server() + " according to the lease store")
-            + (observed ? ", observed" : ", epoch " + v.entry().epoch()));
+            + (observed ? ", observed" : ", epoch " + service.entry().epoch()));
   }
 
-  /** Returns DOWN if the site's own view rules the server out as the writable one. */
-  private Optional<Verdict> findContradiction(PoolMember member) {
-    if (member.pool().filter(pool -> pool.status() == HealthLevel.FAIL).isPresent()) {
-      return Optional.of(
-          down(member.describe() + ", pool " + member.pool().get().name() + " is FAIL"));
+  /** Returns whether the site's last view, however old, denies that the server is a writer. */
+  private static boolean isContradictedBySite(PoolMember member) {
+    return member
+        .pool()
+        .filter(
+            pool ->
+                pool.status() == HealthLevel.FAIL
+                    || pool.isWriteSuspended()
+                    || member
+                        .view()
+                        .filter(n -> n.consecutiveFailures() < 0 || isUsableActive(n))
+                        .isEmpty())
+        .isPresent();
+  }
+
+  /** Returns DOWN if a current view of the server's site shows that it cannot take writes. */
+  private static Optional<Verdict> findReportedExclusion(PoolMember member, NodeSnapshot snapshot) {
+    LeaseEntry entry = member.service().entry();
+    // A publisher may already have sent clients to a server whose promotion this node has not seen.
+    boolean mayPredatePromotion =
+        !member.site().equals(snapshot.localView().site())
+            && entry.isHeldBySite(member.site())
+            && !(entry.serving() && member.siteAddress().reportedInEpoch());
+    if (member.pool().isEmpty() || member.unreachableNote().isPresent() || mayPredatePromotion) {
+      return Optional.empty();
     }
-    if (member.pool().isPresent() && member.view().isEmpty()) {
-      return Optional.of(
-          down(
-              member.server()
-                  + ", "
-                  + member.siteAddress().site()
-                  + " does not have it in its pool"));
+    PoolView pool = member.pool().get();
+    if (member.view().isEmpty()) {
+      return Optional.of(notInPool(member));
     }
-    if (member.pool().filter(PoolView::isWriteSuspended).isPresent()) {
+    ServerView server = member.view().get();
+    if (pool.status() == HealthLevel.FAIL && !isStoppingOrWithoutQuorum(pool)) {
+      return Optional.of(down(member.describe() + ", pool " + pool.name() + " is FAIL"));
+    }
+    if (pool.isWriteSuspended()) {
       return Optional.of(down(member.describe() + ", semi-sync-strict has suspended writes"));
     }
-    return member
-        .view()
-        .filter(n -> n.consecutiveFailures() >= 0 && !isUsableActive(n))
-        .map(n -> down(member.describe()));
+    // A restarted node shows its writer as STANDBY at first, so the state alone proves nothing.
+    boolean readOnly =
+        server.state() != ServerState.ACTIVE
+            && server.facts().filter(ServerFacts::isReadOnly).isPresent();
+    return hasFailed(server) || readOnly ? Optional.of(down(member.describe())) : Optional.empty();
+  }
+
+  /** Returns DOWN if the writes have gone, or are about to go, to other servers. */
+  private Optional<Verdict> findReplacement(
+      PoolMember member, NodeSnapshot snapshot, long nowNanos) {
+    if (!hasRecentLeaseState(snapshot, nowNanos)) {
+      return Optional.empty();
+    }
+    LeaseEntry entry = member.service().entry();
+    Optional<SiteId> otherSite =
+        entry.holder().or(entry::publishedSite).filter(site -> !site.equals(member.site()));
+    if (otherSite.isPresent()
+        && snapshot.kindOf(member.service()).usesFencing()
+        && member.pool().isPresent()) { // Without a view, the service may be a Galera cluster.
+      return Optional.of(
+          down(member.describe() + ", but the ACTIVE role went to " + otherSite.get()));
+    }
+    return findWriter(member.service(), snapshot, nowNanos)
+        .filter(writer -> !writer.writers().contains(member.server()))
+        .filter(writer -> writer.site().equals(member.site()) || !entry.isHeldBySite(member.site()))
+        .map(writer -> down(member.describe() + ", writes go to " + writer.server()));
+  }
+
+  /** Returns a confirmed writer of the service. */
+  private Optional<PoolMember> findWriter(
+      NodeSnapshot.Service service, NodeSnapshot snapshot, long nowNanos) {
+    if (!hasRecentLeaseState(snapshot, nowNanos)) {
+      return Optional.empty();
+    }
+    return service.addresses().stream()
+        .flatMap(
+            site ->
+                site.pool().stream()
+                    .map(server -> locate(server, service, site, snapshot, nowNanos)))
+        .filter(member -> confirmWriter(member, snapshot, nowNanos).answer() == Answer.UP)
+        .findFirst();
+  }
+
+  /** A node that has missed several renewals may also have missed a failover. */
+  private boolean hasRecentLeaseState(NodeSnapshot snapshot, long nowNanos) {
+    return snapshot.leaseStoreFreshAtNanos() != Long.MIN_VALUE
+        && nowNanos - snapshot.leaseStoreFreshAtNanos() <= lease.toNanos() / 2;
+  }
+
+  /** Such a node fails its pool regardless of the servers' health. */
+  private static boolean isStoppingOrWithoutQuorum(PoolView pool) {
+    return pool.hasLostQuorum()
+        || pool.blockers().stream()
+            .anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.STOPPING);
+  }
+
+  private static boolean hasFailed(ServerView server) {
+    return server.state().isFailed() || server.status() == HealthLevel.FAIL;
+  }
+
+  private static Verdict notInPool(PoolMember member) {
+    return down(member.server() + ", " + member.site() + " does not have it in its pool");
   }
 
   /**
@@ -286,38 +391,74 @@ public record LoadBalancerCheck(Duration lease) {
         || (reportedActive && !serving.serverReportStale() && member.unreachableNote().isEmpty());
   }
 
-  private Verdict evaluateReadOrLocal(Kind kind, PoolMember member, NodeSnapshot snapshot) {
+  /**
+   * Returns whether the service has carried on without the server's site for so long that the
+   * server's data must be assumed to be outdated.
+   */
+  private boolean isLeftBehind(PoolMember member, NodeSnapshot snapshot, long nowNanos) {
+    long lastContactNanos =
+        snapshot
+            .peer(member.site())
+            .map(NodeSnapshot.Peer::lastContactNanos)
+            .orElse(Long.MIN_VALUE);
+    return lastContactNanos != Long.MIN_VALUE
+        && nowNanos - lastContactNanos > UNREACHABLE_READER_GRACE.toNanos()
+        && snapshot.freshViews(nowNanos).stream()
+            .flatMap(view -> view.links().stream())
+            .filter(link -> link.peer().equals(member.site()) && link.up())
+            .allMatch(link -> link.ageMillis() < 0 || link.ageMillis() > lease.toMillis())
+        && findWriter(member.service(), snapshot, nowNanos)
+            .filter(writer -> !writer.site().equals(member.site()))
+            .isPresent();
+  }
+
+  /**
+   * Returns whether the server's fitness for reads cannot be judged until a writer is confirmed:
+   * the last writer may resume its role, and a replica's health suffers from its missing source.
+   */
+  private boolean isAwaitingWriter(PoolMember member, NodeSnapshot snapshot, long nowNanos) {
+    ServerView server = member.view().orElseThrow();
+    boolean mayResume =
+        member.service().entry().writer().equals(Optional.of(member.server()))
+            && server.facts().filter(ServerFacts::isReadOnly).isEmpty();
+    return server.state() == ServerState.STANDBY
+        && (mayResume || server.status() != HealthLevel.OK)
+        && findWriter(member.service(), snapshot, nowNanos).isEmpty();
+  }
+
+  private Verdict evaluateReadOrLocal(
+      Kind kind, PoolMember member, NodeSnapshot snapshot, long nowNanos) {
+    if (kind == Kind.RO && snapshot.siteRestrictions().containsKey(member.site())) {
+      return down(member.describe() + ", but " + member.site() + " is drained or in maintenance");
+    }
     if (member.unreachableNote().isPresent()) {
-      return down(
-          member.server()
-              + ", "
-              + member.siteAddress().site()
-              + " has been "
-              + member.unreachableNote().get());
+      String reason =
+          member.server() + ", " + member.site() + " has been " + member.unreachableNote().get();
+      return isLeftBehind(member, snapshot, nowNanos) ? down(reason) : unknown(reason);
+    }
+    if (member.pool().isEmpty()) {
+      return unknown(member.server() + ", " + member.site() + " has not reported its pool");
     }
     if (member.view().isEmpty()) {
-      return down(
-          member.server() + ", " + member.siteAddress().site() + " does not have it in its pool");
+      return notInPool(member);
     }
     ServerView server = member.view().get();
-    PoolView pool = member.pool().orElseThrow();
+    PoolView pool = member.pool().get();
     if (server.consecutiveFailures() < 0) {
-      return down(member.describe() + ", not polled yet");
+      return unknown(member.describe() + ", not polled yet");
+    }
+    if (hasFailed(server)) {
+      return down(member.describe());
     }
     if (pool.status() == HealthLevel.FAIL) {
-      return down(member.describe() + ", pool " + pool.name() + " is FAIL");
+      String reason = member.describe() + ", pool " + pool.name() + " is FAIL";
+      return isStoppingOrWithoutQuorum(pool) ? unknown(reason) : down(reason);
     }
     if (kind == Kind.LOCAL) {
-      return server.state().isFailed() || server.status() == HealthLevel.FAIL
-          ? down(member.describe())
-          : up(member.describe());
+      return up(member.describe());
     }
-    if (snapshot.siteRestrictions().containsKey(member.siteAddress().site())) {
-      return down(
-          member.describe()
-              + ", but "
-              + member.siteAddress().site()
-              + " is drained or in maintenance");
+    if (server.state() == ServerState.UNKNOWN || isAwaitingWriter(member, snapshot, nowNanos)) {
+      return unknown(member.describe() + ", its role is not settled yet");
     }
     if (isHealthyStandby(server)) {
       return up(member.describe());

@@ -101,9 +101,16 @@ final class HaproxyTarget implements PublishTarget {
       return Stream.of(prefixes).anyMatch(field("status")::startsWith);
     }
 
-    /** Returns whether a TCP, TLS or MySQL check passes. Such a check also passes on a standby. */
+    /**
+     * Returns whether a TCP, TLS or MySQL check passes. Such a check also passes on a standby. A
+     * MySQL check differs from an HTTP check only by its code, which is unreliable while a check is
+     * running. HAProxy then prefixes the status with an asterisk.
+     */
     boolean passesConnectivityCheck() {
-      return field("check_status").endsWith("OK") && !field("check_code").startsWith("2");
+      String status = field("check_status");
+      return status.endsWith("L4OK")
+          || status.endsWith("L6OK")
+          || (status.equals("L7OK") && !field("check_code").startsWith("2"));
     }
   }
 
@@ -191,7 +198,10 @@ final class HaproxyTarget implements PublishTarget {
                   .formatted(settings.backend(), server.get().field("svname")));
         }
       }
-      return servers.stream().anyMatch(BackendServer::passesConnectivityCheck)
+      // A state file restores the writer's check status without its code.
+      return servers.stream()
+              .filter(server -> writers.stream().noneMatch(server::matches))
+              .anyMatch(BackendServer::passesConnectivityCheck)
           ? Optional.of(
               "the backend's health check also passes on a standby; use MPP's /check/rw endpoint, or remove the check")
           : Optional.empty();

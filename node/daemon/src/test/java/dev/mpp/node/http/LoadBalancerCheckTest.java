@@ -187,7 +187,7 @@ final class LoadBalancerCheckTest {
                 leaseEndNanos - 1)
             .answer());
     assertEquals(
-        Answer.DOWN,
+        Answer.UNKNOWN,
         longLeaseCheck
             .evaluate(
                 Kind.RW, SnapshotFixtures.SITE1_PRIMARY, Optional.empty(), holding, leaseEndNanos)
@@ -444,8 +444,8 @@ final class LoadBalancerCheckTest {
         "UP 10.2.0.1:3306 according to the lease store",
         serves.withViewAge(-1, false).check(Kind.RW));
     assertPrefix("DOWN", serves.withLease(true, SITE1, 5000, 250).check(Kind.RW));
-    assertPrefix("DOWN", serves.withLease(false, SITE2, 5000, 250).check(Kind.RW));
-    assertPrefix("DOWN", serves.withLease(true, SITE2, 0, 250).check(Kind.RW));
+    assertPrefix("UNKNOWN", serves.withLease(false, SITE2, 5000, 250).check(Kind.RW));
+    assertPrefix("UNKNOWN", serves.withLease(true, SITE2, 0, 250).check(Kind.RW));
     assertPrefix("UNKNOWN", serves.withLease(true, SITE2, 5000, 6001).check(Kind.RW));
     assertPrefix("UNKNOWN", serves.withLease(true, SITE2, 5000, -1).check(Kind.RW));
   }
@@ -483,7 +483,7 @@ final class LoadBalancerCheckTest {
             .withServerCount(SECOND_SERVER_NOT_LOADED)
             .check(Kind.RW, SITE2_SECONDARY));
     assertPrefix(
-        "UNKNOWN",
+        "DOWN",
         RemoteSiteScenario.SERVING
             .withServerCount(SECOND_SERVER_NOT_POLLED)
             .check(Kind.RW, SITE2_SECONDARY));
@@ -502,13 +502,13 @@ final class LoadBalancerCheckTest {
           "DOWN",
           standby.reporting(ServerState.FAILED_ONLINE, HealthLevel.OK, HealthLevel.OK).check(kind));
       assertPrefix(
-          "DOWN 10.2.0.1:3306, site2 has been unreachable for 5000 ms",
+          "UNKNOWN 10.2.0.1:3306, site2 has been unreachable for 5000 ms",
           standby
               .reporting(ServerState.STANDBY, HealthLevel.OK, HealthLevel.OK)
               .withViewAge(5000, true)
               .check(kind));
       assertPrefix(
-          "DOWN 10.2.0.1:3306, site2 has been unreachable since startup",
+          "UNKNOWN 10.2.0.1:3306, site2 has been unreachable since startup",
           standby.withViewAge(-1, false).check(kind));
     }
     assertPrefix("UP", RemoteSiteScenario.SERVING.check(Kind.RO));
@@ -540,6 +540,79 @@ final class LoadBalancerCheckTest {
     assertEquals(Answer.UP, evaluate(CHECK, Kind.RO, isolatedPair));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, isolated));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, drained));
+  }
+
+  private static ServerView writable(ServerState state) {
+    return with(primary(ServerState.ACTIVE, HealthLevel.OK), "state", state);
+  }
+
+  @Test
+  void writerFoundAfterRestartIsUnknownUntilFencedOrReplaced() {
+    for (ServerState state : List.of(ServerState.UNKNOWN, ServerState.STANDBY)) {
+      NodeSnapshot found = SnapshotFixtures.snapshot(List.of(writable(state)), true);
+      NodeSnapshot fenced =
+          SnapshotFixtures.snapshot(List.of(primary(state, HealthLevel.OK)), true);
+      NodeSnapshot replaced =
+          SnapshotFixtures.snapshot(
+              List.of(writable(state), secondary(ServerState.ACTIVE, HealthLevel.OK)), true);
+      assertEquals(Answer.UNKNOWN, evaluate(CHECK, Kind.RW, found));
+      assertEquals(Answer.DOWN, evaluate(CHECK, Kind.RW, fenced));
+      assertEquals(Answer.DOWN, evaluate(CHECK, Kind.RW, replaced));
+    }
+  }
+
+  @Test
+  void poolThatFailsOnlyBecauseOfItsNodeIsUnknown() {
+    NodeSnapshot healthy = withoutHealthyStandby(writable(ServerState.STANDBY));
+    for (var cause :
+        List.of(
+            PromotionBlocker.Kind.STOPPING,
+            PromotionBlocker.Kind.NO_QUORUM,
+            PromotionBlocker.Kind.ISOLATED)) {
+      var view =
+          SnapshotFixtures.withPoolChanges(
+              healthy.localView(),
+              "status",
+              HealthLevel.FAIL,
+              "blockers",
+              List.of(new PromotionBlocker(cause, "", "")));
+      for (Kind kind : Kind.values()) {
+        assertEquals(
+            cause == PromotionBlocker.Kind.ISOLATED ? Answer.DOWN : Answer.UNKNOWN,
+            evaluate(CHECK, kind, with(healthy, "localView", view)),
+            cause + " " + kind);
+      }
+    }
+  }
+
+  @Test
+  void laggingNodeDoesNotRuleOutNewWriter() {
+    RemoteSiteScenario standby =
+        RemoteSiteScenario.SERVING.reporting(ServerState.STANDBY, HealthLevel.OK, HealthLevel.OK);
+    assertPrefix("UNKNOWN", standby.withLease(false, SITE2, 5000, 250).check(Kind.RW));
+    RemoteSiteScenario unreachable = standby.withViewAge(4000, true);
+    assertPrefix("UNKNOWN", unreachable.withLease(true, SITE1, 2000, 4000).check(Kind.RW));
+    assertPrefix("DOWN", unreachable.withLease(true, SITE1, 5000, 250).check(Kind.RW));
+  }
+
+  @Test
+  void unreachableSiteLosesReadsOnlyAfterServiceHasCarriedOnWithoutIt() {
+    NodeSnapshot serving = SnapshotFixtures.standard();
+    NodeSnapshot withoutWriter =
+        withoutHealthyStandby(primary(ServerState.STANDBY, HealthLevel.OK));
+    assertEquals(Answer.UNKNOWN, evaluateUnreachableReader(serving, 29_000));
+    assertEquals(Answer.DOWN, evaluateUnreachableReader(serving, 31_000));
+    assertEquals(Answer.UNKNOWN, evaluateUnreachableReader(withoutWriter, 31_000));
+  }
+
+  private static Answer evaluateUnreachableReader(NodeSnapshot base, long ageMillis) {
+    long nowNanos = SnapshotFixtures.NOW_NANOS;
+    var peer =
+        with(base.peers().getFirst(), "lastContactNanos", nowNanos - ageMillis * NANOS_PER_MILLI);
+    NodeSnapshot snapshot = with(base, "peers", List.of(peer));
+    return CHECK
+        .evaluate(Kind.RO, SnapshotFixtures.SITE2_PRIMARY, Optional.empty(), snapshot, nowNanos)
+        .answer();
   }
 
   /** The lease is reserved for the restarted node, which has not resumed it yet. */

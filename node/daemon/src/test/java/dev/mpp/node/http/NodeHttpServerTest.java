@@ -194,7 +194,7 @@ final class NodeHttpServerTest {
         "text/plain");
     NOW_NANOS.set(SnapshotFixtures.NOW_NANOS + LEASE.toNanos());
     HttpResponse<String> stuck = get("/check/local/10.1.0.1:3306");
-    assertEquals(503, stuck.statusCode());
+    assertEquals(504, stuck.statusCode());
     assertContains(stuck.body(), "event loop has been stalled");
   }
 

@@ -457,7 +457,8 @@ public final class ClusterController implements RunningService {
     if (lease.entry().paused().isPresent()) {
       List<ServerAddress> writable =
           allMembers().stream().filter(WriterSelector::canWrite).map(ServerView::address).toList();
-      return current.stream().filter(writable::contains).limit(writerLimits().max()).toList();
+      // A choice that the lease store has not recorded must not displace the recorded writer.
+return Stream.concat(lease.entry().writer().stream(), current.stream()).distinct().limit(writerLimits().max()).filter(writable::contains).toList();
     }
     List<WriterSelector.Candidate> candidates =
         new ArrayList<>(candidatesAt(localSite, buildView(Map.of())));

@@ -48,8 +48,13 @@ public sealed interface PoolEvent {
    * Pauses or resumes the pool. While it is paused, no other server is promoted and servers step
    * down only for safety. The ACTIVE server keeps its role regardless of its polls and regains it
    * after a fence.
+   *
+   * @param roleHolder the server that keeps the role during the pause, possibly at another site; if
+   *     empty, the pool derives that server from its own state
    */
-  record Paused(boolean paused) implements PoolEvent {}
+  record Paused(boolean paused, Optional<ServerAddress> roleHolder) implements PoolEvent {
+    public Paused(boolean paused) { this(paused, Optional.empty()); }
+  }
 
   /** An operator runs {@code mpp recover} for one server. */
   record Recover(ServerAddress server) implements PoolEvent {}

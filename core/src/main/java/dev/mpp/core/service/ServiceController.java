@@ -318,7 +318,7 @@ public final class ServiceController implements RunningService {
       }
       // The site restores it into the shared persistent states.
       case SiteEvent.ServerStateRestored e -> {}
-      case SiteEvent.OverrideRestored _ -> components.operatorCommands.syncOverrides(step);
+      case SiteEvent.OverrideRestored _ -> components.operatorCommands.syncPauseAndOverrides(step);
       case SiteEvent.ServerRepaired e ->
           context.journal().append(step, JournalKind.REPAIR, e.server(), "", e.description());
       case SiteEvent.SplitBrainDetected e -> components.pairPeer.onSplitBrain(e, step);
@@ -449,11 +449,7 @@ public final class ServiceController implements RunningService {
       nextDeadlineNanos = step.nowNanos() + BUSY_INTERVAL_NANOS;
       return;
     }
-    components.operatorCommands.syncOverrides(step);
-    if (context.localPool().pool().paused() != context.ownership().isPaused()) {
-      components.poolDriver.applyPoolEvent(
-          new PoolEvent.Paused(context.ownership().isPaused()), step);
-    }
+    components.operatorCommands.syncPauseAndOverrides(step);
     if (components.processHandover.isKeepingLease()) {
       components.localSwitchover.cancel("this node is restarting", step);
     } else {

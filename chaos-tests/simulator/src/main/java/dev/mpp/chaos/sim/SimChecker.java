@@ -1,5 +1,6 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.core.event.RpoBound;
 import java.util.ArrayList;
@@ -134,7 +135,10 @@ final class SimChecker {
     }
   }
 
-  /** Records a finding of {@link SimOutsideClient}. */
+  /** Records a finding of {@link PauseChecker}. */
+void recordPromotionDuringPause(ServerAddress server, long nowNanos) { recordViolation("the role moved to %s at %.3f s during a pause", server, nowNanos / 1e9); }
+
+/** Records a finding of {@link SimOutsideClient}. */
   void recordClientViolation(String finding) {
     recordViolation("%s", finding);
   }

@@ -223,12 +223,12 @@ public final class PromotionCandidates {
 
   /**
    * Returns the server that would be promoted now according to its last poll, or null if there is
-   * none.
+   * none. During a pause, the server that keeps the role goes first.
    */
   public @Nullable LocalServerState bestCandidate() {
     PoolState pool = localPool.pool();
     boolean onlyPinned = pool.hasPinnedServer();
-    LocalServerState fallback = null;
+    LocalServerState best = null; LocalServerState fallback = null;
     for (PoolState.Server poolServer : pool.byPriority()) {
       LocalServerState server = localPool.localServer(poolServer);
       boolean pinned =
@@ -240,13 +240,12 @@ public final class PromotionCandidates {
               && server.polls.facts().isPresent()
               && !server.replicationChanges.hasPendingCommand();
       if (idle && (pinned || (!onlyPinned && poolServer.isCandidate()))) {
-        if (pinned || !pool.behind().contains(poolServer.address())) {
-          return server;
-        }
+        if (ownership.pausedRoleHolder().equals(Optional.of(server.address))) { return server; }
+ if (best == null && (pinned || !pool.behind().contains(poolServer.address()))) { best = server; }
         fallback = fallback == null ? server : fallback;
       }
     }
-    return fallback;
+    return best == null ? fallback : best;
   }
 
   /** Returns a local server that is already writable and becomes ACTIVE without a promotion. */

@@ -222,7 +222,7 @@ public final class ProcessHandover {
    */
   public void start(PredecessorState predecessor, StepContext step) {
     long nowNanos = step.nowNanos();
-    operatorCommands.syncOverrides(step);
+    operatorCommands.syncPauseAndOverrides(step);
     boolean inheritsLease = predecessor.kind() != PredecessorState.Kind.NONE;
     boolean restart = predecessor.kind() == PredecessorState.Kind.RESTART;
     inSyncController.inheritFromPredecessor(

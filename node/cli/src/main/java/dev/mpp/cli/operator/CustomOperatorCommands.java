@@ -268,8 +268,7 @@ public final class CustomOperatorCommands {
           OperatorRequest.newBuilder().setReason(reason).setUser(audit.user());
       operatorRequest.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
       if (!dryRun) {
-        OperatorRequests.requireDryRunAccepted(
-            pinnedClient, operatorRequest.build()); // Check before prompting.
+        var _ = OperatorRequests.printConsequences(terminal(), pinnedClient, operatorRequest.build());
         if (!terminal().confirm("Type the service name to continue: ", service)) {
           throw CliFailure.refused("not confirmed; nothing was done");
         }
@@ -330,7 +329,7 @@ public final class CustomOperatorCommands {
                       g -> g.getKind() == PromotionBlockerKind.PROMOTION_BLOCKER_KIND_FIRST_ACTIVE);
       printLine(
           noOtherActivePossible
-              ? "No other site is ACTIVE. The transactions listed above will be lost unless"
+              ? "No other site is ACTIVE. Any transactions at risk will be lost unless"
                   + " you later recover them from the former ACTIVE server."
               : "If the other site is still serving, this causes split brain: both sites"
                   + " accept writes and their data diverges.");

@@ -1,5 +1,6 @@
 package dev.mpp.cli.operator;
 
+import dev.mpp.cli.terminal.CliText;
 import com.google.protobuf.Message;
 import dev.mpp.access.OperatorCommand;
 import dev.mpp.access.OperatorCommand.Argument;
@@ -118,14 +119,7 @@ public final class GeneratedOperatorCommand implements Runnable {
     boolean isDryRun = Boolean.TRUE.equals(dryRun.getValue());
     OperatorRequest auditedRequest =
         audit.withUserAndReason(request, name, isDryRun, cli.terminal());
-    if (auditedRequest.getRecover().getReseeded() && !isDryRun && cli.terminal().interactive()) {
-      OperatorRequests.executeAndPrint(
-          cli.terminal(), client, auditedRequest, true); // Preview the possible data loss.
-      if (!cli.terminal()
-          .confirm("Has the server been completely reseeded? Type yes to continue: ", "yes")) {
-        throw CliFailure.refused("not confirmed; nothing was done");
-      }
-    }
+    if (!isDryRun && cli.terminal().interactive()) { confirmIfDestructive(client, auditedRequest); }
     OperatorRequests.executeAndPrint(cli.terminal(), client, auditedRequest, isDryRun);
   }
 
@@ -143,4 +137,21 @@ public final class GeneratedOperatorCommand implements Runnable {
       throw CliFailure.usage(name + " SERVICE needs a SITE, or --none");
     }
   }
+
+private void confirmIfDestructive(OperatorClient client, OperatorRequest request) {
+ OperatorRequest.Recover recover = request.getRecover();
+ List<String> risks = recover.getServer().isEmpty() ? List.of() : describeRisks(client, recover.getServer());
+ if (!risks.isEmpty() || recover.getReseeded() || recover.getForce() || request.hasAllowAsync() || request.hasDeletePool()) {
+  OperatorRequests.confirmIfInteractive(cli.terminal(), client, request, risks);
+ }
+}
+
+/** Describes the server's consistency risks, which {@code mpp recover} would make MPP forget. */
+private static List<String> describeRisks(OperatorClient client, String server) {
+ return client.forServer(server).status().getLocal().getPoolsList().stream()
+  .flatMap(pool -> pool.getServersList().stream())
+  .filter(view -> server.equalsIgnoreCase(CliText.hostPort(view.getHost(), view.getPort())) || server.equalsIgnoreCase(view.getHost()))
+  .flatMap(view -> view.getFacts().getIntegrity().getConsistencyRisksList().stream())
+  .map(risk -> server + " may be missing rows: " + risk.getCause()).toList();
+}
 }

@@ -47,7 +47,7 @@ final class TakeoverCommandTest extends CliTestBase {
             "site1 would take over " + SERVICE,
             "last contact with site2",
             "acknowledged commit",
-            "Type the service name to continue:");
+            "site1 claims it\nType the service name to continue:");
     assertEquals(List.of(DRY_RUN, TAKEOVER), control.submittedEvents);
   }
 

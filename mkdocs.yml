@@ -147,6 +147,8 @@ nav:
           - runbooks/cluster-no-writer.md
           - runbooks/cluster-not-primary.md
           - runbooks/cluster-not-synced.md
+          - runbooks/cluster-outdated.md
+          - runbooks/cluster-stalled.md
           - runbooks/commits-failing.md
           - runbooks/login-refused.md
           - runbooks/connections-exhausted.md

@@ -1,5 +1,6 @@
 package dev.mpp.core.cluster;
 
+import dev.mpp.core.event.ClusterHistoryStore;
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.RestartProgress;
@@ -56,7 +57,7 @@ public final class ClusterController implements RunningService {
   private final LeaseClock lease;
   private final ClusterLease proposals;
   private final ClusterPool pool;
-  private final ClusterIdentity identity = new ClusterIdentity();
+  private final ClusterIdentity identity; private final BootstrapVerifier verifier;
   private final SiteIsolation isolation;
   private final SiteMaintenanceRegistry maintenance;
   private final Map<SiteId, PoolView> peerPools = new TreeMap<>();
@@ -94,7 +95,7 @@ public final class ClusterController implements RunningService {
       SiteSettings.Service service,
       PoolState restored,
       LeaseClock lease,
-      OverrideRegistry overrides,
+      OverrideRegistry overrides, ClusterHistoryStore history,
       SiteMaintenanceRegistry maintenance,
       SiteConditions conditions) {
     this.conditions = conditions;
@@ -104,7 +105,7 @@ public final class ClusterController implements RunningService {
     this.maintenance = maintenance;
     localSite = settings.localSite();
     proposals = new ClusterLease(lease, localSite);
-    pool = new ClusterPool(restored, overrides);
+    pool = new ClusterPool(restored, overrides); verifier = new BootstrapVerifier(history); identity = new ClusterIdentity(verifier);
     isolation = new SiteIsolation(localSite, lease);
   }
 
@@ -194,7 +195,7 @@ public final class ClusterController implements RunningService {
       Optional<String> conflict =
           poll.facts().galera().flatMap(status -> identity.checkMember(poll.server(), status));
       pool.findMember(poll.server())
-          .ifPresent(member -> member.recordAnswer(poll, conflict, service.pool()));
+          .ifPresent(member -> member.recordAnswer(poll, conflict, service.pool(), allMembers()));
       step.emit(
           new SiteCommand.PollWithin(service.name(), poll.server(), service.pollIntervalNanos()));
     } else if (event instanceof SiteEvent.PollFailed poll) {
@@ -211,7 +212,7 @@ public final class ClusterController implements RunningService {
   public List<OperatorResult> handleRequest(
       SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
     requestEvaluation(step.nowNanos());
-    return new ClusterRequestHandler(pool, identity, isolation, this::activate)
+    return new ClusterRequestHandler(pool, identity, verifier, isolation, this::activate)
         .handle(request, dryRun, lease.entry().epoch(), step);
   }
 
@@ -296,7 +297,7 @@ public final class ClusterController implements RunningService {
             && pool.areAllEvaluated()
             && (allReported
                 || step.nowNanos() - lease.caughtUpAtNanos() >= settings.timing().durationNanos());
-    identity.observe(members, lease.entry().writer());
+    peerPools.values().forEach(verifier::merge); identity.observe(members, lease.entry().writer());
     if (started) {
       identity.learnUuid(
           peerPools.values().stream()
@@ -306,6 +307,9 @@ public final class ClusterController implements RunningService {
           configured);
     }
     pool.rejectForeignMembers(identity);
+verifier.observe(identity.uuid(), allMembers(), service.pools().values().stream().flatMap(List::stream).toList());
+verifier.verify(pool.views(Map.of()), started, step);
+pool.applyHolds(verifier);
   }
 
   private List<ServerView> allMembers() {
@@ -440,7 +444,9 @@ public final class ClusterController implements RunningService {
         .anyMatch(blocker -> blocker.kind() == Kind.AWAITING_PEER_VIEWS);
   }
 
-  private boolean isMainWriterAt(List<ServerAddress> members, SiteId site) {
+  private boolean isWriter(ServerAddress member) { return writers.contains(member) || lease.entry().writer().equals(Optional.of(member)); }
+
+private boolean isMainWriterAt(List<ServerAddress> members, SiteId site) {
     return !members.isEmpty()
         && service.pools().getOrDefault(site, List.of()).contains(members.getFirst());
   }
@@ -480,7 +486,7 @@ return Stream.concat(lease.entry().writer().stream(), current.stream()).distinct
             : settings.priority(site);
     return view.servers().stream()
         .filter(member -> view.eligible() && WriterSelector.canWrite(member))
-        .map(member -> new WriterSelector.Candidate(site, priority, avoided, member))
+        .map(member -> new WriterSelector.Candidate(site, priority, avoided, isWriter(member.address()), member))
         .toList();
   }
 
@@ -532,6 +538,6 @@ return Stream.concat(lease.entry().writer().stream(), current.stream()).distinct
             isolation.alert(service, "").stream().toList(),
             LossEvidence.NONE,
             Optional.empty())
-        .withCluster(Optional.of(new ClusterView(identity.uuid(), writers)));
+        .withCluster(Optional.of(new ClusterView(identity.uuid(), writers, verifier.history())));
   }
 }

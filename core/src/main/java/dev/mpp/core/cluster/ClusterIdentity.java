@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * them, because each separate cluster has a quorum of its own. Event-loop thread only.
  */
 final class ClusterIdentity {
-  private String uuid = "";
+  private final BootstrapVerifier verifier; private String uuid = "";
   private final Map<ServerAddress, GaleraStatus> primaryMembers = new LinkedHashMap<>();
   private final Set<ServerAddress> inService = new HashSet<>();
   private Optional<GaleraStatus> lastWriter = Optional.empty();
@@ -27,14 +27,16 @@ final class ClusterIdentity {
    */
   private final Set<ServerAddress> splitOff = new HashSet<>();
 
-  /** Returns the cluster's UUID, or an empty string if it is not known yet. */
+  ClusterIdentity(BootstrapVerifier verifier) { this.verifier = verifier; }
+
+/** Returns the cluster's UUID, or an empty string if it is not known yet. */
   String uuid() {
     return uuid;
   }
 
   /** Records the latest polls of all sites, and the main writer according to the lease store. */
   void observe(List<ServerView> members, Optional<ServerAddress> writer) {
-    primaryMembers.clear();
+    if (uuid.isEmpty()) { uuid = verifier.history().uuid(); } primaryMembers.clear();
     inService.clear();
     for (ServerView member : members) {
       if (member.isInService()) {
@@ -42,7 +44,7 @@ final class ClusterIdentity {
       }
       member
           .galera()
-          .filter(GaleraStatus::primary)
+          .filter(status -> isContender(member.address(), status))
           .ifPresent(status -> primaryMembers.put(member.address(), status));
     }
     lastWriter = writer.map(primaryMembers::get);
@@ -98,7 +100,7 @@ final class ClusterIdentity {
    * cluster. Returns empty if no conflict is known.
    */
   Optional<String> checkMember(ServerAddress address, GaleraStatus status) {
-    if (!status.primary()) {
+    if (!isContender(address, status)) {
       return Optional.empty();
     }
     primaryMembers.put(address, status);
@@ -140,4 +142,7 @@ final class ClusterIdentity {
         ? lastWriter.filter(writer -> !writer.isSeparateFrom(status)).isPresent()
         : status.clusterSize() > other.clusterSize();
   }
+
+/** An outdated component gets no clients anyway, and must not outrank a correct bootstrap. */
+private boolean isContender(ServerAddress address, GaleraStatus status) { return status.primary() && !verifier.isOutdated(address, status); }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.core.cluster;
 
+import java.util.Map;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.ObserverContext;
@@ -23,17 +24,17 @@ final class ClusterRequestHandler {
   }
 
   private final ClusterPool pool;
-  private final ClusterIdentity identity;
+  private final ClusterIdentity identity; private final BootstrapVerifier verifier;
   private final SiteIsolation isolation;
   private final WriterChange writerChange;
 
   ClusterRequestHandler(
       ClusterPool pool,
-      ClusterIdentity identity,
+      ClusterIdentity identity, BootstrapVerifier verifier,
       SiteIsolation isolation,
       WriterChange writerChange) {
     this.pool = pool;
-    this.identity = identity;
+    this.identity = identity; this.verifier = verifier;
     this.isolation = isolation;
     this.writerChange = writerChange;
   }
@@ -149,8 +150,11 @@ final class ClusterRequestHandler {
     PoolConfig config = pool.state().config();
     Optional<OperatorResult> siteResult =
         command.server().isEmpty() ? isolation.recover(config.name(), dryRun) : Optional.empty();
-    if (!dryRun && siteResult.stream().allMatch(OperatorResult::isAccepted)) {
-      List<ServerAddress> members = command.server().map(List::of).orElse(config.addresses());
+    if (siteResult.filter(result -> !result.isAccepted()).isPresent()) { return siteResult.get(); }
+List<ServerAddress> members = command.server().map(List::of).orElse(config.addresses());
+OperatorResult result = verifier.acceptLoss(members, command.force(), dryRun).or(() -> describeForeignMembers(members).filter(_ -> command.force())).or(() -> siteResult)
+ .orElse(OperatorResult.started("a failed member returns to service if its next poll shows it usable (mpp status)"));
+if (!dryRun && result.isAccepted()) {
       if (command.force()) {
         identity.acceptCurrentCluster(members);
       }
@@ -159,8 +163,12 @@ final class ClusterRequestHandler {
         context.pollWithin(member, 0);
       }
     }
-    return siteResult.orElse(
-        OperatorResult.started(
-            "a failed member returns to service if its next poll shows it usable (mpp status)"));
+    return result;
   }
+
+/** Describes what a forced recovery gives up if one of the members is outside the cluster. */
+private Optional<OperatorResult> describeForeignMembers(List<ServerAddress> members) {
+ return pool.views(Map.of()).stream().filter(view -> members.contains(view.address()) && view.isOutsideCluster()).findFirst()
+  .map(view -> OperatorResult.started("%s is outside the cluster (%s); unless the former cluster still responds, MPP accepts this member's data, and transactions that only the former cluster has are lost".formatted(view.address(), view.message())));
+}
 }

@@ -1,5 +1,6 @@
 package dev.mpp.core.cluster;
 
+import java.util.List;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
@@ -19,7 +20,7 @@ import java.util.Optional;
 
 /** Derives the state of one local cluster member from its polls. Event-loop thread only. */
 final class LocalMember {
-  private final ServerAddress address;
+  private final ServerAddress address; private final MemberProgressMonitor progressMonitor = new MemberProgressMonitor();
 
   /** STANDBY stands for any usable member; the caller of {@link #toView} knows the writers. */
   private ServerState health;
@@ -30,7 +31,9 @@ final class LocalMember {
   private Optional<ServerFacts> facts = Optional.empty();
   private Optional<PollFailure> pollFailure = Optional.empty();
 
-  LocalMember(PoolState.Server restored) {
+  private Optional<String> hold = Optional.empty();
+
+LocalMember(PoolState.Server restored) {
     address = restored.address();
     health = restored.state() == ServerState.ACTIVE ? ServerState.STANDBY : restored.state();
     consecutiveFailures = restored.consecutiveFailures();
@@ -42,9 +45,11 @@ final class LocalMember {
    * regardless of the failure limit, because Galera has already applied its own timeouts.
    *
    * @param conflict why the member is not part of the service's cluster; empty if it is
-   */
-  void recordAnswer(SiteEvent.PollSucceeded poll, Optional<String> conflict, PoolConfig config) {
-    GaleraStatus status = poll.facts().galera().orElse(GaleraStatus.DISABLED);
+ * @param members the latest views of all members
+ */
+  void recordAnswer(SiteEvent.PollSucceeded poll, Optional<String> conflict, PoolConfig config, List<ServerView> members) {
+GaleraStatus polled = poll.facts().galera().orElse(GaleraStatus.DISABLED);
+GaleraStatus status = polled.with(polled.progress(), progressMonitor.assess(polled, members, poll.startedAtNanos()));
     facts = Optional.of(poll.facts().withGalera(status));
     pollFailure = Optional.empty();
     lastWallMillis = poll.wallMillis();
@@ -84,7 +89,15 @@ final class LocalMember {
     message = conflict;
   }
 
-  /** Lets the next poll decide the state of a failed member. */
+  /** Keeps an outdated member out of service for the given reason; empty ends the hold. */
+void setHold(Optional<String> reason) { hold = reason; }
+
+private static ServerFacts markOutdated(ServerFacts polled) {
+ GaleraStatus status = polled.galera().orElseThrow();
+ return polled.withGalera(status.with(status.progress(), new GaleraStatus.Assessment(false, false, false, true)));
+}
+
+/** Lets the next poll decide the state of a failed member. */
   void recover() {
     if (health.isFailed()) {
       health = ServerState.UNKNOWN;
@@ -103,19 +116,17 @@ final class LocalMember {
       Optional<OverrideView> override,
       long skippedPolls) {
     ServerOverride settings = override.map(OverrideView::settings).orElse(ServerOverride.NONE);
-    boolean donor = facts.flatMap(ServerFacts::galera).filter(GaleraStatus::isDonor).isPresent();
-    HealthLevel measured =
-        health.isFailed()
+    boolean lagging = facts.flatMap(ServerFacts::galera).filter(status -> status.isDonor() || status.assessment().bottleneck()).isPresent();
+boolean held = hold.isPresent() && (!health.isFailed() || consecutiveFailures == 0); ServerState effective = held ? ServerState.FAILED_ONLINE : health;
+HealthLevel measured = effective.isFailed()
             ? HealthLevel.FAIL
             : config
                 .thresholds()
                 .levelFor(Math.max(consecutiveFailures, 0))
-                .worse(donor ? HealthLevel.OK_WARN : HealthLevel.OK);
+                .worse(lagging ? HealthLevel.OK_WARN : HealthLevel.OK);
     // An override can take a member out of service, but cannot make an unusable member usable.
-    ServerState state =
-        health == ServerState.STANDBY
-            ? settings.forcedState().orElse(writer ? ServerState.ACTIVE : ServerState.STANDBY)
-            : health;
+    ServerState state = effective == ServerState.STANDBY
+            ? settings.forcedState().orElse(writer ? ServerState.ACTIVE : ServerState.STANDBY) : effective;
     return new ServerView(
         address,
         type,
@@ -123,10 +134,7 @@ final class LocalMember {
         settings.status().orElse(measured),
         measured,
         state,
-        message,
-        lastWallMillis,
-        skippedPolls,
-        facts,
+        held ? hold.get() : message, lastWallMillis, skippedPolls, held ? facts.map(LocalMember::markOutdated) : facts,
         override,
         pollFailure,
         HealthCause.NONE,

@@ -23,14 +23,15 @@ final class WriterSelector {
    *
    * @param sitePriority higher values are preferred
    * @param siteAvoided whether the site is drained or isolated from its clients
+ * @param writer whether the member already receives writes
    */
-  record Candidate(SiteId site, int sitePriority, boolean siteAvoided, ServerView server) {
+  record Candidate(SiteId site, int sitePriority, boolean siteAvoided, boolean writer, ServerView server) {
     ServerAddress address() {
       return server.address();
     }
 
-    boolean isDonor() {
-      return server.facts().flatMap(ServerFacts::galera).filter(GaleraStatus::isDonor).isPresent();
+    /** A brief desync, such as that of a backup, does not count against a writer. */
+boolean isDonor() { return server.facts().flatMap(ServerFacts::galera).filter(status -> status.isDonor() && !(writer && status.assessment().brieflyDesynced())).isPresent();
     }
 
     ServerOverride override() {
@@ -74,7 +75,7 @@ final class WriterSelector {
                     current.contains(candidate.address())
                         ? current.indexOf(candidate.address())
                         : current.size())
-            .thenComparing(candidate -> candidate.server().pollFailure().isPresent())
+            .thenComparing(candidate -> candidate.server().pollFailure().isPresent()).thenComparing(candidate -> candidate.server().galeraAssessment().bottleneck())
             .thenComparing(Candidate::sitePriority, Comparator.reverseOrder())
             .thenComparing(Candidate::site)
             .thenComparing(

@@ -54,7 +54,9 @@ public record Fault(
   public enum FaultType {
     SITE_UNREACHABLE("is unreachable", "has been unreachable"),
     UNEXPECTEDLY_WRITABLE("is unexpectedly writable", "has been unexpectedly writable"),
-    DOWN("is down", "has been down"),
+    CLUSTER_OUTDATED("has outdated data", "has had outdated data"),
+FLOW_CONTROL("is blocking commits through flow control", "has been blocking commits through flow control"),
+MEMBER_STALLED("is not committing", "has not been committing"), DOWN("is down", "has been down"),
     UNREACHABLE("is unreachable", "has been unreachable"),
     FAILED("has failed", "has been failing"),
     OUTSIDE_CLUSTER("is outside the service's cluster", "has been outside the service's cluster"),
@@ -107,7 +109,7 @@ public record Fault(
         case UNREACHABLE -> FaultCode.SERVER_UNREACHABLE;
         case FAILED -> FaultCode.SERVER_FAILED;
         case OUTSIDE_CLUSTER, ASYNC_REPLICA -> FaultCode.CLUSTER_MISMATCH;
-        case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
+        case CLUSTER_OUTDATED -> FaultCode.CLUSTER_OUTDATED; case FLOW_CONTROL, MEMBER_STALLED -> FaultCode.CLUSTER_STALLED; case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
         case NOT_SYNCED -> FaultCode.CLUSTER_NOT_SYNCED;
         case COMMITS_FAILING -> FaultCode.COMMITS_FAILING;
         case LOGIN_REFUSED -> FaultCode.LOGIN_REFUSED;
@@ -384,7 +386,12 @@ public record Fault(
             "MPP lacks the privileges to fence it",
             "run SET GLOBAL read_only = 1 on {}, and add read_only to its my.cnf");
       }
-      if (view.isForcedFailed()) {
+      // A member blocks the cluster's commits even if an operator has taken it out of service.
+if (view.galeraAssessment().bottleneck()) {
+ GaleraStatus.Progress progress = view.galera().orElseThrow().progress();
+ return serverFault(progress.flowControlRequested() ? FaultType.FLOW_CONTROL : FaultType.MEMBER_STALLED, "", "check the disk and SHOW PROCESSLIST on {}; if its disk hangs, kill that server so that the other members continue");
+}
+if (view.isForcedFailed()) {
         String reason = view.override().get().reason();
         return faultNeedingLocalCommand(
             view.isSeeding() ? FaultType.SEEDING : FaultType.DISABLED_BY_OPERATOR,
@@ -494,8 +501,8 @@ public record Fault(
 
     /** Diagnoses a Galera member that answered its last poll. */
     private Optional<Fault> diagnoseClusterMember(GaleraStatus status) {
-      // A member that Galera reports as usable fails a poll only if it is in another cluster.
-      if (!status.isEnabled() || (status.isUsable() && view.consecutiveFailures() > 0)) {
+      if (status.assessment().outdated()) { return serverFault(FaultType.CLUSTER_OUTDATED, view.message(), "stop {}, and join it to a cluster that was started from the most advanced member"); }
+if (!status.isEnabled() || view.isOutsideCluster()) {
         return serverFault(
             FaultType.OUTSIDE_CLUSTER,
             view.message(),
@@ -562,7 +569,7 @@ public record Fault(
     }
 
     /** Returns advice on how to start this database server. */
-    private String startRemedy() {
+    private String startRemedy() { if (view.facts().flatMap(ServerFacts::galera).isPresent()) { return "start the database at {} if other members are running; otherwise see " + FaultCode.CLUSTER_NO_WRITER.runbook(); }
       boolean mariaDb = view.facts().filter(ServerFacts::isMariaDb).isPresent();
       return "start the database at %s (systemctl start %s)"
           .formatted(view.address(), mariaDb ? "mariadb" : "mysql");

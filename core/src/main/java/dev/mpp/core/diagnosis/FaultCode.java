@@ -14,7 +14,7 @@ public enum FaultCode {
   CLUSTER_MISMATCH("cluster-mismatch"),
   CLUSTER_NOT_PRIMARY("cluster-not-primary"),
   CLUSTER_NOT_SYNCED("cluster-not-synced"),
-  CLUSTER_NO_WRITER("cluster-no-writer"),
+  CLUSTER_NO_WRITER("cluster-no-writer"), CLUSTER_OUTDATED("cluster-outdated"), CLUSTER_STALLED("cluster-stalled"),
   COMMITS_FAILING("commits-failing"),
   CONNECTIONS_EXHAUSTED("connections-exhausted"),
   DATA_INCONSISTENT("data-inconsistent"),

@@ -1,5 +1,6 @@
 package dev.mpp.core.event;
 
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.GtidSet;
@@ -407,7 +408,10 @@ public sealed interface SiteCommand {
   record PersistOverride(ServiceName service, ServerAddress server, Optional<OverrideView> override)
       implements SiteCommand {}
 
-  /** Stores a server's persistent state on disk. {@link PersistentServerState#EMPTY} deletes it. */
+  /** Stores the positions of a Galera cluster's members on disk. */
+record PersistClusterHistory(ServiceName service, ClusterHistory history) implements SiteCommand {}
+
+/** Stores a server's persistent state on disk. {@link PersistentServerState#EMPTY} deletes it. */
   record PersistServerState(ServiceName service, ServerAddress server, PersistentServerState state)
       implements SiteCommand {}
 

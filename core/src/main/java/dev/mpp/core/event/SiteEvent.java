@@ -1,5 +1,6 @@
 package dev.mpp.core.event;
 
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -378,7 +379,10 @@ public sealed interface SiteEvent {
   record ServerStateRestored(ServiceName service, ServerAddress server, PersistentServerState state)
       implements ServiceEvent {}
 
-  /** Restores a stored override after a restart, before the first poll. */
+  /** Restores what {@link SiteCommand.PersistClusterHistory} stored, before the first poll. */
+record ClusterHistoryRestored(ServiceName service, ClusterHistory history) implements ServiceEvent {}
+
+/** Restores a stored override after a restart, before the first poll. */
   record OverrideRestored(
       ServiceName service, ServerAddress server, OverrideView override, long durationNanos)
       implements ServiceEvent {}

@@ -1,5 +1,6 @@
 package dev.mpp.core.instance;
 
+import dev.mpp.core.event.ClusterHistoryStore;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.ServiceHandler;
@@ -53,7 +54,7 @@ public final class PassivePool implements ServiceHandler {
   private final Map<ServerAddress, LocalPoll> polls = new HashMap<>();
 
   private final PersistentServerStates persistentStates;
-  private PoolState pool;
+  private final ClusterHistoryStore clusterHistory; private PoolState pool;
   private @Nullable PoolView mirroredView;
   private long mirroredAtNanos;
 
@@ -63,7 +64,7 @@ public final class PassivePool implements ServiceHandler {
   public PassivePool(SiteSettings.Service service, PoolState restored, SiteConditions conditions) {
     this.conditions = conditions;
     this.service = service;
-    this.pool = restored;
+    this.pool = restored; this.clusterHistory = new ClusterHistoryStore(service.name());
     this.persistentStates = new PersistentServerStates(service.name());
   }
 
@@ -144,11 +145,14 @@ public final class PassivePool implements ServiceHandler {
     return persistentStates;
   }
 
-  /** Loads a server state or override from disk. The acting instance may supply newer values. */
+  /** Returns a Galera service's history, which the service's next controller shares. */
+public ClusterHistoryStore clusterHistory() { return clusterHistory; }
+
+/** Loads a server state or override from disk. The acting instance may supply newer values. */
   public void restore(SiteEvent.ServiceEvent event, long nowNanos) {
     if (event instanceof SiteEvent.ServerStateRestored stored) {
       persistentStates.restore(stored.server(), stored.state());
-    } else if (event instanceof SiteEvent.OverrideRestored e
+    } else if (event instanceof SiteEvent.ClusterHistoryRestored stored) { clusterHistory.restore(stored.history()); } else if (event instanceof SiteEvent.OverrideRestored e
         && pool.findServer(e.server()).isPresent()) {
       persistentStates.overrides.put(e.server(), e.override(), e.durationNanos(), nowNanos);
     }
@@ -212,7 +216,7 @@ public final class PassivePool implements ServiceHandler {
     }
     mirroredView = view;
     mirroredAtNanos = step.nowNanos();
-    outdated = false;
+    outdated = false; view.cluster().map(ClusterView::history).filter(history -> !history.members().isEmpty()).ifPresent(clusterHistory::set); clusterHistory.persistIfDue(step);
     boolean observed =
         view.blockers().stream()
             .anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.OBSERVED);
@@ -436,7 +440,7 @@ public final class PassivePool implements ServiceHandler {
                 ? source.cluster()
                 : switch (service.kind()) {
                   case FAILOVER -> Optional.empty();
-                  case CLUSTER -> Optional.of(ClusterView.UNKNOWN);
+                  case CLUSTER -> Optional.of(new ClusterView("", List.of(), clusterHistory.get()));
                 });
   }
 

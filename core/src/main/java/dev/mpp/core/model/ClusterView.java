@@ -8,8 +8,7 @@ import java.util.List;
  * @param uuid the UUID of the cluster to which the site routes; empty until it is known
  * @param writers the members that the lease holder last chose, with the main writer first
  */
-public record ClusterView(String uuid, List<ServerAddress> writers) {
-  public static final ClusterView UNKNOWN = new ClusterView("", List.of());
+public record ClusterView(String uuid, List<ServerAddress> writers, ClusterHistory history) {
 
   public ClusterView {
     writers = List.copyOf(writers);

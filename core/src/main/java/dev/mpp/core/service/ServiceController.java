@@ -317,7 +317,7 @@ public final class ServiceController implements RunningService {
         components.candidates.blockFailbackTo(e.servers());
       }
       // The site restores it into the shared persistent states.
-      case SiteEvent.ServerStateRestored e -> {}
+      case SiteEvent.ServerStateRestored _, SiteEvent.ClusterHistoryRestored _ -> {}
       case SiteEvent.OverrideRestored _ -> components.operatorCommands.syncPauseAndOverrides(step);
       case SiteEvent.ServerRepaired e ->
           context.journal().append(step, JournalKind.REPAIR, e.server(), "", e.description());

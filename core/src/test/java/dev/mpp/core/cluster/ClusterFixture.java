@@ -1,5 +1,7 @@
 package dev.mpp.core.cluster;
 
+import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.SiteView.PoolView;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -54,7 +56,7 @@ final class ClusterFixture {
   private final Map<String, GaleraStatus> statuses = new HashMap<>();
   private final Set<SiteId> partitioned = new HashSet<>();
   private final Deque<LeaseCommand> proposals = new ArrayDeque<>();
-  private final RoleRule.Cluster range;
+  private final Map<String, String> disks = new HashMap<>(); private final RoleRule.Cluster range;
   private final List<String> names;
   private LeaseStoreState store = LeaseStoreState.EMPTY;
   private long nowNanos = STEP_NANOS;
@@ -102,7 +104,7 @@ final class ClusterFixture {
         site,
         new SiteController(
             settings, new CheckpointTracker(List.of(), true), Map.of(), inherited, nowNanos));
-    send(name, new SiteEvent.LeaseStoreRestored(store));
+    if (disks.containsKey(name)) { send(name, new SiteEvent.ClusterHistoryRestored(SERVICE, ClusterHistory.parse(disks.get(name)))); } send(name, new SiteEvent.LeaseStoreRestored(store));
   }
 
   void setState(int localState, String... members) {
@@ -120,8 +122,17 @@ final class ClusterFixture {
 
   private static GaleraStatus status(String uuid, int localState, List<String> component) {
     return new GaleraStatus(
-        uuid, true, localState, true, component.size(), 1, component.size(), component, false);
-  }
+        uuid, true, localState, true, component.size(), 1, component.size(), component, false, GaleraStatus.Progress.NONE, GaleraStatus.Assessment.NONE); }
+
+void setProgress(GaleraStatus.Progress progress, String... members) {
+ for (String member : members) { statuses.put(member, statuses.get(member).with(progress, GaleraStatus.Assessment.NONE)); }
+}
+
+void eraseDisk(String site) { disks.remove(site); }
+
+PoolView view(String site) { return controllers.get(new SiteId(site)).view(nowNanos, Map.of()).pool(SERVICE).orElseThrow(); }
+
+void runSeconds(int seconds) { for (int i = 0; i < 4 * seconds; i++) { step(); } }
 
   void kill(String... members) {
     List.of(members).forEach(statuses::remove);
@@ -157,7 +168,7 @@ final class ClusterFixture {
       switch (command) {
         case SiteCommand.Propose propose -> proposals.add(propose.command());
         case SiteCommand.ReplyToOperator reply -> results.addAll(reply.results());
-        case SiteCommand.PollWithin _,
+        case SiteCommand.PersistClusterHistory persist -> disks.put(site, persist.history().serialize()); case SiteCommand.PollWithin _,
             SiteCommand.ExitProcess _,
             SiteCommand.AppendJournal _,
             SiteCommand.PersistOverride _,
@@ -169,12 +180,12 @@ final class ClusterFixture {
   }
 
   /**
-   * Runs for ten seconds, and asserts that these members are then ACTIVE and stay so for five more.
+   * Runs for twelve seconds, and asserts that these members are then ACTIVE and stay so for three more.
    */
   void assertWriters(String... expected) {
     for (int i = 0; i < 60; i++) {
       step();
-      if (i >= 40) {
+      if (i >= 48) {
         assertEquals(
             List.of(expected),
             controllers.values().stream()

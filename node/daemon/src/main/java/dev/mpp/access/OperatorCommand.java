@@ -90,7 +90,7 @@ public enum OperatorCommand {
       Argument.flag(
           "force",
           "--force",
-          "Also recover an ACTIVE server. It is fenced first, which may cause a failover."),
+          "Also recover an ACTIVE server. It is fenced first, which may cause a failover. For a Galera member, accept outdated or foreign data."),
       Argument.flag(
           "reseeded",
           "--reseeded",

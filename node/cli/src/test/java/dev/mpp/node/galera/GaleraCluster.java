@@ -131,7 +131,16 @@ final class GaleraCluster implements AutoCloseable {
             () -> query(host, "SHOW STATUS LIKE 'wsrep_local_state_comment'").contains("Synced"));
   }
 
-  private static Path findProvider() {
+  /** Bootstraps a stopped member, even if Galera knows that it was not the last one to stop. */
+void forceBootstrap(String host) throws IOException {
+ try (Stream<Path> files = Files.walk(directory.resolve(host))) {
+  Path state = files.filter(file -> file.endsWith("grastate.dat")).findFirst().orElseThrow();
+  Files.writeString(state, Files.readString(state).replace("bootstrap: 0", "bootstrap: 1"));
+ }
+ launch(host, "");
+}
+
+private static Path findProvider() {
     return Stream.of("/usr/lib/galera", "/usr/lib64/galera", "/usr/lib64/galera-4")
         .map(folder -> Path.of(folder, "libgalera_smm.so"))
         .filter(Files::exists)
@@ -140,7 +149,7 @@ final class GaleraCluster implements AutoCloseable {
             () -> new IllegalStateException("install galera-4 (Debian) or galera (Fedora)"));
   }
 
-  private void stop(String host) throws InterruptedException {
+  void stop(String host) throws InterruptedException {
     processes.get(host).destroy();
     assertTrue(processes.get(host).waitFor(TIMEOUT));
   }

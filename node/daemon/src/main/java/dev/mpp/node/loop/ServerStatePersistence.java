@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Operator overrides. They expire by the monotonic clock while the process runs, and by the
  *       wall clock across a restart.
  *   <li>Facts that a server no longer reports itself ({@link PersistentServerState}).
+ *   <li>The last positions of a Galera cluster's members.
  *   <li>In solo mode, the failover candidates sent to the ACTIVE server. The next process needs
  *       them if the pool in mpp.yml has changed and that server is unreachable, so they are written
  *       before the server is told.
@@ -77,7 +79,10 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
         store.put(serverStateKey(command.service(), command.server()), command.state().serialize());
   }
 
-  /** Posts the stored state to the event loop. Call before the first poll. */
+  /** Never blocks. */
+void saveClusterHistory(SiteCommand.PersistClusterHistory command) { var _ = store.put(clusterHistoryKey(command.service()), command.history().serialize()); }
+
+/** Posts the stored state to the event loop. Call before the first poll. */
   public void restore(MppConfig config, Consumer<SiteEvent> loop) throws StoreException {
     restore(config, anyServer -> true, loop);
   }
@@ -106,8 +111,8 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
     }
     for (ServiceConfig service : config.services()) {
       List<ServerAddress> servers = service.serversAt(config.site());
-      // The server that was left writable matters only if the whole service is new.
-      if (servers.stream().allMatch(isNew)) {
+      // The state of the service itself matters only if the whole service is new.
+      if (servers.stream().allMatch(isNew)) { store.get(clusterHistoryKey(service.name())).map(text -> new SiteEvent.ClusterHistoryRestored(service.name(), ClusterHistory.parse(text))).ifPresent(loop);
         for (String line :
             store.get(unmanagedWritesKey(service.name())).orElse("").lines().toList()) {
           List<ServerAddress> addresses =
@@ -253,4 +258,6 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
   private static String serverStateKey(ServiceName service, ServerAddress server) {
     return "server " + service + " " + server;
   }
+
+private static String clusterHistoryKey(ServiceName service) { return "cluster-history " + service; }
 }

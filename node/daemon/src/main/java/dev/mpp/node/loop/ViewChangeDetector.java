@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
@@ -75,7 +76,7 @@ final class ViewChangeDetector {
         && a.assignment().equals(b.assignment())
         && a.isWriteSuspended() == b.isWriteSuspended()
         && a.losses().equals(b.losses())
-        && a.cluster().equals(b.cluster())
+        && equivalent(a.cluster(), b.cluster(), ViewChangeDetector::sameCluster)
         && equivalent(a.alerts(), b.alerts(), (x, y) -> x.kind() == y.kind())
         && equivalent(a.servers(), b.servers(), ViewChangeDetector::sameServer);
   }
@@ -99,7 +100,7 @@ final class ViewChangeDetector {
             && a.deadManWorking() == b.deadManWorking()
             && a.integrity().binlogProblem().equals(b.integrity().binlogProblem())
             && a.loginBlock().equals(b.loginBlock())
-            && a.galera().equals(b.galera())
+            && equivalent(a.galera(), b.galera(), (x, y) -> x.with(y.progress(), x.assessment()).equals(y))
             && a.commitProbe().outcome() == b.commitProbe().outcome()
             && a.vitals().login().equals(b.vitals().login())
             && a.vitals().unwritableReason().equals(b.vitals().unwritableReason())
@@ -152,4 +153,6 @@ final class ViewChangeDetector {
     }
     return true;
   }
+
+private static boolean sameCluster(ClusterView a, ClusterView b) { return a.uuid().equals(b.uuid()) && a.writers().equals(b.writers()) && a.history().hasSameStandings(b.history()); }
 }

@@ -1,5 +1,8 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.ClusterView;
+import java.util.Comparator;
 import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
@@ -124,7 +127,27 @@ public record NodeSnapshot(
         .toList();
   }
 
-  /** Ignores the main writer, which a site may report just before or after it has the lease. */
+  /**
+ * Returns the positions of a Galera cluster's members, or the empty history for another service. A
+ * node without a pool, such as a witness, uses the most advanced history of its peers.
+ */
+public ClusterHistory clusterHistory(Service service) {
+ List<SiteView> views = localView.pool(service.name()).isPresent() ? List.of(localView) : freshViews(takenAtNanos);
+ return views.stream().flatMap(view -> view.pool(service.name()).flatMap(PoolView::cluster).stream()).map(ClusterView::history)
+  .max(Comparator.comparingLong(ClusterHistory::acceptedLosses).thenComparingLong(ClusterHistory::highestPosition)).orElse(ClusterHistory.EMPTY);
+}
+
+/**
+ * Returns whether a Galera cluster's last writer must not be offered even as a guess: it is outdated,
+ * or the cluster has stopped and that member could be bootstrapped at any moment.
+ */
+private boolean isLastWriterWithheld(Service service, SiteAddress site) {
+ return kindOf(service).allowsSeveralWriters()
+  && (site.activeServers().stream().anyMatch(clusterHistory(service)::isWithheld)
+   || freshPool(site.site(), service.name(), takenAtNanos).stream().flatMap(pool -> pool.blockers().stream()).anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.POOL_FAIL));
+}
+
+/** Ignores the main writer, which a site may report just before or after it has the lease. */
   private static boolean hasAdditionalWriter(PoolView pool) {
     return pool.cluster()
         .filter(
@@ -376,12 +399,12 @@ public record NodeSnapshot(
    * both use this method so that they agree (R9 and R10 in docs/safety.md).
    *
    * @param leaseDurationNanos lease duration; older lease store state proves nothing
-   * @return empty if the target is unknown, or if it is the local site and the local pool is FAIL
+   * @return empty if the target is unknown or may be an outdated Galera member, or if it is the local site and the local pool is FAIL
    */
   public Optional<Route> findRoute(Service service, long leaseDurationNanos) {
     Optional<SiteAddress> target = service.entry().publishedSite().flatMap(service::findAddress);
     if (target.isEmpty()
-        || target.get().addresses().isEmpty()
+        || target.get().addresses().isEmpty() || isLastWriterWithheld(service, target.get())
         || leaseStoreFreshAtNanos == Long.MIN_VALUE) {
       return Optional.empty();
     }

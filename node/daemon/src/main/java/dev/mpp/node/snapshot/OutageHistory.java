@@ -1,5 +1,6 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
@@ -204,7 +205,10 @@ public final class OutageHistory {
 
     private Optional<String> lastFinishedSwitchoverId = Optional.empty();
 
-    /** When the service was last known to be writable, or {@link Long#MIN_VALUE} if unknown. */
+    /** {@link ClusterHistory#acceptedLosses} when the service was last writable. */
+private long acceptedClusterLosses;
+
+/** When the service was last known to be writable, or {@link Long#MIN_VALUE} if unknown. */
     private long lastWritableAtNanos = Long.MIN_VALUE;
 
     /**
@@ -696,7 +700,7 @@ public final class OutageHistory {
     }
     if (server.isPresent()) {
       history.inSyncSites = service.entry().inSyncSites();
-      history.inSyncRelayLog = service.entry().relayLog();
+      history.acceptedClusterLosses = snapshot.clusterHistory(service).acceptedLosses(); history.inSyncRelayLog = service.entry().relayLog();
       if (server.get().lastWallMillis() != history.lastPollWallMillis
           || history.lastWritableAtNanos == Long.MIN_VALUE) {
         history.lastPollWallMillis = server.get().lastWallMillis();
@@ -883,7 +887,7 @@ public final class OutageHistory {
     Optional<WriteLoss> estimate =
         switch (snapshot.kindOf(service)) {
           case FAILOVER -> locallyAssessedLoss.or(() -> noLoss);
-          case CLUSTER -> Optional.of(new WriteLoss.ProtectedByCluster());
+          case CLUSTER -> Optional.of(snapshot.clusterHistory(service).acceptedLosses() > history.acceptedClusterLosses ? new WriteLoss.Unknown("an operator accepted an outdated Galera member (mpp journal)") : new WriteLoss.ProtectedByCluster());
         };
     Optional<WriteLoss> writeLoss =
         history
@@ -959,7 +963,7 @@ public final class OutageHistory {
    * Returns whether the server's polls are critical or MPP's heartbeat commits have stopped on it.
    */
   static boolean isFailing(ServerView serverView) {
-    return serverView.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL)
+    return serverView.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL) || serverView.galeraAssessment().stalled()
         || serverView.facts().filter(facts -> facts.commitProbe().isStalledOrFailed()).isPresent();
   }
 

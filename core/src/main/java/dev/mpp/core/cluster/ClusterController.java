@@ -57,7 +57,8 @@ public final class ClusterController implements RunningService {
   private final LeaseClock lease;
   private final ClusterLease proposals;
   private final ClusterPool pool;
-  private final ClusterIdentity identity; private final BootstrapVerifier verifier;
+  private final ClusterIdentity identity;
+  private final BootstrapVerifier verifier;
   private final SiteIsolation isolation;
   private final SiteMaintenanceRegistry maintenance;
   private final Map<SiteId, PoolView> peerPools = new TreeMap<>();
@@ -95,7 +96,8 @@ public final class ClusterController implements RunningService {
       SiteSettings.Service service,
       PoolState restored,
       LeaseClock lease,
-      OverrideRegistry overrides, ClusterHistoryStore history,
+      OverrideRegistry overrides,
+      ClusterHistoryStore history,
       SiteMaintenanceRegistry maintenance,
       SiteConditions conditions) {
     this.conditions = conditions;
@@ -105,7 +107,9 @@ public final class ClusterController implements RunningService {
     this.maintenance = maintenance;
     localSite = settings.localSite();
     proposals = new ClusterLease(lease, localSite);
-    pool = new ClusterPool(restored, overrides); verifier = new BootstrapVerifier(history); identity = new ClusterIdentity(verifier);
+    pool = new ClusterPool(restored, overrides);
+    verifier = new BootstrapVerifier(history);
+    identity = new ClusterIdentity(verifier);
     isolation = new SiteIsolation(localSite, lease);
   }
 
@@ -297,7 +301,8 @@ public final class ClusterController implements RunningService {
             && pool.areAllEvaluated()
             && (allReported
                 || step.nowNanos() - lease.caughtUpAtNanos() >= settings.timing().durationNanos());
-    peerPools.values().forEach(verifier::merge); identity.observe(members, lease.entry().writer());
+    peerPools.values().forEach(verifier::merge);
+    identity.observe(members, lease.entry().writer());
     if (started) {
       identity.learnUuid(
           peerPools.values().stream()
@@ -307,9 +312,12 @@ public final class ClusterController implements RunningService {
           configured);
     }
     pool.rejectForeignMembers(identity);
-verifier.observe(identity.uuid(), allMembers(), service.pools().values().stream().flatMap(List::stream).toList());
-verifier.verify(pool.views(Map.of()), started, step);
-pool.applyHolds(verifier);
+    verifier.observe(
+        identity.uuid(),
+        allMembers(),
+        service.pools().values().stream().flatMap(List::stream).toList());
+    verifier.verify(pool.views(Map.of()), started, step);
+    pool.applyHolds(verifier);
   }
 
   private List<ServerView> allMembers() {
@@ -444,9 +452,11 @@ pool.applyHolds(verifier);
         .anyMatch(blocker -> blocker.kind() == Kind.AWAITING_PEER_VIEWS);
   }
 
-  private boolean isWriter(ServerAddress member) { return writers.contains(member) || lease.entry().writer().equals(Optional.of(member)); }
+  private boolean isWriter(ServerAddress member) {
+    return writers.contains(member) || lease.entry().writer().equals(Optional.of(member));
+  }
 
-private boolean isMainWriterAt(List<ServerAddress> members, SiteId site) {
+  private boolean isMainWriterAt(List<ServerAddress> members, SiteId site) {
     return !members.isEmpty()
         && service.pools().getOrDefault(site, List.of()).contains(members.getFirst());
   }
@@ -464,7 +474,11 @@ private boolean isMainWriterAt(List<ServerAddress> members, SiteId site) {
       List<ServerAddress> writable =
           allMembers().stream().filter(WriterSelector::canWrite).map(ServerView::address).toList();
       // A choice that the lease store has not recorded must not displace the recorded writer.
-return Stream.concat(lease.entry().writer().stream(), current.stream()).distinct().limit(writerLimits().max()).filter(writable::contains).toList();
+      return Stream.concat(lease.entry().writer().stream(), current.stream())
+          .distinct()
+          .limit(writerLimits().max())
+          .filter(writable::contains)
+          .toList();
     }
     List<WriterSelector.Candidate> candidates =
         new ArrayList<>(candidatesAt(localSite, buildView(Map.of())));
@@ -486,7 +500,10 @@ return Stream.concat(lease.entry().writer().stream(), current.stream()).distinct
             : settings.priority(site);
     return view.servers().stream()
         .filter(member -> view.eligible() && WriterSelector.canWrite(member))
-        .map(member -> new WriterSelector.Candidate(site, priority, avoided, isWriter(member.address()), member))
+        .map(
+            member ->
+                new WriterSelector.Candidate(
+                    site, priority, avoided, isWriter(member.address()), member))
         .toList();
   }
 

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * them, because each separate cluster has a quorum of its own. Event-loop thread only.
  */
 final class ClusterIdentity {
-  private final BootstrapVerifier verifier; private String uuid = "";
+  private final BootstrapVerifier verifier;
+  private String uuid = "";
   private final Map<ServerAddress, GaleraStatus> primaryMembers = new LinkedHashMap<>();
   private final Set<ServerAddress> inService = new HashSet<>();
   private Optional<GaleraStatus> lastWriter = Optional.empty();
@@ -27,16 +28,21 @@ final class ClusterIdentity {
    */
   private final Set<ServerAddress> splitOff = new HashSet<>();
 
-  ClusterIdentity(BootstrapVerifier verifier) { this.verifier = verifier; }
+  ClusterIdentity(BootstrapVerifier verifier) {
+    this.verifier = verifier;
+  }
 
-/** Returns the cluster's UUID, or an empty string if it is not known yet. */
+  /** Returns the cluster's UUID, or an empty string if it is not known yet. */
   String uuid() {
     return uuid;
   }
 
   /** Records the latest polls of all sites, and the main writer according to the lease store. */
   void observe(List<ServerView> members, Optional<ServerAddress> writer) {
-    if (uuid.isEmpty()) { uuid = verifier.history().uuid(); } primaryMembers.clear();
+    if (uuid.isEmpty()) {
+      uuid = verifier.history().uuid();
+    }
+    primaryMembers.clear();
     inService.clear();
     for (ServerView member : members) {
       if (member.isInService()) {
@@ -143,6 +149,8 @@ final class ClusterIdentity {
         : status.clusterSize() > other.clusterSize();
   }
 
-/** An outdated component gets no clients anyway, and must not outrank a correct bootstrap. */
-private boolean isContender(ServerAddress address, GaleraStatus status) { return status.primary() && !verifier.isOutdated(address, status); }
+  /** An outdated component gets no clients anyway, and must not outrank a correct bootstrap. */
+  private boolean isContender(ServerAddress address, GaleraStatus status) {
+    return status.primary() && !verifier.isOutdated(address, status);
+  }
 }

@@ -77,9 +77,11 @@ final class ClusterPool {
   }
 
   /** Takes outdated members out of service, and returns the others to service. */
-void applyHolds(BootstrapVerifier verifier) { members.forEach((address, member) -> member.setHold(verifier.explainHold(address))); }
+  void applyHolds(BootstrapVerifier verifier) {
+    members.forEach((address, member) -> member.setHold(verifier.explainHold(address)));
+  }
 
-/** Removes expired overrides, and journals the state changes since the last call. */
+  /** Removes expired overrides, and journals the state changes since the last call. */
   void update(ObserverContext context) {
     for (ServerAddress address : overrides.expiredServers(context.nowNanos())) {
       String settings = overrides.remove(address).orElseThrow().settings().toString();

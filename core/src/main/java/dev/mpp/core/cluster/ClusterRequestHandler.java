@@ -1,6 +1,5 @@
 package dev.mpp.core.cluster;
 
-import java.util.Map;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.ObserverContext;
@@ -14,6 +13,7 @@ import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.service.network.SiteIsolation;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Executes the operator commands for a cluster's local members. Event-loop thread only. */
@@ -24,17 +24,20 @@ final class ClusterRequestHandler {
   }
 
   private final ClusterPool pool;
-  private final ClusterIdentity identity; private final BootstrapVerifier verifier;
+  private final ClusterIdentity identity;
+  private final BootstrapVerifier verifier;
   private final SiteIsolation isolation;
   private final WriterChange writerChange;
 
   ClusterRequestHandler(
       ClusterPool pool,
-      ClusterIdentity identity, BootstrapVerifier verifier,
+      ClusterIdentity identity,
+      BootstrapVerifier verifier,
       SiteIsolation isolation,
       WriterChange writerChange) {
     this.pool = pool;
-    this.identity = identity; this.verifier = verifier;
+    this.identity = identity;
+    this.verifier = verifier;
     this.isolation = isolation;
     this.writerChange = writerChange;
   }
@@ -150,11 +153,19 @@ final class ClusterRequestHandler {
     PoolConfig config = pool.state().config();
     Optional<OperatorResult> siteResult =
         command.server().isEmpty() ? isolation.recover(config.name(), dryRun) : Optional.empty();
-    if (siteResult.filter(result -> !result.isAccepted()).isPresent()) { return siteResult.get(); }
-List<ServerAddress> members = command.server().map(List::of).orElse(config.addresses());
-OperatorResult result = verifier.acceptLoss(members, command.force(), dryRun).or(() -> describeForeignMembers(members).filter(_ -> command.force())).or(() -> siteResult)
- .orElse(OperatorResult.started("a failed member returns to service if its next poll shows it usable (mpp status)"));
-if (!dryRun && result.isAccepted()) {
+    if (siteResult.filter(result -> !result.isAccepted()).isPresent()) {
+      return siteResult.get();
+    }
+    List<ServerAddress> members = command.server().map(List::of).orElse(config.addresses());
+    OperatorResult result =
+        verifier
+            .acceptLoss(members, command.force(), dryRun)
+            .or(() -> describeForeignMembers(members).filter(_ -> command.force()))
+            .or(() -> siteResult)
+            .orElse(
+                OperatorResult.started(
+                    "a failed member returns to service if its next poll shows it usable (mpp status)"));
+    if (!dryRun && result.isAccepted()) {
       if (command.force()) {
         identity.acceptCurrentCluster(members);
       }
@@ -166,9 +177,15 @@ if (!dryRun && result.isAccepted()) {
     return result;
   }
 
-/** Describes what a forced recovery gives up if one of the members is outside the cluster. */
-private Optional<OperatorResult> describeForeignMembers(List<ServerAddress> members) {
- return pool.views(Map.of()).stream().filter(view -> members.contains(view.address()) && view.isOutsideCluster()).findFirst()
-  .map(view -> OperatorResult.started("%s is outside the cluster (%s); unless the former cluster still responds, MPP accepts this member's data, and transactions that only the former cluster has are lost".formatted(view.address(), view.message())));
-}
+  /** Describes what a forced recovery gives up if one of the members is outside the cluster. */
+  private Optional<OperatorResult> describeForeignMembers(List<ServerAddress> members) {
+    return pool.views(Map.of()).stream()
+        .filter(view -> members.contains(view.address()) && view.isOutsideCluster())
+        .findFirst()
+        .map(
+            view ->
+                OperatorResult.started(
+                    "%s is outside the cluster (%s); unless the former cluster still responds, MPP accepts this member's data, and transactions that only the former cluster has are lost"
+                        .formatted(view.address(), view.message())));
+  }
 }

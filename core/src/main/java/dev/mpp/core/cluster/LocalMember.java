@@ -1,6 +1,5 @@
 package dev.mpp.core.cluster;
 
-import java.util.List;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
@@ -16,11 +15,13 @@ import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
+import java.util.List;
 import java.util.Optional;
 
 /** Derives the state of one local cluster member from its polls. Event-loop thread only. */
 final class LocalMember {
-  private final ServerAddress address; private final MemberProgressMonitor progressMonitor = new MemberProgressMonitor();
+  private final ServerAddress address;
+  private final MemberProgressMonitor progressMonitor = new MemberProgressMonitor();
 
   /** STANDBY stands for any usable member; the caller of {@link #toView} knows the writers. */
   private ServerState health;
@@ -33,7 +34,7 @@ final class LocalMember {
 
   private Optional<String> hold = Optional.empty();
 
-LocalMember(PoolState.Server restored) {
+  LocalMember(PoolState.Server restored) {
     address = restored.address();
     health = restored.state() == ServerState.ACTIVE ? ServerState.STANDBY : restored.state();
     consecutiveFailures = restored.consecutiveFailures();
@@ -45,11 +46,17 @@ LocalMember(PoolState.Server restored) {
    * regardless of the failure limit, because Galera has already applied its own timeouts.
    *
    * @param conflict why the member is not part of the service's cluster; empty if it is
- * @param members the latest views of all members
- */
-  void recordAnswer(SiteEvent.PollSucceeded poll, Optional<String> conflict, PoolConfig config, List<ServerView> members) {
-GaleraStatus polled = poll.facts().galera().orElse(GaleraStatus.DISABLED);
-GaleraStatus status = polled.with(polled.progress(), progressMonitor.assess(polled, members, poll.startedAtNanos()));
+   * @param members the latest views of all members
+   */
+  void recordAnswer(
+      SiteEvent.PollSucceeded poll,
+      Optional<String> conflict,
+      PoolConfig config,
+      List<ServerView> members) {
+    GaleraStatus polled = poll.facts().galera().orElse(GaleraStatus.DISABLED);
+    GaleraStatus status =
+        polled.with(
+            polled.progress(), progressMonitor.assess(polled, members, poll.startedAtNanos()));
     facts = Optional.of(poll.facts().withGalera(status));
     pollFailure = Optional.empty();
     lastWallMillis = poll.wallMillis();
@@ -90,14 +97,17 @@ GaleraStatus status = polled.with(polled.progress(), progressMonitor.assess(poll
   }
 
   /** Keeps an outdated member out of service for the given reason; empty ends the hold. */
-void setHold(Optional<String> reason) { hold = reason; }
+  void setHold(Optional<String> reason) {
+    hold = reason;
+  }
 
-private static ServerFacts markOutdated(ServerFacts polled) {
- GaleraStatus status = polled.galera().orElseThrow();
- return polled.withGalera(status.with(status.progress(), new GaleraStatus.Assessment(false, false, false, true)));
-}
+  private static ServerFacts markOutdated(ServerFacts polled) {
+    GaleraStatus status = polled.galera().orElseThrow();
+    return polled.withGalera(
+        status.with(status.progress(), new GaleraStatus.Assessment(false, false, false, true)));
+  }
 
-/** Lets the next poll decide the state of a failed member. */
+  /** Lets the next poll decide the state of a failed member. */
   void recover() {
     if (health.isFailed()) {
       health = ServerState.UNKNOWN;
@@ -116,17 +126,25 @@ private static ServerFacts markOutdated(ServerFacts polled) {
       Optional<OverrideView> override,
       long skippedPolls) {
     ServerOverride settings = override.map(OverrideView::settings).orElse(ServerOverride.NONE);
-    boolean lagging = facts.flatMap(ServerFacts::galera).filter(status -> status.isDonor() || status.assessment().bottleneck()).isPresent();
-boolean held = hold.isPresent() && (!health.isFailed() || consecutiveFailures == 0); ServerState effective = held ? ServerState.FAILED_ONLINE : health;
-HealthLevel measured = effective.isFailed()
+    boolean lagging =
+        facts
+            .flatMap(ServerFacts::galera)
+            .filter(status -> status.isDonor() || status.assessment().bottleneck())
+            .isPresent();
+    boolean held = hold.isPresent() && (!health.isFailed() || consecutiveFailures == 0);
+    ServerState effective = held ? ServerState.FAILED_ONLINE : health;
+    HealthLevel measured =
+        effective.isFailed()
             ? HealthLevel.FAIL
             : config
                 .thresholds()
                 .levelFor(Math.max(consecutiveFailures, 0))
                 .worse(lagging ? HealthLevel.OK_WARN : HealthLevel.OK);
     // An override can take a member out of service, but cannot make an unusable member usable.
-    ServerState state = effective == ServerState.STANDBY
-            ? settings.forcedState().orElse(writer ? ServerState.ACTIVE : ServerState.STANDBY) : effective;
+    ServerState state =
+        effective == ServerState.STANDBY
+            ? settings.forcedState().orElse(writer ? ServerState.ACTIVE : ServerState.STANDBY)
+            : effective;
     return new ServerView(
         address,
         type,
@@ -134,7 +152,10 @@ HealthLevel measured = effective.isFailed()
         settings.status().orElse(measured),
         measured,
         state,
-        held ? hold.get() : message, lastWallMillis, skippedPolls, held ? facts.map(LocalMember::markOutdated) : facts,
+        held ? hold.get() : message,
+        lastWallMillis,
+        skippedPolls,
+        held ? facts.map(LocalMember::markOutdated) : facts,
         override,
         pollFailure,
         HealthCause.NONE,

@@ -1,6 +1,5 @@
 package dev.mpp.core.cluster;
 
-import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerOverride;
@@ -23,15 +22,21 @@ final class WriterSelector {
    *
    * @param sitePriority higher values are preferred
    * @param siteAvoided whether the site is drained or isolated from its clients
- * @param writer whether the member already receives writes
+   * @param writer whether the member already receives writes
    */
-  record Candidate(SiteId site, int sitePriority, boolean siteAvoided, boolean writer, ServerView server) {
+  record Candidate(
+      SiteId site, int sitePriority, boolean siteAvoided, boolean writer, ServerView server) {
     ServerAddress address() {
       return server.address();
     }
 
     /** A brief desync, such as that of a backup, does not count against a writer. */
-boolean isDonor() { return server.facts().flatMap(ServerFacts::galera).filter(status -> status.isDonor() && !(writer && status.assessment().brieflyDesynced())).isPresent();
+    boolean isDonor() {
+      return server
+          .facts()
+          .flatMap(ServerFacts::galera)
+          .filter(status -> status.isDonor() && !(writer && status.assessment().brieflyDesynced()))
+          .isPresent();
     }
 
     ServerOverride override() {
@@ -75,7 +80,8 @@ boolean isDonor() { return server.facts().flatMap(ServerFacts::galera).filter(st
                     current.contains(candidate.address())
                         ? current.indexOf(candidate.address())
                         : current.size())
-            .thenComparing(candidate -> candidate.server().pollFailure().isPresent()).thenComparing(candidate -> candidate.server().galeraAssessment().bottleneck())
+            .thenComparing(candidate -> candidate.server().pollFailure().isPresent())
+            .thenComparing(candidate -> candidate.server().galeraAssessment().bottleneck())
             .thenComparing(Candidate::sitePriority, Comparator.reverseOrder())
             .thenComparing(Candidate::site)
             .thenComparing(

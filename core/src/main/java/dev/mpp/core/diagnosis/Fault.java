@@ -55,8 +55,11 @@ public record Fault(
     SITE_UNREACHABLE("is unreachable", "has been unreachable"),
     UNEXPECTEDLY_WRITABLE("is unexpectedly writable", "has been unexpectedly writable"),
     CLUSTER_OUTDATED("has outdated data", "has had outdated data"),
-FLOW_CONTROL("is blocking commits through flow control", "has been blocking commits through flow control"),
-MEMBER_STALLED("is not committing", "has not been committing"), DOWN("is down", "has been down"),
+    FLOW_CONTROL(
+        "is blocking commits through flow control",
+        "has been blocking commits through flow control"),
+    MEMBER_STALLED("is not committing", "has not been committing"),
+    DOWN("is down", "has been down"),
     UNREACHABLE("is unreachable", "has been unreachable"),
     FAILED("has failed", "has been failing"),
     OUTSIDE_CLUSTER("is outside the service's cluster", "has been outside the service's cluster"),
@@ -109,7 +112,9 @@ MEMBER_STALLED("is not committing", "has not been committing"), DOWN("is down", 
         case UNREACHABLE -> FaultCode.SERVER_UNREACHABLE;
         case FAILED -> FaultCode.SERVER_FAILED;
         case OUTSIDE_CLUSTER, ASYNC_REPLICA -> FaultCode.CLUSTER_MISMATCH;
-        case CLUSTER_OUTDATED -> FaultCode.CLUSTER_OUTDATED; case FLOW_CONTROL, MEMBER_STALLED -> FaultCode.CLUSTER_STALLED; case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
+        case CLUSTER_OUTDATED -> FaultCode.CLUSTER_OUTDATED;
+        case FLOW_CONTROL, MEMBER_STALLED -> FaultCode.CLUSTER_STALLED;
+        case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
         case NOT_SYNCED -> FaultCode.CLUSTER_NOT_SYNCED;
         case COMMITS_FAILING -> FaultCode.COMMITS_FAILING;
         case LOGIN_REFUSED -> FaultCode.LOGIN_REFUSED;
@@ -387,11 +392,14 @@ MEMBER_STALLED("is not committing", "has not been committing"), DOWN("is down", 
             "run SET GLOBAL read_only = 1 on {}, and add read_only to its my.cnf");
       }
       // A member blocks the cluster's commits even if an operator has taken it out of service.
-if (view.galeraAssessment().bottleneck()) {
- GaleraStatus.Progress progress = view.galera().orElseThrow().progress();
- return serverFault(progress.flowControlRequested() ? FaultType.FLOW_CONTROL : FaultType.MEMBER_STALLED, "", "check the disk and SHOW PROCESSLIST on {}; if its disk hangs, kill that server so that the other members continue");
-}
-if (view.isForcedFailed()) {
+      if (view.galeraAssessment().bottleneck()) {
+        GaleraStatus.Progress progress = view.galera().orElseThrow().progress();
+        return serverFault(
+            progress.flowControlRequested() ? FaultType.FLOW_CONTROL : FaultType.MEMBER_STALLED,
+            "",
+            "check the disk and SHOW PROCESSLIST on {}; if its disk hangs, kill that server so that the other members continue");
+      }
+      if (view.isForcedFailed()) {
         String reason = view.override().get().reason();
         return faultNeedingLocalCommand(
             view.isSeeding() ? FaultType.SEEDING : FaultType.DISABLED_BY_OPERATOR,
@@ -501,8 +509,13 @@ if (view.isForcedFailed()) {
 
     /** Diagnoses a Galera member that answered its last poll. */
     private Optional<Fault> diagnoseClusterMember(GaleraStatus status) {
-      if (status.assessment().outdated()) { return serverFault(FaultType.CLUSTER_OUTDATED, view.message(), "stop {}, and join it to a cluster that was started from the most advanced member"); }
-if (!status.isEnabled() || view.isOutsideCluster()) {
+      if (status.assessment().outdated()) {
+        return serverFault(
+            FaultType.CLUSTER_OUTDATED,
+            view.message(),
+            "stop {}, and join it to a cluster that was started from the most advanced member");
+      }
+      if (!status.isEnabled() || view.isOutsideCluster()) {
         return serverFault(
             FaultType.OUTSIDE_CLUSTER,
             view.message(),
@@ -569,7 +582,11 @@ if (!status.isEnabled() || view.isOutsideCluster()) {
     }
 
     /** Returns advice on how to start this database server. */
-    private String startRemedy() { if (view.facts().flatMap(ServerFacts::galera).isPresent()) { return "start the database at {} if other members are running; otherwise see " + FaultCode.CLUSTER_NO_WRITER.runbook(); }
+    private String startRemedy() {
+      if (view.facts().flatMap(ServerFacts::galera).isPresent()) {
+        return "start the database at {} if other members are running; otherwise see "
+            + FaultCode.CLUSTER_NO_WRITER.runbook();
+      }
       boolean mariaDb = view.facts().filter(ServerFacts::isMariaDb).isPresent();
       return "start the database at %s (systemctl start %s)"
           .formatted(view.address(), mariaDb ? "mariadb" : "mysql");

@@ -1,8 +1,8 @@
 package dev.mpp.core.event;
 
-import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PersistentServerState;
@@ -409,9 +409,10 @@ public sealed interface SiteCommand {
       implements SiteCommand {}
 
   /** Stores the positions of a Galera cluster's members on disk. */
-record PersistClusterHistory(ServiceName service, ClusterHistory history) implements SiteCommand {}
+  record PersistClusterHistory(ServiceName service, ClusterHistory history)
+      implements SiteCommand {}
 
-/** Stores a server's persistent state on disk. {@link PersistentServerState#EMPTY} deletes it. */
+  /** Stores a server's persistent state on disk. {@link PersistentServerState#EMPTY} deletes it. */
   record PersistServerState(ServiceName service, ServerAddress server, PersistentServerState state)
       implements SiteCommand {}
 

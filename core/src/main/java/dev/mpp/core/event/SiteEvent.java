@@ -1,10 +1,10 @@
 package dev.mpp.core.event;
 
-import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.PersistentServerState;
@@ -380,9 +380,10 @@ public sealed interface SiteEvent {
       implements ServiceEvent {}
 
   /** Restores what {@link SiteCommand.PersistClusterHistory} stored, before the first poll. */
-record ClusterHistoryRestored(ServiceName service, ClusterHistory history) implements ServiceEvent {}
+  record ClusterHistoryRestored(ServiceName service, ClusterHistory history)
+      implements ServiceEvent {}
 
-/** Restores a stored override after a restart, before the first poll. */
+  /** Restores a stored override after a restart, before the first poll. */
   record OverrideRestored(
       ServiceName service, ServerAddress server, OverrideView override, long durationNanos)
       implements ServiceEvent {}

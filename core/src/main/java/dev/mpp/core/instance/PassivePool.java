@@ -54,7 +54,8 @@ public final class PassivePool implements ServiceHandler {
   private final Map<ServerAddress, LocalPoll> polls = new HashMap<>();
 
   private final PersistentServerStates persistentStates;
-  private final ClusterHistoryStore clusterHistory; private PoolState pool;
+  private final ClusterHistoryStore clusterHistory;
+  private PoolState pool;
   private @Nullable PoolView mirroredView;
   private long mirroredAtNanos;
 
@@ -64,7 +65,8 @@ public final class PassivePool implements ServiceHandler {
   public PassivePool(SiteSettings.Service service, PoolState restored, SiteConditions conditions) {
     this.conditions = conditions;
     this.service = service;
-    this.pool = restored; this.clusterHistory = new ClusterHistoryStore(service.name());
+    this.pool = restored;
+    this.clusterHistory = new ClusterHistoryStore(service.name());
     this.persistentStates = new PersistentServerStates(service.name());
   }
 
@@ -146,13 +148,17 @@ public final class PassivePool implements ServiceHandler {
   }
 
   /** Returns a Galera service's history, which the service's next controller shares. */
-public ClusterHistoryStore clusterHistory() { return clusterHistory; }
+  public ClusterHistoryStore clusterHistory() {
+    return clusterHistory;
+  }
 
-/** Loads a server state or override from disk. The acting instance may supply newer values. */
+  /** Loads a server state or override from disk. The acting instance may supply newer values. */
   public void restore(SiteEvent.ServiceEvent event, long nowNanos) {
     if (event instanceof SiteEvent.ServerStateRestored stored) {
       persistentStates.restore(stored.server(), stored.state());
-    } else if (event instanceof SiteEvent.ClusterHistoryRestored stored) { clusterHistory.restore(stored.history()); } else if (event instanceof SiteEvent.OverrideRestored e
+    } else if (event instanceof SiteEvent.ClusterHistoryRestored stored) {
+      clusterHistory.restore(stored.history());
+    } else if (event instanceof SiteEvent.OverrideRestored e
         && pool.findServer(e.server()).isPresent()) {
       persistentStates.overrides.put(e.server(), e.override(), e.durationNanos(), nowNanos);
     }
@@ -216,7 +222,12 @@ public ClusterHistoryStore clusterHistory() { return clusterHistory; }
     }
     mirroredView = view;
     mirroredAtNanos = step.nowNanos();
-    outdated = false; view.cluster().map(ClusterView::history).filter(history -> !history.members().isEmpty()).ifPresent(clusterHistory::set); clusterHistory.persistIfDue(step);
+    outdated = false;
+    view.cluster()
+        .map(ClusterView::history)
+        .filter(history -> !history.members().isEmpty())
+        .ifPresent(clusterHistory::set);
+    clusterHistory.persistIfDue(step);
     boolean observed =
         view.blockers().stream()
             .anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.OBSERVED);

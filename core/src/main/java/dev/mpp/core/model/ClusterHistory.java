@@ -1,100 +1,181 @@
 package dev.mpp.core.model;
 
-import java.util.List;
-import java.util.stream.Collectors;
 import java.util.Comparator;
-import java.util.stream.Stream;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * The last known position of each member of a Galera cluster. Each site records its own members,
  * learns the others from its peers' views, and stores all of them on disk. See ADR 53.
  *
  * @param uuid the cluster to which the positions belong; empty if none is known
- * @param acceptedLosses how often an operator has discarded the positions; a history replaces any history with a lower count
+ * @param acceptedLosses how often an operator has discarded the positions; a history replaces any
+ *     history with a lower count
  * @param members sorted by descending position
  */
 public record ClusterHistory(String uuid, long acceptedLosses, List<Member> members) {
- public static final ClusterHistory EMPTY = new ClusterHistory("", 0, List.of());
+  public static final ClusterHistory EMPTY = new ClusterHistory("", 0, List.of());
 
- public ClusterHistory {
-  members = members.stream().sorted(Comparator.comparingLong(Member::position).reversed().thenComparing(member -> member.address().toString())).toList();
- }
+  public ClusterHistory {
+    members =
+        members.stream()
+            .sorted(
+                Comparator.comparingLong(Member::position)
+                    .reversed()
+                    .thenComparing(member -> member.address().toString()))
+            .toList();
+  }
 
- /** Whether a member's component is known to have the cluster's transactions. */
- public enum Standing {
-  /** The component has them, although the member itself may lag. */
-  VERIFIED("verified"),
-  /** The member has left its Primary component and must be verified again. */
-  UNVERIFIED("unverified"),
-  /** The member lacks transactions, but may receive them from a member that MPP cannot poll. */
-  BEHIND("behind"),
-  /** The whole component started without them. Later commits cannot make up for that. */
-  OUTDATED("outdated");
+  /** Whether a member's component is known to have the cluster's transactions. */
+  public enum Standing {
+    /** The component has them, although the member itself may lag. */
+    VERIFIED("verified"),
+    /** The member has left its Primary component and must be verified again. */
+    UNVERIFIED("unverified"),
+    /** The member lacks transactions, but may receive them from a member that MPP cannot poll. */
+    BEHIND("behind"),
+    /** The whole component started without them. Later commits cannot make up for that. */
+    OUTDATED("outdated");
 
-  private final String storedName;
+    private final String storedName;
 
-  Standing(String storedName) { this.storedName = storedName; }
+    Standing(String storedName) {
+      this.storedName = storedName;
+    }
 
-  public String storedName() { return storedName; }
+    public String storedName() {
+      return storedName;
+    }
+
+    /**
+     * Returns the standing with this stored name.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    public static Standing of(String storedName) {
+      return Stream.of(values())
+          .filter(standing -> standing.storedName.equals(storedName))
+          .findFirst()
+          .orElseThrow(() -> new IllegalArgumentException("unknown standing of a Galera member"));
+    }
+  }
 
   /**
-   * Returns the standing with this stored name.
+   * One member, with the values of {@link GaleraStatus.Progress} from its last verified poll.
    *
-   * @throws IllegalArgumentException if there is none
+   * @param position -1 if the member was never verified
+   * @param restartPosition the position at which a withheld member's component was found; otherwise
+   *     0
    */
-  public static Standing of(String storedName) {
-   return Stream.of(values()).filter(standing -> standing.storedName.equals(storedName)).findFirst().orElseThrow(() -> new IllegalArgumentException("unknown standing of a Galera member"));
+  public record Member(
+      ServerAddress address,
+      long position,
+      int processId,
+      long viewId,
+      Standing standing,
+      long restartPosition) {
+    /** Returns whether clients must not be sent to the member. */
+    public boolean isWithheld() {
+      return standing == Standing.BEHIND || standing == Standing.OUTDATED;
+    }
+
+    public Member withStanding(Standing newStanding, long newRestartPosition) {
+      return new Member(address, position, processId, viewId, newStanding, newRestartPosition);
+    }
   }
- }
 
- /**
-  * One member, with the values of {@link GaleraStatus.Progress} from its last verified poll.
-  *
-  * @param position -1 if the member was never verified
-  * @param restartPosition the position at which a withheld member's component was found; otherwise 0
-  */
- public record Member(ServerAddress address, long position, int processId, long viewId, Standing standing, long restartPosition) {
+  public Optional<Member> find(ServerAddress address) {
+    return members.stream().filter(member -> member.address().equals(address)).findFirst();
+  }
+
   /** Returns whether clients must not be sent to the member. */
-  public boolean isWithheld() { return standing == Standing.BEHIND || standing == Standing.OUTDATED; }
+  public boolean isWithheld(ServerAddress address) {
+    return find(address).filter(Member::isWithheld).isPresent();
+  }
 
-  public Member withStanding(Standing newStanding, long newRestartPosition) { return new Member(address, position, processId, viewId, newStanding, newRestartPosition); }
- }
+  /** Returns the highest recorded position, or -1 if there is none. */
+  public long highestPosition() {
+    return members.isEmpty() ? -1 : members.getFirst().position();
+  }
 
- public Optional<Member> find(ServerAddress address) { return members.stream().filter(member -> member.address().equals(address)).findFirst(); }
+  /** Returns a copy with the member's record added or replaced. */
+  public ClusterHistory with(Member member) {
+    return new ClusterHistory(
+        uuid,
+        acceptedLosses,
+        Stream.concat(
+                Stream.of(member),
+                members.stream().filter(other -> !other.address().equals(member.address())))
+            .toList());
+  }
 
- /** Returns whether clients must not be sent to the member. */
- public boolean isWithheld(ServerAddress address) { return find(address).filter(Member::isWithheld).isPresent(); }
+  /** Returns whether the histories differ at most in routine progress. */
+  public boolean hasSameStandings(ClusterHistory other) {
+    return uuid.equals(other.uuid)
+        && acceptedLosses == other.acceptedLosses
+        && members.size() == other.members.size()
+        && members.stream()
+            .allMatch(
+                member ->
+                    other
+                        .find(member.address())
+                        .filter(found -> found.standing() == member.standing())
+                        .isPresent());
+  }
 
- /** Returns the highest recorded position, or -1 if there is none. */
- public long highestPosition() { return members.isEmpty() ? -1 : members.getFirst().position(); }
+  /** Tells an operator how to start the cluster after all members have stopped. */
+  public String describeBootstrap() {
+    if (members.isEmpty()) {
+      return "run mariadbd --wsrep-recover on every member, and bootstrap the one with the highest position";
+    }
+    String best =
+        members.stream()
+            .filter(member -> member.position() == highestPosition())
+            .map(member -> member.address().toString())
+            .collect(Collectors.joining(" or "));
+    return "confirm with mariadbd --wsrep-recover on every member that %s (last seen at position %d) is the most advanced, and bootstrap only that member"
+        .formatted(best, highestPosition());
+  }
 
- /** Returns a copy with the member's record added or replaced. */
- public ClusterHistory with(Member member) {
-  return new ClusterHistory(uuid, acceptedLosses, Stream.concat(Stream.of(member), members.stream().filter(other -> !other.address().equals(member.address()))).toList());
- }
+  /** Returns the stored form: a header line, and one line per member. */
+  public String serialize() {
+    return acceptedLosses
+        + " "
+        + uuid.replaceAll("\\R", " ")
+        + members.stream()
+            .map(
+                member ->
+                    "\n%s %s %s %s %s %s"
+                        .formatted(
+                            member.address(),
+                            member.position(),
+                            member.processId(),
+                            member.viewId(),
+                            member.standing().storedName(),
+                            member.restartPosition()))
+            .collect(Collectors.joining());
+  }
 
- /** Returns whether the histories differ at most in routine progress. */
- public boolean hasSameStandings(ClusterHistory other) {
-  return uuid.equals(other.uuid) && acceptedLosses == other.acceptedLosses && members.size() == other.members.size()
-   && members.stream().allMatch(member -> other.find(member.address()).filter(found -> found.standing() == member.standing()).isPresent());
- }
-
- /** Tells an operator how to start the cluster after all members have stopped. */
- public String describeBootstrap() {
-  if (members.isEmpty()) { return "run mariadbd --wsrep-recover on every member, and bootstrap the one with the highest position"; }
-  String best = members.stream().filter(member -> member.position() == highestPosition()).map(member -> member.address().toString()).collect(Collectors.joining(" or "));
-  return "confirm with mariadbd --wsrep-recover on every member that %s (last seen at position %d) is the most advanced, and bootstrap only that member".formatted(best, highestPosition());
- }
-
- /** Returns the stored form: a header line, and one line per member. */
- public String serialize() {
-  return acceptedLosses + " " + uuid.replaceAll("\\R", " ") + members.stream().map(member -> "\n%s %s %s %s %s %s".formatted(member.address(), member.position(), member.processId(), member.viewId(), member.standing().storedName(), member.restartPosition())).collect(Collectors.joining());
- }
-
- /** Parses the output of {@link #serialize}. */
- public static ClusterHistory parse(String text) {
-  String[] header = text.lines().findFirst().orElseThrow().split(" ", 2);
-  return new ClusterHistory(header[1], Long.parseLong(header[0]), text.lines().skip(1).map(line -> line.split(" ", -1))
-   .map(fields -> new Member(ServerAddress.parse(fields[0]), Long.parseLong(fields[1]), Integer.parseInt(fields[2]), Long.parseLong(fields[3]), Standing.of(fields[4]), Long.parseLong(fields[5]))).toList());
- }
+  /** Parses the output of {@link #serialize}. */
+  public static ClusterHistory parse(String text) {
+    String[] header = text.lines().findFirst().orElseThrow().split(" ", 2);
+    return new ClusterHistory(
+        header[1],
+        Long.parseLong(header[0]),
+        text.lines()
+            .skip(1)
+            .map(line -> line.split(" ", -1))
+            .map(
+                fields ->
+                    new Member(
+                        ServerAddress.parse(fields[0]),
+                        Long.parseLong(fields[1]),
+                        Integer.parseInt(fields[2]),
+                        Long.parseLong(fields[3]),
+                        Standing.of(fields[4]),
+                        Long.parseLong(fields[5])))
+            .toList());
+  }
 }

@@ -26,53 +26,79 @@ public record GaleraStatus(
     int weight,
     int clusterWeight,
     List<String> memberAddresses,
-    boolean asyncReplica, Progress progress, Assessment assessment) {
+    boolean asyncReplica,
+    Progress progress,
+    Assessment assessment) {
 
-/**
- * The member's place in the cluster's transaction order.
- *
- * @param position {@code wsrep_last_committed}; membership changes also count
- * @param processId a hash of {@code wsrep_gcomm_uuid}, which changes when the member restarts
- * @param viewId {@code wsrep_cluster_conf_id}, which counts the membership changes since the bootstrap; -1 outside a Primary component
- * @param localCommits the transactions that clients committed on this member since it started
- * @param queued whether write sets wait in the send queue or the receive queue
- * @param flowControlActive whether flow control pauses the cluster's commits
- * @param flowControlRequested whether this member has asked for that pause
- */
-public record Progress(long position, int processId, long viewId, long localCommits, boolean queued, boolean flowControlActive, boolean flowControlRequested) {
- public static final Progress NONE = new Progress(0, 0, 0, 0, false, false, false);
-}
+  /**
+   * The member's place in the cluster's transaction order.
+   *
+   * @param position {@code wsrep_last_committed}; membership changes also count
+   * @param processId a hash of {@code wsrep_gcomm_uuid}, which changes when the member restarts
+   * @param viewId {@code wsrep_cluster_conf_id}, which counts the membership changes since the
+   *     bootstrap; -1 outside a Primary component
+   * @param localCommits the transactions that clients committed on this member since it started
+   * @param queued whether write sets wait in the send queue or the receive queue
+   * @param flowControlActive whether flow control pauses the cluster's commits
+   * @param flowControlRequested whether this member has asked for that pause
+   */
+  public record Progress(
+      long position,
+      int processId,
+      long viewId,
+      long localCommits,
+      boolean queued,
+      boolean flowControlActive,
+      boolean flowControlRequested) {
+    public static final Progress NONE = new Progress(0, 0, 0, 0, false, false, false);
+  }
 
-/**
- * What the member's node has concluded from several polls.
- *
- * @param stalled whether the member has committed nothing for several seconds although it has work
- * @param bottleneck whether the member is stalled behind the others, or keeps requesting flow control
- * @param brieflyDesynced whether the member became a donor a few seconds ago and is not Synced again yet
- * @param outdated whether the member's component lacks transactions that the cluster had before
- */
-public record Assessment(boolean stalled, boolean bottleneck, boolean brieflyDesynced, boolean outdated) {
- public static final Assessment NONE = new Assessment(false, false, false, false);
-}
+  /**
+   * What the member's node has concluded from several polls.
+   *
+   * @param stalled whether the member has committed nothing for several seconds although it has
+   *     work
+   * @param bottleneck whether the member is stalled behind the others, or keeps requesting flow
+   *     control
+   * @param brieflyDesynced whether the member became a donor a few seconds ago and is not Synced
+   *     again yet
+   * @param outdated whether the member's component lacks transactions that the cluster had before
+   */
+  public record Assessment(
+      boolean stalled, boolean bottleneck, boolean brieflyDesynced, boolean outdated) {
+    public static final Assessment NONE = new Assessment(false, false, false, false);
+  }
 
-
-  public static final int DONOR = 2; public static final int JOINED = 3;
+  public static final int DONOR = 2;
+  public static final int JOINED = 3;
   public static final int SYNCED = 4;
 
   /** The status of a server that does not run Galera. */
   public static final GaleraStatus DISABLED =
-      new GaleraStatus("", false, 0, false, 0, 0, 0, List.of(), false, Progress.NONE, Assessment.NONE);
+      new GaleraStatus(
+          "", false, 0, false, 0, 0, 0, List.of(), false, Progress.NONE, Assessment.NONE);
 
   public GaleraStatus {
     memberAddresses = List.copyOf(memberAddresses);
   }
 
   /** Returns a copy with the progress and the assessment replaced. */
-public GaleraStatus with(Progress newProgress, Assessment newAssessment) {
- return new GaleraStatus(clusterUuid, primary, localState, acceptsQueries, clusterSize, weight, clusterWeight, memberAddresses, asyncReplica, newProgress, newAssessment);
-}
+  public GaleraStatus with(Progress newProgress, Assessment newAssessment) {
+    return new GaleraStatus(
+        clusterUuid,
+        primary,
+        localState,
+        acceptsQueries,
+        clusterSize,
+        weight,
+        clusterWeight,
+        memberAddresses,
+        asyncReplica,
+        newProgress,
+        newAssessment);
+  }
 
-public boolean isEnabled() {
+  public boolean isEnabled() {
     return !clusterUuid.isEmpty();
   }
 

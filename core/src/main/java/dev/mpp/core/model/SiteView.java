@@ -394,11 +394,15 @@ public record SiteView(
       return facts.flatMap(ServerFacts::galera).filter(_ -> pollFailure.isEmpty());
     }
 
-/** Returns whether MPP rejects a usable Galera member because it is part of another cluster. */
-public boolean isOutsideCluster() { return galera().filter(GaleraStatus::isUsable).isPresent() && consecutiveFailures > 0; }
+    /** Returns whether MPP rejects a usable Galera member because it is part of another cluster. */
+    public boolean isOutsideCluster() {
+      return galera().filter(GaleraStatus::isUsable).isPresent() && consecutiveFailures > 0;
+    }
 
-/** Returns the assessment of a Galera member that answered its last poll; otherwise NONE. */
-public GaleraStatus.Assessment galeraAssessment() { return galera().map(GaleraStatus::assessment).orElse(GaleraStatus.Assessment.NONE); }
+    /** Returns the assessment of a Galera member that answered its last poll; otherwise NONE. */
+    public GaleraStatus.Assessment galeraAssessment() {
+      return galera().map(GaleraStatus::assessment).orElse(GaleraStatus.Assessment.NONE);
+    }
 
     /**
      * Returns whether an override keeps the server in a failed state, as {@code mpp rejoin

@@ -53,7 +53,9 @@ public sealed interface PoolEvent {
    *     empty, the pool derives that server from its own state
    */
   record Paused(boolean paused, Optional<ServerAddress> roleHolder) implements PoolEvent {
-    public Paused(boolean paused) { this(paused, Optional.empty()); }
+    public Paused(boolean paused) {
+      this(paused, Optional.empty());
+    }
   }
 
   /** An operator runs {@code mpp recover} for one server. */

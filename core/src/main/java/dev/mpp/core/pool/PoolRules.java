@@ -143,7 +143,10 @@ final class PoolRules {
       case PoolEvent.ProvenClean e ->
           ifKnownServer(e.server(), server -> onProvenClean(server, e.proof()));
       case PoolEvent.PoolRecovered e -> onPoolRecovered(e.proof());
-      case PoolEvent.Paused e -> { setPaused(e.paused()); e.roleHolder().ifPresent(this::keepRoleFor); }
+      case PoolEvent.Paused e -> {
+        setPaused(e.paused());
+        e.roleHolder().ifPresent(this::keepRoleFor);
+      }
       case PoolEvent.Recover e -> runOperatorCommand(e.server(), this::recover);
       case PoolEvent.RecoverPool _ -> recoverPool();
       case PoolEvent.Activate e -> activate(e.server());
@@ -456,11 +459,13 @@ final class PoolRules {
     stickyActive = holders.isEmpty() ? stickyActive : holders;
   }
 
-/** Lets only this server be promoted, even if a failback has already reserved another one. */
-private void keepRoleFor(ServerAddress roleHolder) {
- stickyActive = Set.of(roleHolder);
- serversByPriority.stream().filter(server -> !server.address.equals(roleHolder)).forEach(MutableServer::cancelReservation);
-}
+  /** Lets only this server be promoted, even if a failback has already reserved another one. */
+  private void keepRoleFor(ServerAddress roleHolder) {
+    stickyActive = Set.of(roleHolder);
+    serversByPriority.stream()
+        .filter(server -> !server.address.equals(roleHolder))
+        .forEach(MutableServer::cancelReservation);
+  }
 
   /**
    * Marks an already writable server ACTIVE without promoting it. To avoid interrupting clients,

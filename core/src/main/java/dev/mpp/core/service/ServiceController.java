@@ -24,7 +24,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.pool.PoolConfig;
-import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;

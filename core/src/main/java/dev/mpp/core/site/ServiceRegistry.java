@@ -471,7 +471,14 @@ final class ServiceRegistry {
               : newController(settings, pool);
       case CLUSTER ->
           new ClusterController(
-              config, settings, pool, lease, states.overrides, passivePool(settings.name()).clusterHistory(), siteMaintenance, conditions);
+              config,
+              settings,
+              pool,
+              lease,
+              states.overrides,
+              passivePool(settings.name()).clusterHistory(),
+              siteMaintenance,
+              conditions);
     };
   }
 

@@ -1,7 +1,5 @@
 package dev.mpp.core.cluster;
 
-import dev.mpp.core.model.ClusterHistory;
-import dev.mpp.core.model.SiteView.PoolView;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +11,7 @@ import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
@@ -24,6 +23,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.site.CheckpointTracker;
@@ -56,7 +56,8 @@ final class ClusterFixture {
   private final Map<String, GaleraStatus> statuses = new HashMap<>();
   private final Set<SiteId> partitioned = new HashSet<>();
   private final Deque<LeaseCommand> proposals = new ArrayDeque<>();
-  private final Map<String, String> disks = new HashMap<>(); private final RoleRule.Cluster range;
+  private final Map<String, String> disks = new HashMap<>();
+  private final RoleRule.Cluster range;
   private final List<String> names;
   private LeaseStoreState store = LeaseStoreState.EMPTY;
   private long nowNanos = STEP_NANOS;
@@ -104,7 +105,12 @@ final class ClusterFixture {
         site,
         new SiteController(
             settings, new CheckpointTracker(List.of(), true), Map.of(), inherited, nowNanos));
-    if (disks.containsKey(name)) { send(name, new SiteEvent.ClusterHistoryRestored(SERVICE, ClusterHistory.parse(disks.get(name)))); } send(name, new SiteEvent.LeaseStoreRestored(store));
+    if (disks.containsKey(name)) {
+      send(
+          name,
+          new SiteEvent.ClusterHistoryRestored(SERVICE, ClusterHistory.parse(disks.get(name))));
+    }
+    send(name, new SiteEvent.LeaseStoreRestored(store));
   }
 
   void setState(int localState, String... members) {
@@ -122,17 +128,38 @@ final class ClusterFixture {
 
   private static GaleraStatus status(String uuid, int localState, List<String> component) {
     return new GaleraStatus(
-        uuid, true, localState, true, component.size(), 1, component.size(), component, false, GaleraStatus.Progress.NONE, GaleraStatus.Assessment.NONE); }
+        uuid,
+        true,
+        localState,
+        true,
+        component.size(),
+        1,
+        component.size(),
+        component,
+        false,
+        GaleraStatus.Progress.NONE,
+        GaleraStatus.Assessment.NONE);
+  }
 
-void setProgress(GaleraStatus.Progress progress, String... members) {
- for (String member : members) { statuses.put(member, statuses.get(member).with(progress, GaleraStatus.Assessment.NONE)); }
-}
+  void setProgress(GaleraStatus.Progress progress, String... members) {
+    for (String member : members) {
+      statuses.put(member, statuses.get(member).with(progress, GaleraStatus.Assessment.NONE));
+    }
+  }
 
-void eraseDisk(String site) { disks.remove(site); }
+  void eraseDisk(String site) {
+    disks.remove(site);
+  }
 
-PoolView view(String site) { return controllers.get(new SiteId(site)).view(nowNanos, Map.of()).pool(SERVICE).orElseThrow(); }
+  PoolView view(String site) {
+    return controllers.get(new SiteId(site)).view(nowNanos, Map.of()).pool(SERVICE).orElseThrow();
+  }
 
-void runSeconds(int seconds) { for (int i = 0; i < 4 * seconds; i++) { step(); } }
+  void runSeconds(int seconds) {
+    for (int i = 0; i < 4 * seconds; i++) {
+      step();
+    }
+  }
 
   void kill(String... members) {
     List.of(members).forEach(statuses::remove);
@@ -168,7 +195,9 @@ void runSeconds(int seconds) { for (int i = 0; i < 4 * seconds; i++) { step(); }
       switch (command) {
         case SiteCommand.Propose propose -> proposals.add(propose.command());
         case SiteCommand.ReplyToOperator reply -> results.addAll(reply.results());
-        case SiteCommand.PersistClusterHistory persist -> disks.put(site, persist.history().serialize()); case SiteCommand.PollWithin _,
+        case SiteCommand.PersistClusterHistory persist ->
+            disks.put(site, persist.history().serialize());
+        case SiteCommand.PollWithin _,
             SiteCommand.ExitProcess _,
             SiteCommand.AppendJournal _,
             SiteCommand.PersistOverride _,
@@ -180,7 +209,8 @@ void runSeconds(int seconds) { for (int i = 0; i < 4 * seconds; i++) { step(); }
   }
 
   /**
-   * Runs for twelve seconds, and asserts that these members are then ACTIVE and stay so for three more.
+   * Runs for twelve seconds, and asserts that these members are then ACTIVE and stay so for three
+   * more.
    */
   void assertWriters(String... expected) {
     for (int i = 0; i < 60; i++) {

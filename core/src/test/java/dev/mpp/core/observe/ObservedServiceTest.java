@@ -40,7 +40,8 @@ final class ObservedServiceTest {
     return switch (c) {
       case SiteCommand.PollWithin p -> true;
       case SiteCommand.PublishSnapshot s -> true;
-      case SiteCommand.PersistServerState r -> true; case SiteCommand.PersistClusterHistory r -> true;
+      case SiteCommand.PersistServerState r -> true;
+      case SiteCommand.PersistClusterHistory r -> true;
       case SiteCommand.MarkRepaired r -> true; // Affects only MPP's own polling.
       case SiteCommand.AppendJournal j -> true;
       case SiteCommand.ReplyToOperator a -> true;

@@ -33,7 +33,8 @@ final class BugScript {
           case DEAD_MAN_LIES, CLOCK_SET_BACK -> BugScript::killAndIsolateActiveNode;
           case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
           case UNCONDITIONAL_PROMOTION -> BugScript::killNodeDuringPromotion;
-          case PAUSE_IGNORED -> BugScript::crashActiveDuringPause; case OLDER_UNSEEN -> BugScript::restoreBackupOnOnlyServer;
+          case PAUSE_IGNORED -> BugScript::crashActiveDuringPause;
+          case OLDER_UNSEEN -> BugScript::restoreBackupOnOnlyServer;
           case PAIR_FALSE_EVIDENCE -> BugScript::partitionPair;
           case PAIR_FALSE_WORD -> BugScript::forceTakeoverDuringPartition;
           case PAIR_NO_REACH, PAIR_DESERTS, PAIR_HASTY -> BugScript::cutLinkAndUplink;
@@ -65,14 +66,14 @@ final class BugScript {
   }
 
   private void crashActiveDuringPause() {
- new SimOperator(world).pause(activeSite, active.service, true);
- world.advance(2_000 * MS);
- world.faults.crash(active);
- world.advance(15_000 * MS);
- new SimOperator(world).pause(activeSite, active.service, false);
-}
+    new SimOperator(world).pause(activeSite, active.service, true);
+    world.advance(2_000 * MS);
+    world.faults.crash(active);
+    world.advance(15_000 * MS);
+    new SimOperator(world).pause(activeSite, active.service, false);
+  }
 
-private void restoreBackupOnOnlyServer() {
+  private void restoreBackupOnOnlyServer() {
     world.serversAt(otherSite).forEach(world.faults::crash);
     world.advance(70_000 * MS);
     active.restoreBackup(60_000 * MS / world.deployment.writeIntervalNanos());

@@ -1,6 +1,5 @@
 package dev.mpp.chaos.sim;
 
-import dev.mpp.core.model.ServiceName;
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.core.event.SiteEvent;
@@ -10,6 +9,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -130,16 +130,23 @@ final class SimBugInjector {
   }
 
   /** Returns the event without any pause if {@link InjectedBug#PAUSE_IGNORED} is enabled. */
-SiteEvent hidePause(SiteEvent event) {
- if (!bugs.isEnabled(InjectedBug.PAUSE_IGNORED) || !(event instanceof SiteEvent.LeaseCommandApplied applied)) { return event; }
- LeaseStoreState state = applied.newState();
- for (ServiceName service : applied.newState().entries().keySet()) {
-  state = state.apply(new LeaseCommand.Pause(applied.command().origin(), service, false, "", "")).state();
- }
- return new SiteEvent.LeaseCommandApplied(applied.command(), applied.outcome(), state, applied.sinceReceivedNanos());
-}
+  SiteEvent hidePause(SiteEvent event) {
+    if (!bugs.isEnabled(InjectedBug.PAUSE_IGNORED)
+        || !(event instanceof SiteEvent.LeaseCommandApplied applied)) {
+      return event;
+    }
+    LeaseStoreState state = applied.newState();
+    for (ServiceName service : applied.newState().entries().keySet()) {
+      state =
+          state
+              .apply(new LeaseCommand.Pause(applied.command().origin(), service, false, "", ""))
+              .state();
+    }
+    return new SiteEvent.LeaseCommandApplied(
+        applied.command(), applied.outcome(), state, applied.sinceReceivedNanos());
+  }
 
-/** Returns the command as the lease store will apply it. */
+  /** Returns the command as the lease store will apply it. */
   LeaseCommand distortCommand(LeaseCommand command, LeaseStoreState state) {
     return switch (command) {
       case LeaseCommand.Claim c when bugs.isEnabled(InjectedBug.BLIND_CLAIM) -> {

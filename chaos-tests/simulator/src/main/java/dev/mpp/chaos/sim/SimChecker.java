@@ -1,8 +1,8 @@
 package dev.mpp.chaos.sim;
 
-import dev.mpp.core.model.ServerAddress;
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.core.event.RpoBound;
+import dev.mpp.core.model.ServerAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -136,9 +136,11 @@ final class SimChecker {
   }
 
   /** Records a finding of {@link PauseChecker}. */
-void recordPromotionDuringPause(ServerAddress server, long nowNanos) { recordViolation("the role moved to %s at %.3f s during a pause", server, nowNanos / 1e9); }
+  void recordPromotionDuringPause(ServerAddress server, long nowNanos) {
+    recordViolation("the role moved to %s at %.3f s during a pause", server, nowNanos / 1e9);
+  }
 
-/** Records a finding of {@link SimOutsideClient}. */
+  /** Records a finding of {@link SimOutsideClient}. */
   void recordClientViolation(String finding) {
     recordViolation("%s", finding);
   }

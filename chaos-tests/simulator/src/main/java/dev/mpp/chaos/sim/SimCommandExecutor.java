@@ -116,7 +116,9 @@ final class SimCommandExecutor {
       case SiteCommand.PreferLeadership p -> world.leaseStore.requestLeadership(site);
       case SiteCommand.YieldLeadership y -> world.leaseStore.transferLeadership(site, y.member());
       case SiteCommand.AppendJournal j -> journal(j);
-      case SiteCommand.PersistServerState r -> site.persistServerState(r); case SiteCommand.PersistClusterHistory _ -> throw new IllegalStateException("the simulator has no Galera services");
+      case SiteCommand.PersistServerState r -> site.persistServerState(r);
+      case SiteCommand.PersistClusterHistory _ ->
+          throw new IllegalStateException("the simulator has no Galera services");
       case SiteCommand.ReleaseServer r -> sendChange(r.server(), r.commandId(), SimServer::release);
       case SiteCommand.PersistOverride _, SiteCommand.MarkRepaired _ -> {}
       case SiteCommand.PublishSnapshot _,

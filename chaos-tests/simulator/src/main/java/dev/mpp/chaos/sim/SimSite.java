@@ -114,7 +114,7 @@ final class SimSite {
   /** The persisted facts about servers that polls can no longer reveal. */
   private final Map<ServerAddress, SiteEvent.ServerStateRestored> disk = new LinkedHashMap<>();
 
-private final PauseChecker pauseChecker = new PauseChecker();
+  private final PauseChecker pauseChecker = new PauseChecker();
 
   private long wakeAtNanos = Long.MAX_VALUE;
 
@@ -481,7 +481,9 @@ private final PauseChecker pauseChecker = new PauseChecker();
     }
     long at = now();
     List<SiteCommand> commands = current.handle(world.bugInjector.hidePause(event), at);
-pauseChecker.findViolation(event, commands).ifPresent(server -> world.checker.recordPromotionDuringPause(server, world.time.now()));
+    pauseChecker
+        .findViolation(event, commands)
+        .ifPresent(server -> world.checker.recordPromotionDuringPause(server, world.time.now()));
     world.listener.onStep(
         new DecisionListener.Step(index, localServices, current, event, commands, at));
     for (SiteCommand c : commands) {

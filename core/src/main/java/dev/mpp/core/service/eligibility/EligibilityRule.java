@@ -172,11 +172,18 @@ public final class EligibilityRule {
               + " site is promoted");
     }
     LocalServerState candidate = candidates.bestCandidate();
-if (candidate != null && ownership.isExcludedByPause(candidate.address) && isLastActiveSite && !forcedWithoutPeer && localPool.pool().active().isEmpty()) {
- ServerAddress holder = ownership.pausedRoleHolder().orElseThrow();
- blockers.add(PromotionBlocker.Kind.PAUSED, "the service is paused, so only " + holder + " may become ACTIVE", "bring " + holder + " back, or allow a failover with mpp resume");
-}
-initialElection
+    if (candidate != null
+        && ownership.isExcludedByPause(candidate.address)
+        && isLastActiveSite
+        && !forcedWithoutPeer
+        && localPool.pool().active().isEmpty()) {
+      ServerAddress holder = ownership.pausedRoleHolder().orElseThrow();
+      blockers.add(
+          PromotionBlocker.Kind.PAUSED,
+          "the service is paused, so only " + holder + " may become ACTIVE",
+          "bring " + holder + " back, or allow a failover with mpp resume");
+    }
+    initialElection
         .firstActiveVerdict()
         .ifPresent(verdict -> checkFirstActive(verdict, candidate, blockers));
     if (candidate == null) {

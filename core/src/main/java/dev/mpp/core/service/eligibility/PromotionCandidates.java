@@ -228,7 +228,8 @@ public final class PromotionCandidates {
   public @Nullable LocalServerState bestCandidate() {
     PoolState pool = localPool.pool();
     boolean onlyPinned = pool.hasPinnedServer();
-    LocalServerState best = null; LocalServerState fallback = null;
+    LocalServerState best = null;
+    LocalServerState fallback = null;
     for (PoolState.Server poolServer : pool.byPriority()) {
       LocalServerState server = localPool.localServer(poolServer);
       boolean pinned =
@@ -240,8 +241,12 @@ public final class PromotionCandidates {
               && server.polls.facts().isPresent()
               && !server.replicationChanges.hasPendingCommand();
       if (idle && (pinned || (!onlyPinned && poolServer.isCandidate()))) {
-        if (ownership.pausedRoleHolder().equals(Optional.of(server.address))) { return server; }
- if (best == null && (pinned || !pool.behind().contains(poolServer.address()))) { best = server; }
+        if (ownership.pausedRoleHolder().equals(Optional.of(server.address))) {
+          return server;
+        }
+        if (best == null && (pinned || !pool.behind().contains(poolServer.address()))) {
+          best = server;
+        }
         fallback = fallback == null ? server : fallback;
       }
     }

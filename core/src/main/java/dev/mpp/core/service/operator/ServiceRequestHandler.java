@@ -1,7 +1,5 @@
 package dev.mpp.core.service.operator;
 
-import dev.mpp.core.service.state.ServiceOwnership;
-import java.util.Set;
 import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -30,11 +28,13 @@ import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
+import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -47,7 +47,8 @@ public final class ServiceRequestHandler {
   private final PersistentServerStates persistentStates;
   private final OverrideRegistry overrides;
   private final LocalSwitchoverController localSwitchover;
-  private final ServiceJournal journal; private final ServiceOwnership ownership;
+  private final ServiceJournal journal;
+  private final ServiceOwnership ownership;
   private final LocalPoolState localPool;
   private final SiteIsolation isolation;
   private final ConsistencyRiskTracker riskTracker;
@@ -73,7 +74,8 @@ public final class ServiceRequestHandler {
     this.persistentStates = context.persistentStates();
     this.overrides = context.persistentStates().overrides;
     this.localSwitchover = localSwitchover;
-    this.journal = context.journal(); this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.ownership = context.ownership();
     this.localPool = context.localPool();
     this.isolation = isolation;
     this.riskTracker = riskTracker;
@@ -96,9 +98,17 @@ public final class ServiceRequestHandler {
     return switch (request) {
       case SiteEvent.OperatorOverride command -> {
         ServerOverride merged = overrides.mergeWithCurrent(command.server(), command.override());
-        PoolEvent event = new PoolEvent.SetOverride(command.server(), command.override().pinsActive() ? merged : deferPinDuringPause(command.server(), merged));
+        PoolEvent event =
+            new PoolEvent.SetOverride(
+                command.server(),
+                command.override().pinsActive()
+                    ? merged
+                    : deferPinDuringPause(command.server(), merged));
         List<OperatorResult> results = applyToPool(event, checkPin(command), dryRun, step);
-        if (!dryRun && !OperatorResult.noneAccepted(results)) { if (command.override().pinsActive()) { ownership.recordPin(command.server()); }
+        if (!dryRun && !OperatorResult.noneAccepted(results)) {
+          if (command.override().pinsActive()) {
+            ownership.recordPin(command.server());
+          }
           OverrideView view =
               new OverrideView(
                   merged,
@@ -312,29 +322,33 @@ public final class ServiceRequestHandler {
   }
 
   /**
- * Brings the pool in line with the pause and the overrides. Both a resume and an override can start
- * a promotion, so a pause is applied before the overrides, and a resume after them.
- */
-public void syncPauseAndOverrides(StepContext step) {
- PoolState pool = localPool.pool();
- ownership.expirePin(pool);
- Optional<ServerAddress> holder = ownership.pausedRoleHolder();
- if (ownership.isPaused() && (!pool.paused() || holder.filter(server -> !pool.stickyActive().equals(Set.of(server))).isPresent())) {
-   poolDriver.applyPoolEvent(new PoolEvent.Paused(true, holder), step);
- }
- syncOverrides(step);
- if (!ownership.isPaused() && pool.paused()) {
-   poolDriver.applyPoolEvent(new PoolEvent.Paused(false), step);
- }
-}
+   * Brings the pool in line with the pause and the overrides. Both a resume and an override can
+   * start a promotion, so a pause is applied before the overrides, and a resume after them.
+   */
+  public void syncPauseAndOverrides(StepContext step) {
+    PoolState pool = localPool.pool();
+    ownership.expirePin(pool);
+    Optional<ServerAddress> holder = ownership.pausedRoleHolder();
+    if (ownership.isPaused()
+        && (!pool.paused()
+            || holder.filter(server -> !pool.stickyActive().equals(Set.of(server))).isPresent())) {
+      poolDriver.applyPoolEvent(new PoolEvent.Paused(true, holder), step);
+    }
+    syncOverrides(step);
+    if (!ownership.isPaused() && pool.paused()) {
+      poolDriver.applyPoolEvent(new PoolEvent.Paused(false), step);
+    }
+  }
 
-/** Omits an earlier pin, which would move the role whenever its server returns during a pause. */
-private ServerOverride deferPinDuringPause(ServerAddress server, ServerOverride override) {
- return override.pinsActive() && ownership.isExcludedByPause(server)
-   ? new ServerOverride(Optional.empty(), override.status(), override.type(), override.weight()) : override;
-}
+  /** Omits an earlier pin, which would move the role whenever its server returns during a pause. */
+  private ServerOverride deferPinDuringPause(ServerAddress server, ServerOverride override) {
+    return override.pinsActive() && ownership.isExcludedByPause(server)
+        ? new ServerOverride(
+            Optional.empty(), override.status(), override.type(), override.weight())
+        : override;
+  }
 
-/**
+  /**
    * Removes expired overrides and applies restored ones to the pool. Forced states apply before the
    * first poll, and a pin once the server responds.
    */
@@ -351,10 +365,12 @@ private ServerOverride deferPinDuringPause(ServerAddress server, ServerOverride 
       journal.append(step, JournalKind.OVERRIDE, address, expired.settings(), "", message);
     }
     for (PoolState.Server target : localPool.pool().servers()) {
-      Optional<ServerOverride> wanted = overrides.find(target.address()).map(view -> deferPinDuringPause(target.address(), view.settings()));
+      Optional<ServerOverride> wanted =
+          overrides
+              .find(target.address())
+              .map(view -> deferPinDuringPause(target.address(), view.settings()));
       if (wanted.isPresent() && !wanted.get().equals(target.override())) {
-        poolDriver.applyPoolEvent(
-            new PoolEvent.SetOverride(target.address(), wanted.get()), step);
+        poolDriver.applyPoolEvent(new PoolEvent.SetOverride(target.address(), wanted.get()), step);
       }
     }
   }

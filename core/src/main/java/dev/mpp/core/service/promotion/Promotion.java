@@ -516,14 +516,16 @@ public final class Promotion {
   }
 
   /**
- * Fails the promotion because the service was paused. A promotion is completed instead if it follows
- * a handover, or if the lease store may already record its server as the writer.
- */
-void abortForPause() {
- if (stage == Stage.OTHERS && handoverPosition.isEmpty()) { fail("the service was paused"); }
-}
+   * Fails the promotion because the service was paused. A promotion is completed instead if it
+   * follows a handover, or if the lease store may already record its server as the writer.
+   */
+  void abortForPause() {
+    if (stage == Stage.OTHERS && handoverPosition.isEmpty()) {
+      fail("the service was paused");
+    }
+  }
 
-/** Advances through as many stages as possible now. */
+  /** Advances through as many stages as possible now. */
   void advance(StepContext step) {
     long nowNanos = step.nowNanos();
     if (!adoption && !server.deadMan.isWorking()) {

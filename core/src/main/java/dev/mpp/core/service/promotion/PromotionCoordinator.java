@@ -171,7 +171,10 @@ public final class PromotionCoordinator {
                             + other
                             + " has already finished"));
       }
-      if (ownership.isExcludedByPause(server.address)) { current.abortForPause(); } current.advance(step);
+      if (ownership.isExcludedByPause(server.address)) {
+        current.abortForPause();
+      }
+      current.advance(step);
       if (server.writability.isMakeWritableInFlight()) {
         // Whatever the command's result, the server may acknowledge commits from now on.
         server.writability.markPossiblyWritable();

@@ -1,13 +1,13 @@
 package dev.mpp.core.service.state;
 
-import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.SwitchoverPhase;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
 
 /**
@@ -30,7 +30,7 @@ public final class ServiceOwnership {
 
   private boolean unmanaging;
 
-private Optional<ServerAddress> pinnedDuringPause = Optional.empty();
+  private Optional<ServerAddress> pinnedDuringPause = Optional.empty();
 
   public ServiceOwnership(
       ServiceTopology topology, LeaseClock lease, SiteMaintenanceRegistry siteMaintenance) {
@@ -72,29 +72,33 @@ private Optional<ServerAddress> pinnedDuringPause = Optional.empty();
     return lease.entry().paused().isPresent();
   }
 
-/**
- * Returns the only server that may be promoted during a pause (R8): the writer in the lease store,
- * unless an operator has pinned another server since the pause began. Empty if the service is not
- * paused or has never had a writer.
- */
-public Optional<ServerAddress> pausedRoleHolder() {
- return isPaused() ? pinnedDuringPause.or(lease.entry()::writer) : Optional.empty();
-}
+  /**
+   * Returns the only server that may be promoted during a pause (R8): the writer in the lease
+   * store, unless an operator has pinned another server since the pause began. Empty if the service
+   * is not paused or has never had a writer.
+   */
+  public Optional<ServerAddress> pausedRoleHolder() {
+    return isPaused() ? pinnedDuringPause.or(lease.entry()::writer) : Optional.empty();
+  }
 
-/** Returns whether a pause keeps the role with another server. */
-public boolean isExcludedByPause(ServerAddress server) {
- return pausedRoleHolder().filter(holder -> !holder.equals(server)).isPresent();
-}
+  /** Returns whether a pause keeps the role with another server. */
+  public boolean isExcludedByPause(ServerAddress server) {
+    return pausedRoleHolder().filter(holder -> !holder.equals(server)).isPresent();
+  }
 
-/** Records that an operator has just pinned the server, which overrides a pause in force. */
-public void recordPin(ServerAddress server) {
- pinnedDuringPause = Optional.of(server).filter(_ -> isPaused());
-}
+  /** Records that an operator has just pinned the server, which overrides a pause in force. */
+  public void recordPin(ServerAddress server) {
+    pinnedDuringPause = Optional.of(server).filter(_ -> isPaused());
+  }
 
-/** Ends the effect of {@link #recordPin} once the pause or the pin has ended. */
-public void expirePin(PoolState pool) {
- pinnedDuringPause = pinnedDuringPause.flatMap(pool::findServer).filter(server -> isPaused() && server.override().pinsActive()).map(PoolState.Server::address);
-}
+  /** Ends the effect of {@link #recordPin} once the pause or the pin has ended. */
+  public void expirePin(PoolState pool) {
+    pinnedDuringPause =
+        pinnedDuringPause
+            .flatMap(pool::findServer)
+            .filter(server -> isPaused() && server.override().pinsActive())
+            .map(PoolState.Server::address);
+  }
 
   /**
    * Returns whether this site holds the lease and has been serving for {@link #STABLE_AFTER_NANOS}.

@@ -204,7 +204,12 @@ public final class LocalSwitchoverController {
 
   /** Returns a problem that the pool rules would notice only after the fence. */
   private Optional<String> findBlocker(ServerAddress address) {
-    if (ownership.isExcludedByPause(address)) { return Optional.of("%s cannot be made ACTIVE: %s is paused; run mpp resume first".formatted(address, topology.name())); } LocalServerState server = localPool.localServerOrNull(address);
+    if (ownership.isExcludedByPause(address)) {
+      return Optional.of(
+          "%s cannot be made ACTIVE: %s is paused; run mpp resume first"
+              .formatted(address, topology.name()));
+    }
+    LocalServerState server = localPool.localServerOrNull(address);
     if (server == null
         || server.polls.facts().isEmpty()
         || localPool.pool().active().isEmpty()
@@ -222,7 +227,7 @@ public final class LocalSwitchoverController {
    */
   private String findActivationBlocker(LocalServerState server) {
     String risks = ConsistencyRisk.describe(server.polls.requireFacts().integrity().risks());
-     if (!server.deadMan.isWorking()) {
+    if (!server.deadMan.isWorking()) {
       return DeadManEvidence.NO_DEAD_MAN;
     } else if (!server.unwritableReason().isEmpty()) {
       return "it would be unable to accept writes: " + server.unwritableReason();

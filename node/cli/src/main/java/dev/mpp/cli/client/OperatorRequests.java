@@ -67,36 +67,42 @@ public final class OperatorRequests {
   }
 
   /**
- * Prints what a request would do, so that the caller can ask for confirmation.
- *
- * @return whether the request would change anything
- * @throws CliFailure if the request would be refused entirely
- */
-public static boolean printConsequences(Terminal terminal, OperatorClient nodes, OperatorRequest request) {
- OperatorReply reply = send(nodes, request, true);
- List<OperatorResult> accepted = filterResults(reply, false);
- if (accepted.isEmpty()) { throwIfRefused(reply); }
- terminal.out().println("If you continue:");
- accepted.forEach(result -> terminal.out().println("  " + result.getText()));
- reply.getWarningsList().forEach(warning -> terminal.out().println("WARNING: " + warning));
- return accepted.stream().anyMatch(result -> result.getOutcome() == Outcome.STARTED);
-}
+   * Prints what a request would do, so that the caller can ask for confirmation.
+   *
+   * @return whether the request would change anything
+   * @throws CliFailure if the request would be refused entirely
+   */
+  public static boolean printConsequences(
+      Terminal terminal, OperatorClient nodes, OperatorRequest request) {
+    OperatorReply reply = send(nodes, request, true);
+    List<OperatorResult> accepted = filterResults(reply, false);
+    if (accepted.isEmpty()) {
+      throwIfRefused(reply);
+    }
+    terminal.out().println("If you continue:");
+    accepted.forEach(result -> terminal.out().println("  " + result.getText()));
+    reply.getWarningsList().forEach(warning -> terminal.out().println("WARNING: " + warning));
+    return accepted.stream().anyMatch(result -> result.getOutcome() == Outcome.STARTED);
+  }
 
-/**
- * On an interactive terminal, prints the consequences of a request that can lose data and asks for
- * confirmation. Does nothing in a script.
- *
- * @param warnings consequences that the node's preview does not include
- * @throws CliFailure if the request would be refused, or the operator does not confirm it
- */
-public static void confirmIfInteractive(Terminal terminal, OperatorClient nodes, OperatorRequest request, List<String> warnings) {
- if (terminal.interactive() && printConsequences(terminal, nodes, request)) {
-  warnings.forEach(warning -> terminal.out().println("WARNING: " + warning));
-  if (!terminal.confirm("Type yes to continue: ", "yes")) { throw CliFailure.refused("not confirmed; nothing was done"); }
- }
-}
+  /**
+   * On an interactive terminal, prints the consequences of a request that can lose data and asks
+   * for confirmation. Does nothing in a script.
+   *
+   * @param warnings consequences that the node's preview does not include
+   * @throws CliFailure if the request would be refused, or the operator does not confirm it
+   */
+  public static void confirmIfInteractive(
+      Terminal terminal, OperatorClient nodes, OperatorRequest request, List<String> warnings) {
+    if (terminal.interactive() && printConsequences(terminal, nodes, request)) {
+      warnings.forEach(warning -> terminal.out().println("WARNING: " + warning));
+      if (!terminal.confirm("Type yes to continue: ", "yes")) {
+        throw CliFailure.refused("not confirmed; nothing was done");
+      }
+    }
+  }
 
-/** Selects the node that can execute a request. */
+  /** Selects the node that can execute a request. */
   private static OperatorClient route(OperatorClient client, OperatorRequest request) {
     return switch (request.getCommandCase()) {
       case RECOVER ->

@@ -210,7 +210,15 @@ public abstract class MemberCommand extends DirectSqlCommand {
       if (dryRun) {
         printAndFlush("Dry run. This would happen:");
       } else if (request.getRemoveMember().getForce() && !isComplete(members)) {
-OperatorRequests.confirmIfInteractive(terminal(), selectNode(members), request, List.of("MPP has not checked whether " + siteName + " is ACTIVE or has the only copy of acknowledged commits")); }
+        OperatorRequests.confirmIfInteractive(
+            terminal(),
+            selectNode(members),
+            request,
+            List.of(
+                "MPP has not checked whether "
+                    + siteName
+                    + " is ACTIVE or has the only copy of acknowledged commits"));
+      }
       accounts.grant(dryRun);
       if (site.isPresent()) {
         reloadNodes();

@@ -119,8 +119,15 @@ public final class ReleaseCommand extends DirectSqlCommand {
               s.address(), savedSemiSync.split(" ", -1)[1]);
         }
       }
-      if (force && !dryRun) { OperatorRequests.confirmIfInteractive(terminal(), client(), request, List.of("if an unreachable site is still running, its server may make itself read-only or, in pair mode, be promoted and cause split brain")); }
-OperatorRequests.executeAndPrint(terminal(), client(), request, dryRun);
+      if (force && !dryRun) {
+        OperatorRequests.confirmIfInteractive(
+            terminal(),
+            client(),
+            request,
+            List.of(
+                "if an unreachable site is still running, its server may make itself read-only or, in pair mode, be promoted and cause split brain"));
+      }
+      OperatorRequests.executeAndPrint(terminal(), client(), request, dryRun);
       printAndFlush(
           "Point applications and load balancers directly at the primary. The name "
               + name

@@ -268,7 +268,8 @@ public final class CustomOperatorCommands {
           OperatorRequest.newBuilder().setReason(reason).setUser(audit.user());
       operatorRequest.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
       if (!dryRun) {
-        var _ = OperatorRequests.printConsequences(terminal(), pinnedClient, operatorRequest.build());
+        var _ =
+            OperatorRequests.printConsequences(terminal(), pinnedClient, operatorRequest.build());
         if (!terminal().confirm("Type the service name to continue: ", service)) {
           throw CliFailure.refused("not confirmed; nothing was done");
         }

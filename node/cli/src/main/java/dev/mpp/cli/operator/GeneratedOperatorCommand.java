@@ -1,6 +1,5 @@
 package dev.mpp.cli.operator;
 
-import dev.mpp.cli.terminal.CliText;
 import com.google.protobuf.Message;
 import dev.mpp.access.OperatorCommand;
 import dev.mpp.access.OperatorCommand.Argument;
@@ -10,6 +9,7 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
 import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.terminal.CliText;
 import dev.mpp.proto.v1.OperatorRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -119,7 +119,9 @@ public final class GeneratedOperatorCommand implements Runnable {
     boolean isDryRun = Boolean.TRUE.equals(dryRun.getValue());
     OperatorRequest auditedRequest =
         audit.withUserAndReason(request, name, isDryRun, cli.terminal());
-    if (!isDryRun && cli.terminal().interactive()) { confirmIfDestructive(client, auditedRequest); }
+    if (!isDryRun && cli.terminal().interactive()) {
+      confirmIfDestructive(client, auditedRequest);
+    }
     OperatorRequests.executeAndPrint(cli.terminal(), client, auditedRequest, isDryRun);
   }
 
@@ -138,20 +140,29 @@ public final class GeneratedOperatorCommand implements Runnable {
     }
   }
 
-private void confirmIfDestructive(OperatorClient client, OperatorRequest request) {
- OperatorRequest.Recover recover = request.getRecover();
- List<String> risks = recover.getServer().isEmpty() ? List.of() : describeRisks(client, recover.getServer());
- if (!risks.isEmpty() || recover.getReseeded() || recover.getForce() || request.hasAllowAsync() || request.hasDeletePool()) {
-  OperatorRequests.confirmIfInteractive(cli.terminal(), client, request, risks);
- }
-}
+  private void confirmIfDestructive(OperatorClient client, OperatorRequest request) {
+    OperatorRequest.Recover recover = request.getRecover();
+    List<String> risks =
+        recover.getServer().isEmpty() ? List.of() : describeRisks(client, recover.getServer());
+    if (!risks.isEmpty()
+        || recover.getReseeded()
+        || recover.getForce()
+        || request.hasAllowAsync()
+        || request.hasDeletePool()) {
+      OperatorRequests.confirmIfInteractive(cli.terminal(), client, request, risks);
+    }
+  }
 
-/** Describes the server's consistency risks, which {@code mpp recover} would make MPP forget. */
-private static List<String> describeRisks(OperatorClient client, String server) {
- return client.forServer(server).status().getLocal().getPoolsList().stream()
-  .flatMap(pool -> pool.getServersList().stream())
-  .filter(view -> server.equalsIgnoreCase(CliText.hostPort(view.getHost(), view.getPort())) || server.equalsIgnoreCase(view.getHost()))
-  .flatMap(view -> view.getFacts().getIntegrity().getConsistencyRisksList().stream())
-  .map(risk -> server + " may be missing rows: " + risk.getCause()).toList();
-}
+  /** Describes the server's consistency risks, which {@code mpp recover} would make MPP forget. */
+  private static List<String> describeRisks(OperatorClient client, String server) {
+    return client.forServer(server).status().getLocal().getPoolsList().stream()
+        .flatMap(pool -> pool.getServersList().stream())
+        .filter(
+            view ->
+                server.equalsIgnoreCase(CliText.hostPort(view.getHost(), view.getPort()))
+                    || server.equalsIgnoreCase(view.getHost()))
+        .flatMap(view -> view.getFacts().getIntegrity().getConsistencyRisksList().stream())
+        .map(risk -> server + " may be missing rows: " + risk.getCause())
+        .toList();
+  }
 }

@@ -47,7 +47,8 @@ final class TakeoverCommandTest extends CliTestBase {
             "site1 would take over " + SERVICE,
             "last contact with site2",
             "acknowledged commit",
-            "site1 claims it\nType the service name to continue:");
+            "If you continue:\n  site1 claims it",
+            "causes split brain\nType the service name to continue:");
     assertEquals(List.of(DRY_RUN, TAKEOVER), control.submittedEvents);
   }
 

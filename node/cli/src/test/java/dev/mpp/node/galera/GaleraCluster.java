@@ -132,15 +132,15 @@ final class GaleraCluster implements AutoCloseable {
   }
 
   /** Bootstraps a stopped member, even if Galera knows that it was not the last one to stop. */
-void forceBootstrap(String host) throws IOException {
- try (Stream<Path> files = Files.walk(directory.resolve(host))) {
-  Path state = files.filter(file -> file.endsWith("grastate.dat")).findFirst().orElseThrow();
-  Files.writeString(state, Files.readString(state).replace("bootstrap: 0", "bootstrap: 1"));
- }
- launch(host, "");
-}
+  void forceBootstrap(String host) throws IOException {
+    try (Stream<Path> files = Files.walk(directory.resolve(host))) {
+      Path state = files.filter(file -> file.endsWith("grastate.dat")).findFirst().orElseThrow();
+      Files.writeString(state, Files.readString(state).replace("bootstrap: 0", "bootstrap: 1"));
+    }
+    launch(host, "");
+  }
 
-private static Path findProvider() {
+  private static Path findProvider() {
     return Stream.of("/usr/lib/galera", "/usr/lib64/galera", "/usr/lib64/galera-4")
         .map(folder -> Path.of(folder, "libgalera_smm.so"))
         .filter(Files::exists)

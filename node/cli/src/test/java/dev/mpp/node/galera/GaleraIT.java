@@ -153,28 +153,32 @@ class GaleraIT {
     mpp.awaitWriters(0);
   }
 
-  @Test @Tag("nightly")
-void holdsRoutingAfterBootstrapFromOutdatedMember() throws Exception {
- deploy(3, "--site site1=%s --site site2=%s --site site3=%s".formatted(cluster.hosts().toArray()));
- String outdated = cluster.host(1);
- cluster.stop(outdated);
- mpp.awaitWriterOtherThan(outdated);
- cluster.stop(cluster.host(2));
- String advanced = mpp.awaitWriterOtherThan(outdated, cluster.host(2));
- cluster.stop(advanced);
- mpp.awaitStatus("DOWN", "--wsrep-recover", "that " + cluster.address(advanced));
+  @Test
+  @Tag("nightly")
+  void holdsRoutingAfterBootstrapFromOutdatedMember() throws Exception {
+    deploy(
+        3, "--site site1=%s --site site2=%s --site site3=%s".formatted(cluster.hosts().toArray()));
+    String outdated = cluster.host(1);
+    cluster.stop(outdated);
+    mpp.awaitWriterOtherThan(outdated);
+    cluster.stop(cluster.host(2));
+    String advanced = mpp.awaitWriterOtherThan(outdated, cluster.host(2));
+    cluster.stop(advanced);
+    mpp.awaitStatus("DOWN", "--wsrep-recover", "that " + cluster.address(advanced));
 
- cluster.forceBootstrap(outdated);
- mpp.awaitStatus("DOWN", "cluster-outdated");
- mpp.restartNode(1);
- mpp.awaitStatus("DOWN", "cluster-outdated");
- mpp.awaitWriters(0);
+    cluster.forceBootstrap(outdated);
+    mpp.awaitStatus("DOWN", "cluster-outdated");
+    mpp.restartNode(1);
+    mpp.awaitStatus("DOWN", "cluster-outdated");
+    mpp.awaitWriters(0);
 
- mpp.run(1, "recover --force " + cluster.address(outdated)).assertExit(0).assertOutContains("transactions are lost");
- assertEquals(outdated, mpp.awaitWriterOtherThan());
-}
+    mpp.run(1, "recover --force " + cluster.address(outdated))
+        .assertExit(0)
+        .assertOutContains("transactions are lost");
+    assertEquals(outdated, mpp.awaitWriterOtherThan());
+  }
 
-private void deploy(int sites, String initOptions) throws IOException {
+  private void deploy(int sites, String initOptions) throws IOException {
     mpp.init(initOptions).assertExit(0);
     mpp.runAsAdmin("mysql prepare --all --config " + mpp.config(1)).assertExit(0);
     for (int site = 1; site <= sites; site++) {

@@ -11,7 +11,8 @@ final class ClusterCodec {
 
   static dev.mpp.proto.v1.ClusterView encode(ClusterView view) {
     return dev.mpp.proto.v1.ClusterView.newBuilder()
-        .setUuid(view.uuid()).setHistory(encodeHistory(view.history()))
+        .setUuid(view.uuid())
+        .setHistory(encodeHistory(view.history()))
         .addAllWriters(view.writers().stream().map(Object::toString).toList())
         .build();
   }
@@ -27,13 +28,26 @@ final class ClusterCodec {
         .setClusterWeight(status.clusterWeight())
         .addAllMemberAddresses(status.memberAddresses())
         .setAsyncReplica(status.asyncReplica())
-        .setDescription(status.describeState()).setPosition(status.progress().position()).setProcessId(status.progress().processId()).setViewId(status.progress().viewId()).setLocalCommits(status.progress().localCommits()).setQueued(status.progress().queued()).setFlowControlActive(status.progress().flowControlActive()).setFlowControlRequested(status.progress().flowControlRequested()).setStalled(status.assessment().stalled()).setBottleneck(status.assessment().bottleneck()).setBrieflyDesynced(status.assessment().brieflyDesynced()).setOutdated(status.assessment().outdated())
+        .setDescription(status.describeState())
+        .setPosition(status.progress().position())
+        .setProcessId(status.progress().processId())
+        .setViewId(status.progress().viewId())
+        .setLocalCommits(status.progress().localCommits())
+        .setQueued(status.progress().queued())
+        .setFlowControlActive(status.progress().flowControlActive())
+        .setFlowControlRequested(status.progress().flowControlRequested())
+        .setStalled(status.assessment().stalled())
+        .setBottleneck(status.assessment().bottleneck())
+        .setBrieflyDesynced(status.assessment().brieflyDesynced())
+        .setOutdated(status.assessment().outdated())
         .build();
   }
 
   static ClusterView decode(dev.mpp.proto.v1.ClusterView view) {
     return new ClusterView(
-        view.getUuid(), view.getWritersList().stream().map(ServerAddress::parse).toList(), decodeHistory(view.getHistory()));
+        view.getUuid(),
+        view.getWritersList().stream().map(ServerAddress::parse).toList(),
+        decodeHistory(view.getHistory()));
   }
 
   static GaleraStatus decode(dev.mpp.proto.v1.GaleraStatus status) {
@@ -46,18 +60,54 @@ final class ClusterCodec {
         status.getWeight(),
         status.getClusterWeight(),
         status.getMemberAddressesList(),
-        status.getAsyncReplica(), new GaleraStatus.Progress(status.getPosition(), status.getProcessId(), status.getViewId(), status.getLocalCommits(), status.getQueued(), status.getFlowControlActive(), status.getFlowControlRequested()), new GaleraStatus.Assessment(status.getStalled(), status.getBottleneck(), status.getBrieflyDesynced(), status.getOutdated()));
+        status.getAsyncReplica(),
+        new GaleraStatus.Progress(
+            status.getPosition(),
+            status.getProcessId(),
+            status.getViewId(),
+            status.getLocalCommits(),
+            status.getQueued(),
+            status.getFlowControlActive(),
+            status.getFlowControlRequested()),
+        new GaleraStatus.Assessment(
+            status.getStalled(),
+            status.getBottleneck(),
+            status.getBrieflyDesynced(),
+            status.getOutdated()));
   }
 
-private static dev.mpp.proto.v1.ClusterHistory encodeHistory(ClusterHistory history) {
- var builder = dev.mpp.proto.v1.ClusterHistory.newBuilder().setUuid(history.uuid()).setAcceptedLosses(history.acceptedLosses());
- for (ClusterHistory.Member member : history.members()) {
-  builder.addMembersBuilder().setAddress(member.address().toString()).setPosition(member.position()).setProcessId(member.processId()).setViewId(member.viewId()).setStanding(member.standing().storedName()).setRestartPosition(member.restartPosition());
- }
- return builder.build();
-}
+  private static dev.mpp.proto.v1.ClusterHistory encodeHistory(ClusterHistory history) {
+    var builder =
+        dev.mpp.proto.v1.ClusterHistory.newBuilder()
+            .setUuid(history.uuid())
+            .setAcceptedLosses(history.acceptedLosses());
+    for (ClusterHistory.Member member : history.members()) {
+      builder
+          .addMembersBuilder()
+          .setAddress(member.address().toString())
+          .setPosition(member.position())
+          .setProcessId(member.processId())
+          .setViewId(member.viewId())
+          .setStanding(member.standing().storedName())
+          .setRestartPosition(member.restartPosition());
+    }
+    return builder.build();
+  }
 
-private static ClusterHistory decodeHistory(dev.mpp.proto.v1.ClusterHistory history) {
- return new ClusterHistory(history.getUuid(), history.getAcceptedLosses(), history.getMembersList().stream().map(member -> new ClusterHistory.Member(ServerAddress.parse(member.getAddress()), member.getPosition(), member.getProcessId(), member.getViewId(), ClusterHistory.Standing.of(member.getStanding()), member.getRestartPosition())).toList());
-}
+  private static ClusterHistory decodeHistory(dev.mpp.proto.v1.ClusterHistory history) {
+    return new ClusterHistory(
+        history.getUuid(),
+        history.getAcceptedLosses(),
+        history.getMembersList().stream()
+            .map(
+                member ->
+                    new ClusterHistory.Member(
+                        ServerAddress.parse(member.getAddress()),
+                        member.getPosition(),
+                        member.getProcessId(),
+                        member.getViewId(),
+                        ClusterHistory.Standing.of(member.getStanding()),
+                        member.getRestartPosition()))
+            .toList());
+  }
 }

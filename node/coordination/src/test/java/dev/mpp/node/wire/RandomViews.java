@@ -1,9 +1,9 @@
 package dev.mpp.node.wire;
 
-import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -131,7 +131,10 @@ final class RandomViews {
             () -> new NetworkAlert(randomElement(NetworkAlert.Kind.values()), text(), text())),
         lossEvidence(),
         randomOptional(() -> randomElement(FailoverPhase.values())),
-        randomOptional(() -> new ClusterView(text(), randomList(() -> serverView().address()), clusterHistory())));
+        randomOptional(
+            () ->
+                new ClusterView(
+                    text(), randomList(() -> serverView().address()), clusterHistory())));
   }
 
   private SiteView.ServerView serverView() {
@@ -232,9 +235,37 @@ final class RandomViews {
         random.nextInt(),
         random.nextInt(),
         random.nextInt(),
-        randomList(this::text), random.nextBoolean(), new GaleraStatus.Progress(random.nextLong(), random.nextInt(), random.nextLong(), random.nextLong(), random.nextBoolean(),random.nextBoolean(),random.nextBoolean()), new GaleraStatus.Assessment(random.nextBoolean(),random.nextBoolean(),random.nextBoolean(),random.nextBoolean())); }
+        randomList(this::text),
+        random.nextBoolean(),
+        new GaleraStatus.Progress(
+            random.nextLong(),
+            random.nextInt(),
+            random.nextLong(),
+            random.nextLong(),
+            random.nextBoolean(),
+            random.nextBoolean(),
+            random.nextBoolean()),
+        new GaleraStatus.Assessment(
+            random.nextBoolean(),
+            random.nextBoolean(),
+            random.nextBoolean(),
+            random.nextBoolean()));
+  }
 
-private ClusterHistory clusterHistory() { return new ClusterHistory(text(), random.nextLong(), randomList(() -> new ClusterHistory.Member(serverView().address(), random.nextLong(), random.nextInt(), random.nextLong(), randomElement(ClusterHistory.Standing.values()), random.nextLong()))); }
+  private ClusterHistory clusterHistory() {
+    return new ClusterHistory(
+        text(),
+        random.nextLong(),
+        randomList(
+            () ->
+                new ClusterHistory.Member(
+                    serverView().address(),
+                    random.nextLong(),
+                    random.nextInt(),
+                    random.nextLong(),
+                    randomElement(ClusterHistory.Standing.values()),
+                    random.nextLong())));
+  }
 
   private ServerFacts.Vitals vitals() {
     return new ServerFacts.Vitals(

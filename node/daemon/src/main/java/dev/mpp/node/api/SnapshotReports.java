@@ -11,6 +11,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
@@ -583,6 +584,11 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
                       noTargetReason.orElse(
                           s.server().address() + " would take over within " + s.site()))
               .orElse(plan.activeSite().get() + " has no standby server");
+    }
+    Optional<ServerAddress> bottleneck = snapshot.findGaleraBottleneck(name, nowNanos);
+    if (failoverPossible && bottleneck.isPresent()) {
+      failoverPossible = false;
+      explanation = bottleneck.get() + " would delay the commits of any other writer too";
     }
     List<StandbyReadiness> successors =
         standbys.stream()

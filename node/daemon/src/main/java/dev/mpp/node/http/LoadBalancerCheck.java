@@ -1,7 +1,7 @@
 package dev.mpp.node.http;
 
-import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.HealthLevel;
@@ -155,8 +155,11 @@ public record LoadBalancerCheck(Duration lease) {
           Answer.NO_SUCH_NODE, server + " is not a server of any site" + serviceSuffix);
     }
     // This comes before any UNKNOWN, after which a load balancer may keep using the server.
-if (memberships.stream().anyMatch(member -> snapshot.clusterHistory(member.service()).isWithheld(server))) { return down(server + " has outdated data " + FaultCode.CLUSTER_OUTDATED.reference()); }
-long ageNanos = nowNanos - snapshot.takenAtNanos();
+    if (memberships.stream()
+        .anyMatch(member -> snapshot.clusterHistory(member.service()).isWithheld(server))) {
+      return down(server + " has outdated data " + FaultCode.CLUSTER_OUTDATED.reference());
+    }
+    long ageNanos = nowNanos - snapshot.takenAtNanos();
     if (ageNanos > lease.toNanos()) {
       return unknown(
           server + ": this node's event loop has been stalled for " + ageNanos / 1_000_000 + " ms");

@@ -233,7 +233,8 @@ public final class CommandExecutor implements AutoCloseable {
       case SiteCommand.ForceTakeover request ->
           leaseStore.forceTakeover(request.service(), request.requestedBy(), request.reason());
       case SiteCommand.PersistOverride request -> persistence.saveOverride(request);
-      case SiteCommand.PersistServerState request -> persistence.saveServerState(request); case SiteCommand.PersistClusterHistory request -> persistence.saveClusterHistory(request);
+      case SiteCommand.PersistServerState request -> persistence.saveServerState(request);
+      case SiteCommand.PersistClusterHistory request -> persistence.saveClusterHistory(request);
       case SiteCommand.ExitProcess _, SiteCommand.CancelRestart _ ->
           throw new IllegalArgumentException("command must be handled by the process: " + command);
       case SiteCommand.AppendJournal _,

@@ -1,9 +1,9 @@
 package dev.mpp.node.loop;
 
-import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
@@ -80,9 +80,11 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
   }
 
   /** Never blocks. */
-void saveClusterHistory(SiteCommand.PersistClusterHistory command) { var _ = store.put(clusterHistoryKey(command.service()), command.history().serialize()); }
+  void saveClusterHistory(SiteCommand.PersistClusterHistory command) {
+    var _ = store.put(clusterHistoryKey(command.service()), command.history().serialize());
+  }
 
-/** Posts the stored state to the event loop. Call before the first poll. */
+  /** Posts the stored state to the event loop. Call before the first poll. */
   public void restore(MppConfig config, Consumer<SiteEvent> loop) throws StoreException {
     restore(config, anyServer -> true, loop);
   }
@@ -112,7 +114,14 @@ void saveClusterHistory(SiteCommand.PersistClusterHistory command) { var _ = sto
     for (ServiceConfig service : config.services()) {
       List<ServerAddress> servers = service.serversAt(config.site());
       // The state of the service itself matters only if the whole service is new.
-      if (servers.stream().allMatch(isNew)) { store.get(clusterHistoryKey(service.name())).map(text -> new SiteEvent.ClusterHistoryRestored(service.name(), ClusterHistory.parse(text))).ifPresent(loop);
+      if (servers.stream().allMatch(isNew)) {
+        store
+            .get(clusterHistoryKey(service.name()))
+            .map(
+                text ->
+                    new SiteEvent.ClusterHistoryRestored(
+                        service.name(), ClusterHistory.parse(text)))
+            .ifPresent(loop);
         for (String line :
             store.get(unmanagedWritesKey(service.name())).orElse("").lines().toList()) {
           List<ServerAddress> addresses =
@@ -259,5 +268,7 @@ void saveClusterHistory(SiteCommand.PersistClusterHistory command) { var _ = sto
     return "server " + service + " " + server;
   }
 
-private static String clusterHistoryKey(ServiceName service) { return "cluster-history " + service; }
+  private static String clusterHistoryKey(ServiceName service) {
+    return "cluster-history " + service;
+  }
 }

@@ -100,7 +100,8 @@ final class ViewChangeDetector {
             && a.deadManWorking() == b.deadManWorking()
             && a.integrity().binlogProblem().equals(b.integrity().binlogProblem())
             && a.loginBlock().equals(b.loginBlock())
-            && equivalent(a.galera(), b.galera(), (x, y) -> x.with(y.progress(), x.assessment()).equals(y))
+            && equivalent(
+                a.galera(), b.galera(), (x, y) -> x.with(y.progress(), x.assessment()).equals(y))
             && a.commitProbe().outcome() == b.commitProbe().outcome()
             && a.vitals().login().equals(b.vitals().login())
             && a.vitals().unwritableReason().equals(b.vitals().unwritableReason())
@@ -154,5 +155,9 @@ final class ViewChangeDetector {
     return true;
   }
 
-private static boolean sameCluster(ClusterView a, ClusterView b) { return a.uuid().equals(b.uuid()) && a.writers().equals(b.writers()) && a.history().hasSameStandings(b.history()); }
+  private static boolean sameCluster(ClusterView a, ClusterView b) {
+    return a.uuid().equals(b.uuid())
+        && a.writers().equals(b.writers())
+        && a.history().hasSameStandings(b.history());
+  }
 }

@@ -1,13 +1,13 @@
 package dev.mpp.node.snapshot;
 
-import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.diagnosis.GaleraQuorum;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.snapshot.ServiceVerdict.Level;
 import java.util.List;
 import java.util.Optional;
@@ -42,8 +42,13 @@ record ClusterVerdict(
       return evaluateRouted(
           "writes are routed to " + active.get() + " until its lease expires", faults);
     }
-    if (members().anyMatch(member -> member.state() == ServerState.ACTIVE && member.galeraAssessment().stalled())) { return evaluateStalled(faults); }
-return writers.isEmpty()
+    if (members()
+        .anyMatch(
+            member ->
+                member.state() == ServerState.ACTIVE && member.galeraAssessment().stalled())) {
+      return evaluateStalled(faults);
+    }
+    return writers.isEmpty()
         ? evaluateWithoutWriter(faults)
         : evaluateRouted("Galera cluster, writes go to " + String.join(", ", writers), faults);
   }
@@ -53,27 +58,54 @@ return writers.isEmpty()
         .flatMap(view -> view.pool(service.name()).stream());
   }
 
-  private Stream<ServerView> members() { return pools().flatMap(pool -> pool.servers().stream()); }
+  private Stream<ServerView> members() {
+    return pools().flatMap(pool -> pool.servers().stream());
+  }
 
-private ServiceVerdict evaluateStalled(List<Fault> faults) {
- Optional<Fault> cause = faults.stream().filter(fault -> fault.code() == FaultCode.CLUSTER_STALLED).findFirst();
- VerdictText text = withFaults(VerdictText.of("commits are stalled" + cause.map(fault -> ": " + fault.summarize(OptionalLong.empty())).orElse("")), faults.stream().filter(fault -> !cause.equals(Optional.of(fault))).toList());
- String remedy = cause.map(Fault::remedy).orElse("look for a schema change, a backup or a hung disk on each member (SHOW PROCESSLIST)");
- return members().anyMatch(member -> member.state() == ServerState.ACTIVE && !member.galeraAssessment().stalled())
-  ? degraded(FaultCode.CLUSTER_STALLED, text.withDetail("another writer still commits"), OptionalLong.empty(), remedy) : down(FaultCode.CLUSTER_STALLED, text, remedy);
-}
+  private ServiceVerdict evaluateStalled(List<Fault> faults) {
+    Optional<Fault> cause =
+        faults.stream().filter(fault -> fault.code() == FaultCode.CLUSTER_STALLED).findFirst();
+    VerdictText text =
+        withFaults(
+            VerdictText.of(
+                "commits are stalled"
+                    + cause.map(fault -> ": " + fault.summarize(OptionalLong.empty())).orElse("")),
+            faults.stream().filter(fault -> !cause.equals(Optional.of(fault))).toList());
+    String remedy =
+        cause
+            .map(Fault::remedy)
+            .orElse(
+                "look for a schema change, a backup or a hung disk on each member (SHOW PROCESSLIST)");
+    return members()
+            .anyMatch(
+                member ->
+                    member.state() == ServerState.ACTIVE && !member.galeraAssessment().stalled())
+        ? degraded(
+            FaultCode.CLUSTER_STALLED,
+            text.withDetail("another writer still commits"),
+            OptionalLong.empty(),
+            remedy)
+        : down(FaultCode.CLUSTER_STALLED, text, remedy);
+  }
 
-private ServiceVerdict evaluateWithoutWriter(List<Fault> faults) {
+  private ServiceVerdict evaluateWithoutWriter(List<Fault> faults) {
     VerdictText text = withFaults(VerdictText.of("no Galera member receives writes"), faults);
-String bootstrap = snapshot.clusterHistory(service).describeBootstrap();
-Optional<ServerView> outdated = members().filter(member -> member.galeraAssessment().outdated()).findFirst();
-if (outdated.isPresent() && members().noneMatch(ServerView::isInService)) {
- return down(FaultCode.CLUSTER_OUTDATED, withFaults(VerdictText.of("routing is held because the cluster was started from an outdated member"), faults),
-  "stop the running members, %s; or accept the loss with mpp recover %s --force".formatted(bootstrap, outdated.get().address()));
-}
-if (members().findAny().isPresent() && members().allMatch(ClusterVerdict::mayHaveStopped)) {
- return down(FaultCode.CLUSTER_NO_WRITER, text, "if all members have stopped, " + bootstrap);
-}
+    String bootstrap = snapshot.clusterHistory(service).describeBootstrap();
+    Optional<ServerView> outdated =
+        members().filter(member -> member.galeraAssessment().outdated()).findFirst();
+    if (outdated.isPresent() && members().noneMatch(ServerView::isInService)) {
+      return down(
+          FaultCode.CLUSTER_OUTDATED,
+          withFaults(
+              VerdictText.of(
+                  "routing is held because the cluster was started from an outdated member"),
+              faults),
+          "stop the running members, %s; or accept the loss with mpp recover %s --force"
+              .formatted(bootstrap, outdated.get().address()));
+    }
+    if (members().findAny().isPresent() && members().allMatch(ClusterVerdict::mayHaveStopped)) {
+      return down(FaultCode.CLUSTER_NO_WRITER, text, "if all members have stopped, " + bootstrap);
+    }
     if (service.entry().paused().isPresent()) {
       return down(
           FaultCode.SERVICE_PAUSED,
@@ -158,7 +190,10 @@ if (members().findAny().isPresent() && members().allMatch(ClusterVerdict::mayHav
         remedy);
   }
 
-private static boolean mayHaveStopped(ServerView member) {
- return member.pollFailure().filter(failure -> failure == PollFailure.SHUTTING_DOWN || !failure.provesServerAlive()).isPresent();
-}
+  private static boolean mayHaveStopped(ServerView member) {
+    return member
+        .pollFailure()
+        .filter(failure -> failure == PollFailure.SHUTTING_DOWN || !failure.provesServerAlive())
+        .isPresent();
+  }
 }

@@ -1,12 +1,11 @@
 package dev.mpp.node.snapshot;
 
-import dev.mpp.core.model.ClusterHistory;
-import dev.mpp.core.model.ClusterView;
-import java.util.Comparator;
 import dev.mpp.core.diagnosis.GaleraQuorum;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.PromotionBlocker;
@@ -24,6 +23,7 @@ import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.leasestore.LeaseStore;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -128,26 +128,43 @@ public record NodeSnapshot(
   }
 
   /**
- * Returns the positions of a Galera cluster's members, or the empty history for another service. A
- * node without a pool, such as a witness, uses the most advanced history of its peers.
- */
-public ClusterHistory clusterHistory(Service service) {
- List<SiteView> views = localView.pool(service.name()).isPresent() ? List.of(localView) : freshViews(takenAtNanos);
- return views.stream().flatMap(view -> view.pool(service.name()).flatMap(PoolView::cluster).stream()).map(ClusterView::history)
-  .max(Comparator.comparingLong(ClusterHistory::acceptedLosses).thenComparingLong(ClusterHistory::highestPosition)).orElse(ClusterHistory.EMPTY);
-}
+   * Returns the positions of a Galera cluster's members, or the empty history for another service.
+   * A node without a pool, such as a witness, uses the most advanced history of its peers.
+   */
+  public ClusterHistory clusterHistory(Service service) {
+    List<SiteView> views =
+        localView.pool(service.name()).isPresent() ? List.of(localView) : freshViews(takenAtNanos);
+    return views.stream()
+        .flatMap(view -> view.pool(service.name()).flatMap(PoolView::cluster).stream())
+        .map(ClusterView::history)
+        .max(
+            Comparator.comparingLong(ClusterHistory::acceptedLosses)
+                .thenComparingLong(ClusterHistory::highestPosition))
+        .orElse(ClusterHistory.EMPTY);
+  }
 
-/**
- * Returns whether a Galera cluster's last writer must not be offered even as a guess: it is outdated,
- * or the cluster has stopped and that member could be bootstrapped at any moment.
- */
-private boolean isLastWriterWithheld(Service service, SiteAddress site) {
- return kindOf(service).allowsSeveralWriters()
-  && (site.activeServers().stream().anyMatch(clusterHistory(service)::isWithheld)
-   || freshPool(site.site(), service.name(), takenAtNanos).stream().flatMap(pool -> pool.blockers().stream()).anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.POOL_FAIL));
-}
+  /**
+   * Returns whether a Galera cluster's last writer must not be offered even as a guess: it is
+   * outdated, or the cluster has stopped and that member could be bootstrapped at any moment.
+   */
+  private boolean isLastWriterWithheld(Service service, SiteAddress site) {
+    return kindOf(service).allowsSeveralWriters()
+        && (site.activeServers().stream().anyMatch(clusterHistory(service)::isWithheld)
+            || freshPool(site.site(), service.name(), takenAtNanos).stream()
+                .flatMap(pool -> pool.blockers().stream())
+                .anyMatch(blocker -> blocker.kind() == PromotionBlocker.Kind.POOL_FAIL));
+  }
 
-/** Ignores the main writer, which a site may report just before or after it has the lease. */
+  /** Returns a Galera member that has stopped committing or keeps requesting flow control. */
+  public Optional<ServerAddress> findGaleraBottleneck(ServiceName service, long nowNanos) {
+    return sites().stream()
+        .flatMap(site -> freshServers(site, service, nowNanos))
+        .filter(server -> server.galeraAssessment().bottleneck())
+        .map(ServerView::address)
+        .findFirst();
+  }
+
+  /** Ignores the main writer, which a site may report just before or after it has the lease. */
   private static boolean hasAdditionalWriter(PoolView pool) {
     return pool.cluster()
         .filter(
@@ -399,12 +416,14 @@ private boolean isLastWriterWithheld(Service service, SiteAddress site) {
    * both use this method so that they agree (R9 and R10 in docs/safety.md).
    *
    * @param leaseDurationNanos lease duration; older lease store state proves nothing
-   * @return empty if the target is unknown or may be an outdated Galera member, or if it is the local site and the local pool is FAIL
+   * @return empty if the target is unknown or may be an outdated Galera member, or if it is the
+   *     local site and the local pool is FAIL
    */
   public Optional<Route> findRoute(Service service, long leaseDurationNanos) {
     Optional<SiteAddress> target = service.entry().publishedSite().flatMap(service::findAddress);
     if (target.isEmpty()
-        || target.get().addresses().isEmpty() || isLastWriterWithheld(service, target.get())
+        || target.get().addresses().isEmpty()
+        || isLastWriterWithheld(service, target.get())
         || leaseStoreFreshAtNanos == Long.MIN_VALUE) {
       return Optional.empty();
     }

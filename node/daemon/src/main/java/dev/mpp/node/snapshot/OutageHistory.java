@@ -1,11 +1,11 @@
 package dev.mpp.node.snapshot;
 
-import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
@@ -206,9 +206,9 @@ public final class OutageHistory {
     private Optional<String> lastFinishedSwitchoverId = Optional.empty();
 
     /** {@link ClusterHistory#acceptedLosses} when the service was last writable. */
-private long acceptedClusterLosses;
+    private long acceptedClusterLosses;
 
-/** When the service was last known to be writable, or {@link Long#MIN_VALUE} if unknown. */
+    /** When the service was last known to be writable, or {@link Long#MIN_VALUE} if unknown. */
     private long lastWritableAtNanos = Long.MIN_VALUE;
 
     /**
@@ -700,7 +700,8 @@ private long acceptedClusterLosses;
     }
     if (server.isPresent()) {
       history.inSyncSites = service.entry().inSyncSites();
-      history.acceptedClusterLosses = snapshot.clusterHistory(service).acceptedLosses(); history.inSyncRelayLog = service.entry().relayLog();
+      history.acceptedClusterLosses = snapshot.clusterHistory(service).acceptedLosses();
+      history.inSyncRelayLog = service.entry().relayLog();
       if (server.get().lastWallMillis() != history.lastPollWallMillis
           || history.lastWritableAtNanos == Long.MIN_VALUE) {
         history.lastPollWallMillis = server.get().lastWallMillis();
@@ -887,7 +888,12 @@ private long acceptedClusterLosses;
     Optional<WriteLoss> estimate =
         switch (snapshot.kindOf(service)) {
           case FAILOVER -> locallyAssessedLoss.or(() -> noLoss);
-          case CLUSTER -> Optional.of(snapshot.clusterHistory(service).acceptedLosses() > history.acceptedClusterLosses ? new WriteLoss.Unknown("an operator accepted an outdated Galera member (mpp journal)") : new WriteLoss.ProtectedByCluster());
+          case CLUSTER ->
+              Optional.of(
+                  snapshot.clusterHistory(service).acceptedLosses() > history.acceptedClusterLosses
+                      ? new WriteLoss.Unknown(
+                          "an operator accepted an outdated Galera member (mpp journal)")
+                      : new WriteLoss.ProtectedByCluster());
         };
     Optional<WriteLoss> writeLoss =
         history
@@ -963,7 +969,8 @@ private long acceptedClusterLosses;
    * Returns whether the server's polls are critical or MPP's heartbeat commits have stopped on it.
    */
   static boolean isFailing(ServerView serverView) {
-    return serverView.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL) || serverView.galeraAssessment().stalled()
+    return serverView.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL)
+        || serverView.galeraAssessment().stalled()
         || serverView.facts().filter(facts -> facts.commitProbe().isStalledOrFailed()).isPresent();
   }
 

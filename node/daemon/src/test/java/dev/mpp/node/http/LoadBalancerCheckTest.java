@@ -9,6 +9,8 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.RestartGrace;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -134,6 +136,27 @@ final class LoadBalancerCheckTest {
             SnapshotFixtures.withPoolChanges(writable.localView(), "blockers", guards));
     assertEquals(Answer.DOWN, evaluate(CHECK, Kind.RW, suspended));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.RO, suspended));
+  }
+
+  @Test
+  void outdatedGaleraMemberIsDownEvenBeforeLeaseStoreHasLoaded() {
+    NodeSnapshot healthy = withoutHealthyStandby(primary(ServerState.ACTIVE, HealthLevel.OK));
+    var history =
+        ClusterHistory.EMPTY.with(
+            new ClusterHistory.Member(
+                SnapshotFixtures.SITE1_PRIMARY, 100, 0, 3, ClusterHistory.Standing.OUTDATED, 50));
+    NodeSnapshot held =
+        with(
+            healthy,
+            "localView",
+            SnapshotFixtures.withPoolChanges(
+                healthy.localView(),
+                "cluster",
+                Optional.of(new ClusterView("", List.of(), history))));
+    for (Kind kind : Kind.values()) {
+      assertEquals(
+          Answer.DOWN, evaluate(CHECK, kind, with(held, "leaseStoreFreshAtNanos", Long.MIN_VALUE)));
+    }
   }
 
   @Test

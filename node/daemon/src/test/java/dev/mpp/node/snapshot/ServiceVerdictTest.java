@@ -4,9 +4,12 @@ import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.GaleraStatus;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
@@ -112,6 +115,42 @@ public class ServiceVerdictTest {
     SiteView view = with(v, "pools", List.of(with(v.pools().getFirst(), poolChanges)));
     return with(
         snapshot, "peers", List.of(with(p, "view", Optional.of(view)), snapshot.peers().getLast()));
+  }
+
+  @Test
+  void galeraServiceIsDownWhileItsWriterIsStalled() {
+    var status =
+        new GaleraStatus(
+            "uuid",
+            true,
+            GaleraStatus.SYNCED,
+            true,
+            3,
+            1,
+            3,
+            List.of(),
+            false,
+            GaleraStatus.Progress.NONE,
+            new GaleraStatus.Assessment(true, true, false, false));
+    var facts =
+        new ServerFacts(
+            "MariaDB",
+            false,
+            GtidSet.parse(""),
+            Optional.empty(),
+            ServerFacts.SemiSyncStatus.OFF,
+            false);
+    NodeSnapshot snapshot =
+        healthySnapshot(with(ACTIVE, "facts", Optional.of(facts.withGalera(status))), STANDBY);
+    ServiceVerdict verdict =
+        new ClusterVerdict(
+                snapshot,
+                snapshot.services().getFirst(),
+                new OutageHistory(_ -> {}),
+                SnapshotFixtures.NOW_NANOS)
+            .evaluate();
+    assertEquals(ServiceVerdict.Level.DOWN, verdict.level());
+    assertEquals(Optional.of(FaultCode.CLUSTER_STALLED), verdict.code());
   }
 
   private static void assertVerdict(String line, NodeSnapshot snapshot) {

@@ -37,7 +37,8 @@ public enum InjectedBug {
   LONG_LOCK("R4", "the dead-man lock may be refreshed until the end of the lease"),
   NO_INCARNATION("R5", "every process of a site has the same incarnation"),
   STALE_RENEWAL("R6", "a lease renewal is granted for a past epoch"),
-  EARLY_RELEASE("R7", "the role is released before the fence"), PAUSE_IGNORED("R8", "a site fails over to a local replica during a pause"),
+  EARLY_RELEASE("R7", "the role is released before the fence"),
+  PAUSE_IGNORED("R8", "a site fails over to a local replica during a pause"),
   PAIR_FALSE_EVIDENCE(
       "P1",
       "both sites of a pair reach their external checkpoints, but the independent" + " path fails"),
@@ -129,7 +130,8 @@ public enum InjectedBug {
       case LONG_LOCK -> "long-lock";
       case NO_INCARNATION -> "no-incarnation";
       case STALE_RENEWAL -> "stale-renewal";
-      case EARLY_RELEASE -> "early-release"; case PAUSE_IGNORED -> "pause-ignored";
+      case EARLY_RELEASE -> "early-release";
+      case PAUSE_IGNORED -> "pause-ignored";
       case PAIR_FALSE_EVIDENCE -> "pair-false-evidence";
       case PAIR_FALSE_WORD -> "pair-false-word";
       case PAIR_OLD_DISK -> "pair-old-disk";
@@ -180,7 +182,11 @@ public enum InjectedBug {
           NO_GRACE,
           LONG_TOLERANCE ->
           sites > 2;
-      case PAUSE_IGNORED, DELAY_UNSEEN, ALL_REPLICAS_ACKNOWLEDGE, IO_THREAD_CONTINUES, READ_BEFORE_STOP ->
+      case PAUSE_IGNORED,
+          DELAY_UNSEEN,
+          ALL_REPLICAS_ACKNOWLEDGE,
+          IO_THREAD_CONTINUES,
+          READ_BEFORE_STOP ->
           sites == 3;
       case SKIP_UNSEEN,
           RESET_UNSEEN,
@@ -232,7 +238,11 @@ public enum InjectedBug {
       case DENIED_IS_FENCED -> Set.of(Feature.ONBOARDING);
       case HASTY_ALONE -> Set.of(Feature.SERVER_PARTITIONS);
       case NO_BOUND, UNDATED_VIEWS -> Set.of(Feature.RPO_BOUNDED);
-      case PAUSE_IGNORED, ALL_REPLICAS_ACKNOWLEDGE, UNLISTED_ACKNOWLEDGES, IO_THREAD_CONTINUES, READ_BEFORE_STOP ->
+      case PAUSE_IGNORED,
+          ALL_REPLICAS_ACKNOWLEDGE,
+          UNLISTED_ACKNOWLEDGES,
+          IO_THREAD_CONTINUES,
+          READ_BEFORE_STOP ->
           Set.of(Feature.LOCAL_REPLICAS);
       case REFUSAL_IS_FENCE -> Set.of(Feature.FIREWALL);
 

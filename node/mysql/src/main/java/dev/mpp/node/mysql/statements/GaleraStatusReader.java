@@ -87,19 +87,26 @@ public final class GaleraStatusReader {
         weight.find() ? Integer.parseInt(weight.group(1)) : 1,
         (int) Rows.number(values, "wsrep_cluster_weight"),
         addresses,
-        Rows.number(values, "Slaves_running") > 0, parseProgress(values), GaleraStatus.Assessment.NONE);
+        Rows.number(values, "Slaves_running") > 0,
+        parseProgress(values),
+        GaleraStatus.Assessment.NONE);
   }
 
-private static GaleraStatus.Progress parseProgress(Map<String, String> values) {
- return new GaleraStatus.Progress(parseCounter(values, "wsrep_last_committed"), Rows.text(values, "wsrep_gcomm_uuid").hashCode(),
-  parseCounter(values, "wsrep_cluster_conf_id"), parseCounter(values, "wsrep_local_commits"),
-  parseCounter(values, "wsrep_local_send_queue") > 0 || parseCounter(values, "wsrep_local_recv_queue") > 0,
-  Rows.text(values, "wsrep_flow_control_active").equals("true"), Rows.text(values, "wsrep_flow_control_requested").equals("true"));
-}
+  private static GaleraStatus.Progress parseProgress(Map<String, String> values) {
+    return new GaleraStatus.Progress(
+        parseCounter(values, "wsrep_last_committed"),
+        Rows.text(values, "wsrep_gcomm_uuid").hashCode(),
+        parseCounter(values, "wsrep_cluster_conf_id"),
+        parseCounter(values, "wsrep_local_commits"),
+        parseCounter(values, "wsrep_local_send_queue") > 0
+            || parseCounter(values, "wsrep_local_recv_queue") > 0,
+        Rows.text(values, "wsrep_flow_control_active").equals("true"),
+        Rows.text(values, "wsrep_flow_control_requested").equals("true"));
+  }
 
-/** Returns -1 for an undefined value, which the server prints as 2^64 - 1. */
-private static long parseCounter(Map<String, String> values, String name) {
- String text = Rows.text(values, name);
- return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : -1;
-}
+  /** Returns -1 for an undefined value, which the server prints as 2^64 - 1. */
+  private static long parseCounter(Map<String, String> values, String name) {
+    String text = Rows.text(values, name);
+    return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : -1;
+  }
 }

@@ -34,6 +34,7 @@ nav:
       - concepts/sites-and-pools.md
       - concepts/topologies.md
       - concepts/checkpoints.md
+      - concepts/address-probes.md
       - concepts/lease-and-quorum.md
       - concepts/fencing.md
       - concepts/replication.md
@@ -131,6 +132,7 @@ nav:
       - Sites and MPP nodes:
           - runbooks/site-unreachable.md
           - runbooks/site-isolated.md
+          - runbooks/address-failing.md
           - runbooks/independent-path-down.md
           - runbooks/site-not-eligible.md
           - runbooks/node-stalled.md
@@ -247,4 +249,5 @@ nav:
           - decisions/0053-galera-routing.md
           - decisions/0056-release-packaging.md
           - decisions/0057-untested-server-versions.md
+          - decisions/0058-address-probes.md
           - decisions/0054-fast-crash-detection.md

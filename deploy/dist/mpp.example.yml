@@ -22,8 +22,8 @@ services:
     mysql: {user: mpp, password-file: secrets/mpp}
     replication-account: {user: repl, password-file: secrets/repl} # lets MPP configure replication
     sites:
-      - {site: site1, addresses: [10.1.0.1], pool: "name:site1;primary:10.1.0.1:3306"}
-      - {site: site2, addresses: [10.2.0.1], pool: "name:site2;primary:10.2.0.1:3306"}
+      - {site: site1, addresses: servers, pool: "name:site1;primary:10.1.0.1:3306"}
+      - {site: site2, addresses: servers, pool: "name:site2;primary:10.2.0.1:3306"}
 
 # A reliable external target. A site that reaches neither this checkpoint nor the other sites is
 # isolated.

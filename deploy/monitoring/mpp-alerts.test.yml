@@ -110,6 +110,24 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/readiness-check-failed.md
       - {alertname: MppStandbyNotReady, eval_time: 17m, exp_alerts: []}
 
+  - name: MppSiteAddressFailing fires once for all nodes
+    interval: 1m
+    input_series:
+      - series: 'mpp_site_address_failing{job="mpp", instance="a", service="db", site="site2"}'
+        values: 0+0x4 1+0x1 0
+      - series: 'mpp_site_address_failing{job="mpp", instance="b", service="db", site="site2"}'
+        values: 0+0x4 1+0x1 0
+    alert_rule_test:
+      - {alertname: MppSiteAddressFailing, eval_time: 4m45s, exp_alerts: []}
+      - alertname: MppSiteAddressFailing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mpp, service: db, site: site2}
+            exp_annotations:
+              summary: site2 has a failing service address for db.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/address-failing.md
+      - {alertname: MppSiteAddressFailing, eval_time: 7m, exp_alerts: []}
+
   - name: MppSiteIsolated fires once for all nodes
     interval: 1m
     input_series:

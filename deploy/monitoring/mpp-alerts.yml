@@ -66,6 +66,14 @@ groups:
           summary: 'A standby of {{ $labels.service }} fails a readiness check. Run mpp ready.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/readiness-check-failed.md'
 
+      - alert: MppSiteAddressFailing
+        expr: max by (job, service, site) (mpp_site_address_failing) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.site }} has a failing service address for {{ $labels.service }}.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/address-failing.md'
+
       - alert: MppSiteIsolated
         expr: max by (job, service, site) (mpp_site_isolated) == 1
         labels:

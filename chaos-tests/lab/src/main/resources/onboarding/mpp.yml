@@ -13,7 +13,7 @@ services:
 ${more}
     mysql: {user: mpp, password-file: ../secrets/mpp, known-servers: ../known-servers}
     sites:
-      - {site: site1, addresses: [${site1}], pool: {name: shop1, ${pool1}}}
+      - {site: site1, addresses: servers, pool: {name: shop1, ${pool1}}}
 ${second}
 dns:
   zone: example.com

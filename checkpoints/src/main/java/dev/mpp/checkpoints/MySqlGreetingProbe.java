@@ -3,14 +3,17 @@ package dev.mpp.checkpoints;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mpp.checkpoints.mysql.ServerTlsHandshake;
 import dev.mpp.core.text.PlainText;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.Arrays;
 
 /**
  * Reads the greeting of a MySQL or MariaDB server (protocol 10), which needs no account.
@@ -32,6 +35,11 @@ final class MySqlGreetingProbe {
   /** LONG_PASSWORD, PROTOCOL_41, SECURE_CONNECTION, PLUGIN_AUTH. */
   private static final int CAPABILITIES = 0x0008_8201;
 
+  private static final int CLIENT_SSL = 0x800;
+  private static final int LOGIN_HEADER_BYTES = 32;
+  private static final int ED25519_RESPONSE_BYTES = 64;
+  private static final int PARSEC_RESPONSE_BYTES = 96;
+
   private static final int UTF8 = 33;
   private static final Duration FINISH_TIMEOUT = Duration.ofMillis(500);
 
@@ -41,6 +49,18 @@ final class MySqlGreetingProbe {
   private final InputStream in;
   private final OutputStream out;
   private int sequence;
+  private boolean tlsOffered;
+
+  /** The server sent an error instead of a greeting. */
+  static final class RefusedException extends IOException {
+    private static final long serialVersionUID = 1;
+    final int errorCode;
+
+    RefusedException(byte[] packet) {
+      super(describeError(packet));
+      errorCode = errorCodeOf(packet);
+    }
+  }
 
   MySqlGreetingProbe(InputStream in, OutputStream out) {
     this.in = in;
@@ -64,7 +84,7 @@ final class MySqlGreetingProbe {
     byte[] greeting = readPacket();
     int first = greeting[0] & 0xff;
     if (first == ERR_PACKET) {
-      throw new IOException(describeError(greeting));
+      throw new RefusedException(greeting);
     }
     if (first != PROTOCOL_VERSION) {
       throw new IOException("not a MySQL server: unexpected protocol " + first);
@@ -78,6 +98,11 @@ final class MySqlGreetingProbe {
     if (version.isEmpty() || end == greeting.length) {
       throw new IOException("not a MySQL server: the greeting contains no version");
     }
+    // The connection ID, eight bytes of the scramble and a filler precede the capabilities.
+    int highCapabilityByte = end + 15;
+    tlsOffered =
+        highCapabilityByte < greeting.length
+            && (greeting[highCapabilityByte] << 8 & CLIENT_SSL) != 0;
     return version;
   }
 
@@ -91,30 +116,84 @@ final class MySqlGreetingProbe {
   /**
    * Completes the handshake as the dummy user, on a best-effort basis. The greeting alone decides
    * the probe's result.
+   *
+   * @return the server's error code; 0 if it sent none
    */
-  void finishHandshake() {
+  int finishHandshake() {
+    return logIn(CAPABILITIES);
+  }
+
+  /**
+   * Like {@link #finishHandshake}, but over TLS if the server offers it. No secret is sent, so any
+   * certificate is accepted.
+   */
+  int finishHandshakeWithTls(Socket socket) throws IOException {
+    if (!tlsOffered) {
+      return finishHandshake();
+    }
+    writePacket(Arrays.copyOf(dummyLoginPacket(CAPABILITIES | CLIENT_SSL), LOGIN_HEADER_BYTES));
+    Socket tls = ServerTlsHandshake.handshakeUnverified(socket);
+    var encrypted = new MySqlGreetingProbe(tls.getInputStream(), tls.getOutputStream());
+    encrypted.sequence = sequence + 1;
+    return encrypted.logIn(CAPABILITIES | CLIENT_SSL);
+  }
+
+  private int logIn(int capabilities) {
     try {
-      writePacket(dummyLoginPacket());
+      writePacket(dummyLoginPacket(capabilities));
       byte[] answer = readPacket();
       if ((answer[0] & 0xff) == AUTH_SWITCH_PACKET) {
-        // Every authentication plugin encodes an empty password this way.
-        writePacket(new byte[0]);
-        answer = readPacket();
+        answer = answerPlugin(new String(answer, 1, answer.length - 1, US_ASCII));
       }
       if (answer[0] == 0) {
         sequence = 0; // A command starts a new sequence.
         writePacket(new byte[] {COM_QUIT});
       }
+      return errorCodeOf(answer);
     } catch (IOException e) {
-      // Then the server counts an aborted connection.
+      return 0; // Then the server counts an aborted connection.
     }
   }
 
+  /**
+   * Answers with an empty password or an invalid signature. For an unknown user, MariaDB uses the
+   * plugin of some existing account, and counts a signature of the wrong length as a handshake
+   * error.
+   */
+  private byte[] answerPlugin(String request) throws IOException {
+    writePacket(
+        invalidSignature(request.startsWith("client_ed25519\0") ? ED25519_RESPONSE_BYTES : 0));
+    byte[] answer = readPacket();
+    if (request.startsWith("parsec\0") && errorCodeOf(answer) == 0) {
+      writePacket(invalidSignature(PARSEC_RESPONSE_BYTES)); // The empty packet requested the salt.
+      return readPacket();
+    }
+    return answer;
+  }
+
+  private static byte[] invalidSignature(int length) {
+    byte[] signature = new byte[length];
+    Arrays.fill(signature, (byte) 0x7f);
+    return signature;
+  }
+
+  /** Returns the code of an ERR packet, and 0 for any other packet. */
+  private static int errorCodeOf(byte[] packet) {
+    return packet.length >= 3 && (packet[0] & 0xff) == ERR_PACKET
+        ? (packet[1] & 0xff) | (packet[2] & 0xff) << 8
+        : 0;
+  }
+
   /** HandshakeResponse41 without a password. */
-  private static byte[] dummyLoginPacket() {
+  private static byte[] dummyLoginPacket(int capabilities) {
     byte[] rest = (DUMMY_USER + "\0\0mysql_native_password\0").getBytes(US_ASCII);
-    ByteBuffer out = ByteBuffer.allocate(32 + rest.length).order(ByteOrder.LITTLE_ENDIAN);
-    return out.putInt(CAPABILITIES).putInt(1 << 24).put((byte) UTF8).put(32, rest).array();
+    ByteBuffer out =
+        ByteBuffer.allocate(LOGIN_HEADER_BYTES + rest.length).order(ByteOrder.LITTLE_ENDIAN);
+    return out.putInt(capabilities)
+        .putInt(1 << 24)
+        .put((byte) UTF8)
+        .put(LOGIN_HEADER_BYTES, rest)
+        .array();
   }
 
   /**
@@ -124,7 +203,7 @@ final class MySqlGreetingProbe {
     if (packet.length < 3) {
       return "the server sent an error without an error code";
     }
-    int code = (packet[1] & 0xff) | (packet[2] & 0xff) << 8;
+    int code = errorCodeOf(packet);
     int messageOffset = packet.length >= 9 && packet[3] == '#' ? 9 : 3;
     String message = new String(packet, messageOffset, packet.length - messageOffset, UTF_8);
     return "error " + code + ": " + printable(message);

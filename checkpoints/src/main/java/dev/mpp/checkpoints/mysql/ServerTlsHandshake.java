@@ -23,7 +23,7 @@ import javax.net.ssl.X509TrustManager;
  * Performs the TLS handshake with a database server and verifies its certificate. Every handshake
  * proves possession of the certificate's key, regardless of the issuer.
  */
-final class ServerTlsHandshake {
+public final class ServerTlsHandshake {
   /** Accepts every certificate. Pinned fingerprints are checked after the handshake. */
   private static final X509TrustManager TRUST_ALL =
       new X509TrustManager() {
@@ -69,6 +69,18 @@ final class ServerTlsHandshake {
       }
     }
     return tls;
+  }
+
+  /**
+   * Layers TLS over a connected socket without verifying the peer. Never send a secret over the
+   * result.
+   */
+  public static SSLSocket handshakeUnverified(Socket socket) throws IOException {
+    return handshake(
+        socket,
+        socket.getInetAddress().getHostAddress(),
+        socket.getPort(),
+        new ServerVerification.Unverified(false, ""));
   }
 
   static X509Certificate peerCertificate(SSLSocket tls) throws SSLException {

@@ -31,8 +31,10 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.service.network.ServiceAddressMonitor;
 import dev.mpp.core.service.network.SiteIsolation;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,7 +112,7 @@ public final class ClusterController implements RunningService {
     pool = new ClusterPool(restored, overrides);
     verifier = new BootstrapVerifier(history);
     identity = new ClusterIdentity(verifier);
-    isolation = new SiteIsolation(localSite, lease);
+    isolation = new SiteIsolation(localSite, lease, conditions);
   }
 
   @Override
@@ -398,7 +400,11 @@ public final class ClusterController implements RunningService {
     }
     proposals.confirm(writers.getFirst(), step);
     SwitchoverEntry switchover = lease.entry().switchover().orElse(null);
-    if (switchover == null || switchover.position().isPresent()) {
+    if (switchover == null) {
+      leaveFailingAddress(step);
+      return;
+    }
+    if (switchover.position().isPresent()) {
       return;
     }
     SiteId target = switchover.target();
@@ -410,6 +416,21 @@ public final class ClusterController implements RunningService {
           target + " has no Synced, writable member, or another member is pinned",
           step);
     }
+  }
+
+  /** Starts a switchover if this site's service address fails and another site's works (R26). */
+  private void leaveFailingAddress(StepContext step) {
+    ServiceAddressMonitor address = isolation.address();
+    if (!address.isFailureConfirmed() || lease.entry().paused().isPresent()) {
+      return;
+    }
+    peerPools.entrySet().stream()
+        .filter(peer -> peer.getValue().reachProblem().isEmpty())
+        .map(Map.Entry::getKey)
+        .filter(site -> address.canSwitchOverTo(site, step.nowNanos()))
+        .filter(site -> isMainWriterAt(selectWriters(Optional.empty(), Optional.of(site)), site))
+        .max(Comparator.comparingInt(settings::priority))
+        .ifPresent(target -> proposals.startSwitchover(target, address.describe(), step));
   }
 
   /**
@@ -490,6 +511,9 @@ public final class ClusterController implements RunningService {
     boolean avoided =
         view.hasAlert(NetworkAlert.Kind.ISOLATED)
             || view.hasAlert(NetworkAlert.Kind.ISOLATION_HOLD_DOWN)
+            // The main writer leaves a failing address only through leaveFailingAddress.
+            || (view.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING)
+                && !lease.entry().lastActiveSite().equals(Optional.of(site)))
             || maintenance
                 .find(site)
                 .filter(restriction -> restriction.mode() == SiteMaintenance.Mode.DRAIN)
@@ -552,7 +576,7 @@ public final class ClusterController implements RunningService {
             "",
             shown,
             Optional.empty(),
-            isolation.alert(service, "").stream().toList(),
+            isolation.alerts(service, ""),
             LossEvidence.NONE,
             Optional.empty())
         .withCluster(Optional.of(new ClusterView(identity.uuid(), writers, verifier.history())));

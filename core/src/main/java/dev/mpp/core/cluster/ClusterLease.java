@@ -25,6 +25,7 @@ import java.util.function.Function;
  */
 final class ClusterLease {
   private static final long RETRY_NANOS = 500_000_000L;
+  private static final long SWITCHOVER_BUDGET_NANOS = 30_000_000_000L;
 
   private final LeaseClock lease;
   private final ServiceName service;
@@ -69,6 +70,19 @@ final class ClusterLease {
 
   void release(StepContext step) {
     propose(origin -> new LeaseCommand.Release(origin, service, lease.entry().epoch()), step);
+  }
+
+  void startSwitchover(SiteId target, String reason, StepContext step) {
+    propose(
+        origin -> {
+          String id = "%s-%s-%d".formatted(origin.site(), origin.incarnation(), origin.sequence());
+          var switchover =
+              new SwitchoverEntry(
+                  id, target, SWITCHOVER_BUDGET_NANOS, "mpp", reason, Optional.empty(), true);
+          return new LeaseCommand.StartSwitchover(
+              origin, service, lease.entry().epoch(), switchover);
+        },
+        step);
   }
 
   void handOver(SwitchoverEntry switchover, StepContext step) {

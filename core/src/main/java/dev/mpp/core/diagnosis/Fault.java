@@ -81,12 +81,15 @@ public record Fault(
     CANNOT_WRITE("cannot accept writes", "has been unable to accept writes"),
     SPLIT_BRAIN("had a split brain", "has had an unresolved split brain"),
     ISOLATED("is isolated", "has been isolated"),
+    ADDRESS_FAILING("is failing", "has been failing"),
     UNREACHABLE_BUT_SERVING(
         "is serving clients but failing MPP's polls",
         "has been serving clients but failing MPP's polls"),
     WAITING_FOR_ACK("is waiting for a semi-sync ACK", "has been waiting for a semi-sync ACK"),
     NO_DEAD_MAN("has no working dead-man switch", "has had no working dead-man switch"),
     ISOLATION_HOLD_DOWN("is recovering from isolation", "has been recovering from isolation"),
+    ADDRESS_PARTLY_FAILING("is partly unreachable", "has been partly unreachable"),
+    ADDRESS_HOLD_DOWN("is recovering", "has been recovering"),
     CATCHING_UP("is catching up", "has been catching up"),
     RECOVERING("is recovering", "has been recovering"),
     NOT_READY("is not eligible for failover", "has not been eligible for failover"),
@@ -129,6 +132,8 @@ public record Fault(
         case CANNOT_WRITE -> FaultCode.CANNOT_PROMOTE;
         case SPLIT_BRAIN -> FaultCode.SPLIT_BRAIN;
         case ISOLATED, ISOLATION_HOLD_DOWN -> FaultCode.SITE_ISOLATED;
+        case ADDRESS_FAILING, ADDRESS_PARTLY_FAILING, ADDRESS_HOLD_DOWN ->
+            FaultCode.ADDRESS_FAILING;
         case UNREACHABLE_BUT_SERVING -> FaultCode.POLLS_FAILING;
         case WAITING_FOR_ACK -> FaultCode.WAITING_FOR_ACK;
         case NO_DEAD_MAN -> FaultCode.NO_DEAD_MAN_SWITCH;
@@ -211,6 +216,7 @@ public record Fault(
    */
   public boolean appliesWhenObserved() {
     return type.compareTo(FaultType.NO_DEAD_MAN) < 0
+        || type == FaultType.ADDRESS_PARTLY_FAILING
         || (type == FaultType.CATCHING_UP && server.isPresent());
   }
 
@@ -218,6 +224,10 @@ public record Fault(
    * Identifies the affected server or site. The key stays the same when the fault changes its type.
    */
   public String subjectKey() {
+    if (code() == FaultCode.ADDRESS_FAILING) {
+      return "address of " + site;
+    }
+
     return server.map(s -> "server " + s + " of ").orElse("") + site;
   }
 
@@ -294,7 +304,10 @@ public record Fault(
             case ISOLATION_HOLD_DOWN -> FaultType.ISOLATION_HOLD_DOWN;
             case INDEPENDENT_PATH_DOWN -> FaultType.INDEPENDENT_PATH_DOWN;
             case OTHER -> FaultType.NEEDS_ATTENTION;
-            case CHECKPOINTS_FAILING -> null;
+            case ADDRESS_FAILING -> FaultType.ADDRESS_FAILING;
+            case ADDRESS_PARTLY_FAILING -> FaultType.ADDRESS_PARTLY_FAILING;
+            case ADDRESS_HOLD_DOWN -> FaultType.ADDRESS_HOLD_DOWN;
+            case CHECKPOINTS_FAILING, ADDRESS_NOT_CHECKED -> null;
           };
       if (type != null) {
         faults.add(
@@ -302,7 +315,9 @@ public record Fault(
                 site,
                 Optional.empty(),
                 type,
-                site.name(),
+                type.code() == FaultCode.ADDRESS_FAILING
+                    ? site + "'s service address"
+                    : site.name(),
                 alert.detail(),
                 alert.remedy(),
                 type == FaultType.SPLIT_BRAIN));

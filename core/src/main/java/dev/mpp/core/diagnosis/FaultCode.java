@@ -7,6 +7,7 @@ package dev.mpp.core.diagnosis;
  * <p>Operators search for and alert on the external names, so those names must not change.
  */
 public enum FaultCode {
+  ADDRESS_FAILING("address-failing"),
   ADOPTION_PENDING("adoption-pending"),
   BINLOG_UNUSABLE("binlog-unusable"),
   CANNOT_PROMOTE("cannot-promote"),

@@ -1,6 +1,9 @@
 package dev.mpp.core.event;
 
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.reachability.AddressHealth;
 import dev.mpp.core.reachability.ReachAssessment;
 import java.util.Optional;
 
@@ -32,6 +35,12 @@ public interface SiteConditions {
 
   /** Returns whether the checkpoints show the reachability that the service requires. */
   ReachAssessment reach(ServiceHandler handler);
+
+  /**
+   * Returns what this node and the reachable peers observe of the service's addresses at any site.
+   * That site's own node need not be running.
+   */
+  AddressHealth addressHealth(ServiceName service, SiteId site, long nowNanos);
 
   /**
    * Returns the pool's health according to the checkpoints.

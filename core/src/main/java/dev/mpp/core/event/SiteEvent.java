@@ -18,6 +18,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.pair.PairSnapshot;
+import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ import java.util.Set;
 public sealed interface SiteEvent {
   /** Returns whether the event cannot change which controller is responsible for a service. */
   default boolean isRoutine() {
-    return this instanceof Tick || this instanceof ServiceEvent;
+    return this instanceof Tick || this instanceof AddressProbed || this instanceof ServiceEvent;
   }
 
   /** An event that affects only one service at this site. */
@@ -511,4 +512,16 @@ public sealed interface SiteEvent {
    * @param reports one report for each service that has routers; replaces all earlier reports
    */
   record RoutersChanged(List<RouterReport> reports) implements SiteEvent {}
+
+  /**
+   * The probed addresses of a service, or their ports, were configured. Discards earlier results.
+   *
+   * @param hosts the IP literals of each site that has any; empty if the service is no longer
+   *     probed
+   */
+  record AddressProbesConfigured(ServiceName service, Map<SiteId, List<String>> hosts)
+      implements SiteEvent {}
+
+  /** A probe of a service address has finished. Nodes without a pool of the service probe too. */
+  record AddressProbed(ServiceName service, AddressProbeResult result) implements SiteEvent {}
 }

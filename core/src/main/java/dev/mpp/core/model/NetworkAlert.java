@@ -30,11 +30,23 @@ public record NetworkAlert(Kind kind, String detail, String remedy) {
     /** Pair mode: the peer is reachable, but none of its independent paths answers. */
     INDEPENDENT_PATH_DOWN,
     /** Pair mode: the peer became ACTIVE while this site was ACTIVE. */
-    SPLIT_BRAIN;
+    SPLIT_BRAIN,
+    /** The site's service address fails for every node that has reached it before. */
+    ADDRESS_FAILING,
+    /** The service address answers again, but not yet for the whole hold-down. */
+    ADDRESS_HOLD_DOWN,
+    /** Only some of the site's service addresses fail, or they fail only for some nodes. */
+    ADDRESS_PARTLY_FAILING,
+    /** No probe shows whether the service address works. This is not a fault. */
+    ADDRESS_NOT_CHECKED;
 
     /** Whether clients may be unable to reach a site that reports this alert. */
     public boolean affectsClients() {
-      return this == CHECKPOINTS_FAILING || this == ISOLATED || this == ISOLATION_HOLD_DOWN;
+      return this == CHECKPOINTS_FAILING
+          || this == ISOLATED
+          || this == ISOLATION_HOLD_DOWN
+          || this == ADDRESS_FAILING
+          || this == ADDRESS_HOLD_DOWN;
     }
   }
 }

@@ -277,6 +277,11 @@ public record SiteView(
       return alerts.stream().anyMatch(alert -> alert.kind() == kind);
     }
 
+    /** Returns the site's alert of that kind. */
+    public Optional<NetworkAlert> findAlert(NetworkAlert.Kind kind) {
+      return alerts.stream().filter(alert -> alert.kind() == kind).findFirst();
+    }
+
     /** Returns the first alert affecting client access, which rules out a switchover here. */
     public Optional<NetworkAlert> reachProblem() {
       return alerts.stream().filter(alert -> alert.kind().affectsClients()).findFirst();

@@ -20,6 +20,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
@@ -48,6 +49,7 @@ import dev.mpp.core.service.eligibility.PromotionCandidates.Drawbacks;
 import dev.mpp.core.service.health.ReplicaHealthEvaluator;
 import dev.mpp.core.service.health.ServerWarnings;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
+import dev.mpp.core.service.network.ServiceAddressMonitor;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
@@ -88,6 +90,7 @@ public final class ObservedService implements RunningService {
   private SiteSettings.Service service;
   private final LeaseClock lease;
   private final SiteConditions conditions;
+  private final ServiceAddressMonitor addressMonitor;
   private final PersistentServerStates persistentStates;
   private final Map<ServerAddress, LocalServerState> localServers = new LinkedHashMap<>();
   private PoolState pool;
@@ -122,6 +125,7 @@ public final class ObservedService implements RunningService {
       PersistentServerStates persistentStates,
       SiteConditions conditions) {
     this.conditions = conditions;
+    this.addressMonitor = new ServiceAddressMonitor(siteSettings.localSite(), lease, conditions);
     this.siteSettings = siteSettings;
     this.service = service;
     this.lease = lease;
@@ -232,6 +236,7 @@ public final class ObservedService implements RunningService {
     boolean hasNoQuorum = conditions.isDisconnected(step.nowNanos());
     boolean hadQuorum = conditions.hasHadQuorum();
     inPairMode = conditions.isPairMode();
+    addressMonitor.update(service, step.nowNanos());
     // Before its first quorum, a site would have had no role to lose.
     poolHealth = conditions.poolHealth(this, hasNoQuorum && (inPairMode || hadQuorum));
     quorumLost = hasNoQuorum && !inPairMode;
@@ -960,6 +965,9 @@ public final class ObservedService implements RunningService {
         servers,
         "",
         blockers.toList(),
+        Optional.empty(),
+        addressMonitor.alert(service, "").stream().toList(),
+        LossEvidence.NONE,
         Optional.empty());
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.RouterDirectory;
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
@@ -102,10 +103,11 @@ final class ServiceComponents {
       ServiceContext context,
       PoolState restored,
       LongFunction<List<PromotionBlocker>> siteBlockers,
-      RouterDirectory routers) {
+      RouterDirectory routers,
+      SiteConditions site) {
     promotionState = new PromotionState();
 
-    isolation = new SiteIsolation(context.topology().localSite(), context.lease());
+    isolation = new SiteIsolation(context.topology().localSite(), context.lease(), site);
     splitBrain = new SplitBrainTracker(context.persistentStates());
     pairPeer = new PairPeerTracker(context, splitBrain);
 

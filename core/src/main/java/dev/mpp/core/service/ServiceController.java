@@ -100,7 +100,7 @@ public final class ServiceController implements RunningService {
             config, service, restored, lease, commandIds, siteMaintenance, persistentStates);
     components =
         new ServiceComponents(
-            context, restored, nowNanos -> siteBlockers.blockersFor(this, nowNanos), routers);
+            context, restored, nowNanos -> siteBlockers.blockersFor(this, nowNanos), routers, site);
   }
 
   /**

@@ -29,6 +29,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.TrafficView;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.reachability.AddressHealth;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.ServiceController;
 import dev.mpp.core.service.role.ServiceRole;
@@ -69,6 +70,7 @@ public final class SiteController {
   private final ProcessLifecycle process;
   private final LeaseStoreRequestHandler leaseStoreRequests;
   private final TrafficHoldTracker holds;
+  private final ServiceAddressTracker addresses;
 
   /** The status of the pair; empty outside pair mode. */
   private Optional<PairSnapshot> pair = Optional.empty();
@@ -104,6 +106,7 @@ public final class SiteController {
     process = new ProcessLifecycle(services, leaseStore);
     leaseStoreRequests = new LeaseStoreRequestHandler(services);
     holds = new TrafficHoldTracker(services);
+    addresses = new ServiceAddressTracker(config.localSite(), services.peers);
   }
 
   /** Handles one event and all work that is due, and returns the commands to execute. */
@@ -270,6 +273,13 @@ public final class SiteController {
             .values()
             .forEach(controller -> controller.pairPeer().onPairChanged(e.snapshot(), step));
         return true;
+      }
+      case SiteEvent.AddressProbesConfigured e -> addresses.configure(e.service(), e.hosts());
+      case SiteEvent.AddressProbed e -> {
+        if (addresses.record(e.service(), e.result(), step.nowNanos())) {
+          step.emit(new SiteCommand.PublishSnapshot());
+          return hasFewServices();
+        }
       }
       case SiteEvent.RoutersChanged e -> {
         services.routers.recordLocalRouters(e.reports());
@@ -729,7 +739,10 @@ public final class SiteController {
         Optional.empty(),
         config.instancePair().map(SiteSettings.InstancePair::instance).orElse(""),
         !services.isActing(),
-        new TrafficView(holds.update(pools, nowNanos), services.routers.siteReports(nowNanos)));
+        new TrafficView(
+            holds.update(pools, nowNanos),
+            services.routers.siteReports(nowNanos),
+            addresses.reports()));
   }
 
   /** Gives the services' handlers read access to the state of the site. */
@@ -762,6 +775,11 @@ public final class SiteController {
     @Override
     public ReachAssessment reach(ServiceHandler handler) {
       return checkpoints.assess(handler.service());
+    }
+
+    @Override
+    public AddressHealth addressHealth(ServiceName service, SiteId site, long nowNanos) {
+      return addresses.assess(service, site, nowNanos);
     }
 
     @Override

@@ -25,7 +25,8 @@ import java.util.TreeSet;
  *   <li>{@code ready}: the target reports an OK pool and a replicating server with a dead-man
  *       switch. Under {@code rpo: zero} it has every acknowledged commit, or will once it is the
  *       semi-sync replica.
- *   <li>{@code reach}: the target's checkpoints show the required reach. Listed only on failure.
+ *   <li>{@code reach}: the target's checkpoints show the required reach, and its service address
+ *       has not failed. Listed only on failure.
  *   <li>{@code waits}: never fails; names a large write that the holder waits for before it pauses
  *       writes.
  * </ul>
@@ -95,6 +96,8 @@ public record SwitchoverPrecondition(String name, boolean ok, String text) {
         switch (problem.kind()) {
           case ISOLATED -> " is isolated: ";
           case ISOLATION_HOLD_DOWN -> " is recovering from isolation: ";
+          case ADDRESS_FAILING -> "'s service address is failing: ";
+          case ADDRESS_HOLD_DOWN -> "'s service address is recovering: ";
           default -> " may be isolated: ";
         };
     return target + state + problem.detail();

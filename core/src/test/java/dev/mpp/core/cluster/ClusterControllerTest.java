@@ -59,6 +59,18 @@ class ClusterControllerTest {
   }
 
   @Test
+  void writerLeavesDeadLoadBalancerOnlyForWorkingOne() {
+    var cluster = new ClusterFixture(1, 1, "a1", "b1", "c1");
+    cluster.addLoadBalancers();
+    cluster.assertWriters("a1");
+    cluster.killLoadBalancer("a");
+    cluster.killLoadBalancer("b");
+    cluster.assertWriters("c1");
+    cluster.killLoadBalancer("c");
+    cluster.assertWriters("c1");
+  }
+
+  @Test
   void partitionedSiteStopsRouting() {
     var cluster = new ClusterFixture(1, 1, "a1", "b1", "c1");
     cluster.assertWriters("a1");

@@ -26,6 +26,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
@@ -58,6 +59,7 @@ final class ClusterFixture {
   private final Deque<LeaseCommand> proposals = new ArrayDeque<>();
   private final Map<String, String> disks = new HashMap<>();
   private final RoleRule.Cluster range;
+  private final Map<SiteId, Boolean> loadBalancerWorks = new LinkedHashMap<>();
   private final List<String> names;
   private LeaseStoreState store = LeaseStoreState.EMPTY;
   private long nowNanos = STEP_NANOS;
@@ -165,6 +167,33 @@ final class ClusterFixture {
     List.of(members).forEach(statuses::remove);
   }
 
+  /** Puts a working load balancer in front of each site, which all nodes probe. */
+  void addLoadBalancers() {
+    Map<SiteId, List<String>> hosts = new HashMap<>();
+    pools.keySet().forEach(site -> hosts.put(site, List.of(site.name())));
+    for (SiteId site : pools.keySet()) {
+      loadBalancerWorks.put(site, true);
+      send(site.name(), new SiteEvent.AddressProbesConfigured(SERVICE, hosts));
+      broadcast(site, new SiteEvent.PeerLinkChanged(site, true, 1_000));
+    }
+  }
+
+  void killLoadBalancer(String site) {
+    loadBalancerWorks.put(new SiteId(site), false);
+  }
+
+  private void probeLoadBalancer(SiteId site, boolean works) {
+    var lease = store.entry(SERVICE);
+    var route =
+        new AddressProbeResult.ExpectedRoute(
+            lease.epoch(), lease.isHeldBySite(site), pools.get(site));
+    broadcast(
+        site,
+        new SiteEvent.AddressProbed(
+            SERVICE,
+            new AddressProbeResult(site, site.name(), route, works, works, "refused", nowNanos)));
+  }
+
   void disableGalera(String member) {
     statuses.put(member, GaleraStatus.DISABLED);
   }
@@ -230,6 +259,7 @@ final class ClusterFixture {
 
   private void step() {
     nowNanos += STEP_NANOS;
+    loadBalancerWorks.forEach(this::probeLoadBalancer);
     controllers.forEach(
         (site, controller) -> {
           pools.get(site).forEach(member -> send(site.name(), poll(member)));

@@ -247,7 +247,7 @@ class LargestMessagesIT extends LoopbackSitesTestBase {
                     semi-sync: false
                     mysql: {user: mpp, password-file: secret}
                     sites:
-                      - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:127.0.1.1:1;secondary:127.0.1.1:2"}
+                      - {site: a, addresses: servers, pool: "name:pa;primary:127.0.1.1:1;secondary:127.0.1.1:2"}
                 checkpoints:
                   - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
                 """);

@@ -213,7 +213,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     servers.forEach(
         (name, server) ->
             yaml.append(
-                "      - {site: %1$s, addresses: [192.0.2.%3$d], pool: \"name:%1$s;primary:%2$s\"}\n"
+                "      - {site: %1$s, addresses: [127.0.99.%3$d], pool: \"name:%1$s;primary:%2$s\"}\n"
                     .formatted(name, server.address(), (int) name.charAt(0))));
     Files.writeString(dir.resolve(site + ".yml"), yaml);
   }

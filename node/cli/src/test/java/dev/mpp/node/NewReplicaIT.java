@@ -38,7 +38,7 @@ final class NewReplicaIT extends LoopbackSitesTestBase {
             mysql: {user: mpp, password-file: secret}
             replication: managed
             replication-account: {user: repl, password-file: repl, tls: false}
-            sites: [{site: one, addresses: [192.0.2.1], pool: "name:p;%s"}]
+            sites: [{site: one, addresses: [127.0.99.1], pool: "name:p;%s"}]
         """
             .formatted(ports, pool));
   }

@@ -32,7 +32,7 @@ final class OneSiteIT extends LoopbackSitesTestBase {
             %s
             mysql: {user: mpp, password-file: secret}
             replication-account: {user: repl, password-file: repl, tls: false}
-            sites: [{site: a, addresses: [192.0.2.1], pool: "name:p;%s"}]
+            sites: [{site: a, addresses: [127.0.99.1], pool: "name:p;%s"}]
         """
             .formatted(rpo, "primary:%s;secondary:%s;secondary:%s".formatted(pool));
     return writeConfig("deployment: shop\nsites:\n" + site + text);

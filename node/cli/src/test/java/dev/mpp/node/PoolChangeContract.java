@@ -195,7 +195,7 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
   private static String pool(String site, ServerProcess... members) {
     String addresses =
         Stream.of(members).map(String::valueOf).collect(Collectors.joining(";secondary:"));
-    return "{site: %s, addresses: [192.0.2.%d], pool: \"name:%1$s;primary:%s\"}"
+    return "{site: %s, addresses: [127.0.99.%d], pool: \"name:%1$s;primary:%s\"}"
         .formatted(site, site.equals("a") ? 1 : 2, addresses);
   }
 

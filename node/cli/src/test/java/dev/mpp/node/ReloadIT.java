@@ -95,7 +95,7 @@ final class ReloadIT {
             poll: {interval: 200ms, retry-interval: 50ms}
             mysql: {user: mpp, password-env: PATH}
             sites:
-              - {site: one, addresses: [192.0.2.1], pool: "name:p;primary:%s;secondary:%s"}
+              - {site: one, addresses: [127.0.99.1], pool: "name:p;primary:%s;secondary:%s"}
         dns:
           zone: shop.test
           ttl: 3s
@@ -176,11 +176,11 @@ final class ReloadIT {
 
     editConfig("hold-down: 60s", "hold-down: 30s");
     editConfig("ttl: 3s", "ttl: 1s");
-    editConfig("addresses: [192.0.2.1]", "addresses: [192.0.2.7]");
+    editConfig("addresses: [127.0.99.1]", "addresses: [127.0.99.7]");
     editConfig("interval: 200ms", "interval: 100ms");
     editConfig("mode: solo", "mode: solo\nlease: {profile: wan}");
     mpp("reload --dry-run").assertExit(0).assertOutContains("hold-down: 1m -> 30s");
-    assertEquals("192.0.2.1", address(), "a trial changes nothing");
+    assertEquals("127.0.99.1", address(), "a trial changes nothing");
 
     CliResult done = mpp("reload --reason shorter").assertExit(0);
     assertEquals(
@@ -189,12 +189,12 @@ final class ReloadIT {
           services[db.shop.test].poll.interval: 200ms -> 100ms
           services[db.shop.test].poll.timeout: 140ms -> 70ms
           services[db.shop.test].hold-down: 1m -> 30s
-          services[db.shop.test].sites[one].addresses: 192.0.2.1 -> 192.0.2.7
+          services[db.shop.test].sites[one].addresses: 127.0.99.1 -> 127.0.99.7
           dns.ttl: 3s -> 1s
         """,
         done.out().replaceAll("(?s)^.*(Changed:.*)Restart required.*", "$1"));
     done.assertOutContains("  lease.duration: 6s -> 12s\n");
-    awaitCondition("DNS has it", () -> address().equals("192.0.2.7") && ttl() <= 1);
+    awaitCondition("DNS has it", () -> address().equals("127.0.99.7") && ttl() <= 1);
     assertTrue(mpp("status").out().contains("restart MPP to apply lease.profile"), "a warning");
 
     editConfig("hold-down: 30s", "hold-dwon: 10s");
@@ -304,7 +304,7 @@ final class ReloadIT {
             semi-sync: false
             poll: {interval: 200ms, retry-interval: 50ms}
             mysql: {user: mpp, password-env: PATH}
-            sites: [{site: one, addresses: [192.0.2.9], pool: "name:log;primary:%s"}]
+            sites: [{site: one, addresses: [127.0.99.9], pool: "name:log;primary:%s"}]
         dns:
         """
             .formatted(LOG_SERVER);
@@ -313,7 +313,7 @@ final class ReloadIT {
     Awaitility.await("its server is writable")
         .atMost(Duration.ofSeconds(60))
         .until(() -> !logServer.readOnly);
-    awaitCondition("DNS answers", () -> address("log.shop.test").equals("192.0.2.9"));
+    awaitCondition("DNS answers", () -> address("log.shop.test").equals("127.0.99.9"));
 
     String twoServiceConfig = configText;
     writeConfig(

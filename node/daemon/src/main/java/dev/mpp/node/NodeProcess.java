@@ -20,6 +20,7 @@ import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
+import dev.mpp.node.http.LoadBalancerCheck;
 import dev.mpp.node.http.MetricSamples;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.instance.InstanceGroup;
@@ -62,6 +63,7 @@ import dev.mpp.node.wiring.RejectionRecorder;
 import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServerProfileCollector;
 import dev.mpp.node.wiring.ServerProfileRegistry;
+import dev.mpp.node.wiring.ServiceAddressProber;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.proto.v1.ReloadRequest;
 import dev.mpp.tls.HttpsCertificate;
@@ -361,6 +363,9 @@ final class NodeProcess implements AutoCloseable {
     externalReplicas.start();
     AutoRejoinWorker rejoins = registerForClose(new AutoRejoinWorker(node));
     rejoins.start();
+    registerForClose(
+            new ServiceAddressProber(node, new LoadBalancerCheck(config.lease().duration())))
+        .start();
     if (dns.isPresent()) {
       registerForClose(dns.get()).start();
     }

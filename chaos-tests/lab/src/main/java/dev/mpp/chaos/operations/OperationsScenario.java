@@ -137,9 +137,7 @@ final class OperationsScenario implements AutoCloseable {
             .runInside(
                 () -> WritabilityProbe.readOnlyFlag(server.address(), lab.endpoints().login())));
     editConfig(
-        text ->
-            text.replace("addresses: [10.1.0.1]", "addresses: servers")
-                .replaceFirst("( +)primary: \"?10.1.0.1:.*", "$0\n$1secondary: [10.1.0.2]"));
+        text -> text.replaceFirst("( +)primary: \"?10.1.0.1:.*", "$0\n$1secondary: [10.1.0.2]"));
     String add = readCommand("how-to/add-server.md", "mpp server add") + ADMIN_PASSWORD;
     runCommand(add + " --dry-run", 0);
     interruptCopy(lab.start(Host.SITE1, add), server);

@@ -256,6 +256,13 @@ public final class LeaseSimulation {
           durability
               .findHealthyActive(service)
               .ifPresent(_ -> failures.addAll(durability.crashAllServers(service)));
+      case LOAD_BALANCERS -> {
+        new SimNetworkScenarios(world, operator)
+            .runWithLoadBalancers()
+            .forEach(world.checker::recordClientViolation);
+        // Lets an automatic failback finish.
+        world.advance(world.deployment.holdDownNanos() + STABILITY_WINDOW_NANOS);
+      }
       case NETWORK_SCENARIO -> {
         world.uplinks.enableDetailedModel();
         new SimNetworkScenarios(world, operator)

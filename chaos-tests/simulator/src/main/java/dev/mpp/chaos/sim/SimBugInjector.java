@@ -89,6 +89,9 @@ final class SimBugInjector {
               .toList();
       return SimSite.copyView(view, checkpoints, view.pools(), view.links());
     }
+    if (bugs.isEnabled(InjectedBug.NO_ADDRESS_HOLD_DOWN)) {
+      return withoutAlert(view, NetworkAlert.Kind.ADDRESS_HOLD_DOWN);
+    }
     if (bugs.isEnabled(InjectedBug.ISOLATED_TARGET)) {
       return withoutAlert(view, NetworkAlert.Kind.ISOLATED);
     }

@@ -27,8 +27,8 @@ final class SimNetworkScenarios {
     this.service = random.pick(world.services);
   }
 
-  /** Runs a random scenario, unless earlier faults left a server broken. Returns the violations. */
-  List<String> run() {
+  /** Lets the roles settle, and returns false if earlier faults left a server broken. */
+  private boolean settle() {
     // With automatic failback, the role now stays where it is, and returns there when it can.
     for (SimService each : world.services) {
       each.writer()
@@ -37,7 +37,81 @@ final class SimNetworkScenarios {
     }
     // A PRIMARY server that had failed becomes ACTIVE again after its hold-down.
     world.advance(world.deployment.holdDownNanos() + 15 * SECOND_NANOS);
-    if (!world.services.stream().allMatch(this::isHealthy)) {
+    return world.services.stream().allMatch(this::isHealthy);
+  }
+
+  /** Runs a random fault of the load balancers (R26). Returns the violations. */
+  List<String> runWithLoadBalancers() {
+    if (!settle()) {
+      return List.of();
+    }
+    world.exercised.add(Feature.LOAD_BALANCERS);
+    SimSite active = world.sites[service.writer().orElseThrow().site];
+    var balancers = new SimLoadBalancers(world, service);
+    var client = new SimOutsideClient(world, service, balancers::forwardsWrites);
+    client.observe(5 * SECOND_NANOS);
+    random
+        .pick(
+            List.<Runnable>of(
+                () -> flapLoadBalancer(active, balancers, client),
+                () -> loseAllLoadBalancers(active, balancers, client),
+                () -> restartLoadBalancerAndBlockObserver(active, balancers, client),
+                () -> loseLoadBalancerDuringPause(active, balancers, client)))
+        .run();
+    balancers.remove();
+    return client.violations();
+  }
+
+  private void flapLoadBalancer(
+      SimSite active, SimLoadBalancers balancers, SimOutsideClient client) {
+    balancers.setDown(active, true);
+    client.expectCommit(60, "after the ACTIVE site's load balancer died");
+    client.observe(2 * world.deployment.holdDownNanos() + 20 * SECOND_NANOS);
+    balancers.setDown(active, false);
+    // Failback takes the address's hold-down and then its own.
+    client.observe(2 * world.deployment.holdDownNanos() - 4 * SECOND_NANOS);
+    balancers.setDown(active, true);
+    client.observe(20 * SECOND_NANOS);
+    client.expectMovesAtMost(1, "while a load balancer was dead or flapping");
+  }
+
+  /** The standby sites are probed much less often, so their last results stay successful. */
+  private void loseAllLoadBalancers(
+      SimSite active, SimLoadBalancers balancers, SimOutsideClient client) {
+    world.sitesWith(service).stream()
+        .filter(site -> site != active)
+        .forEach(site -> balancers.setProbeInterval(site, 20 * SECOND_NANOS));
+    client.observe(random.nanosBetweenMillis(1_000, 20_000));
+    world.sitesWith(service).forEach(site -> balancers.setDown(site, true));
+    client.observe(60 * SECOND_NANOS);
+    client.expectNoInterruption("although every load balancer was dead");
+  }
+
+  private void restartLoadBalancerAndBlockObserver(
+      SimSite active, SimLoadBalancers balancers, SimOutsideClient client) {
+    balancers.setDown(active, true);
+    client.observe(random.nanosBetweenMillis(100, 4_500));
+    balancers.setDown(active, false);
+    client.observe(5 * SECOND_NANOS);
+    balancers.blockObserver(random.pick(world.sitesWith(service)));
+    client.observe(30 * SECOND_NANOS);
+    client.expectNoInterruption("by a load balancer's restart or by one blocked node");
+  }
+
+  private void loseLoadBalancerDuringPause(
+      SimSite active, SimLoadBalancers balancers, SimOutsideClient client) {
+    operator.pause(active, service, true);
+    client.observe(2 * SECOND_NANOS);
+    balancers.setDown(active, true);
+    client.observe(30 * SECOND_NANOS);
+    client.expectMovesAtMost(0, "during a pause");
+    world.sitesWith(service).forEach(site -> operator.pause(site, service, false));
+    client.expectCommit(60, "after a service with a dead load balancer was resumed");
+  }
+
+  /** Runs a random fault of the uplinks or the private link. Returns the violations. */
+  List<String> run() {
+    if (!settle()) {
       return List.of();
     }
     List<BiConsumer<SimSite, SimOutsideClient>> scenarios = new ArrayList<>();
@@ -51,7 +125,7 @@ final class SimNetworkScenarios {
       scenarios.add(this::loseUplinkAndLink);
     }
     world.exercised.add(Feature.NETWORK_SCENARIO);
-    SimOutsideClient client = new SimOutsideClient(world, service);
+    SimOutsideClient client = new SimOutsideClient(world, service, world.uplinks::isUplinkUp);
     random.pick(scenarios).accept(world.sites[service.writer().orElseThrow().site], client);
     return client.violations();
   }

@@ -2,10 +2,12 @@ package dev.mpp.chaos.sim;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /**
  * Checks one service from the position of a client outside all sites. It observes only the servers,
- * their acknowledged commits and the true state of the uplinks, never a controller.
+ * their acknowledged commits and the true state of the uplinks or load balancers, never a
+ * controller.
  */
 final class SimOutsideClient {
   private static final long SECOND_NANOS = 1_000 * SimWorld.MS;
@@ -13,13 +15,15 @@ final class SimOutsideClient {
 
   private final SimWorld world;
   private final SimService service;
+  private final IntPredicate isSiteReachable;
   private final long initialPromotions;
   private final List<String> violations = new ArrayList<>();
   private int writableSite;
   private int moves;
 
   /** The service must have a writable server. */
-  SimOutsideClient(SimWorld world, SimService service) {
+  SimOutsideClient(SimWorld world, SimService service, IntPredicate isSiteReachable) {
+    this.isSiteReachable = isSiteReachable;
     this.world = world;
     this.service = service;
     this.writableSite = service.writer().orElseThrow().site;
@@ -40,14 +44,14 @@ final class SimOutsideClient {
     }
   }
 
-  /** Requires an acknowledged commit at a site with a working uplink within the time limit. */
+  /** Requires an acknowledged commit at a reachable site within the time limit. */
   void expectCommit(int seconds, String situation) {
     for (int i = 0; i < seconds; i++) {
       service.catchUp();
       long start = world.time.now();
       observe(SECOND_NANOS);
       service.catchUp();
-      if (service.writer().filter(server -> world.uplinks.isUplinkUp(server.site)).isPresent()
+      if (service.writer().filter(server -> isSiteReachable.test(server.site)).isPresent()
           && world.checker.hasAcknowledgedSince(service, start)) {
         return;
       }

@@ -1,5 +1,6 @@
 package dev.mpp.core.service.network;
 
+import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NetworkAlert;
@@ -8,6 +9,8 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.reachability.ReachAssessment.Level;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -16,7 +19,8 @@ import java.util.Optional;
  * <p>Isolation never fences a server and never prevents a failover. It starts a switchover away
  * from this site, prevents switchovers to this site, and makes the pool FAIL while another site
  * serves. The last two effects outlast the isolation by the hold-down, so that a flapping uplink
- * moves the role only once. Event-loop thread only.
+ * moves the role only once. A failing service address also separates the site from its clients; see
+ * {@link #address}. Event-loop thread only.
  */
 public final class SiteIsolation {
   private static final String REMEDY =
@@ -24,6 +28,7 @@ public final class SiteIsolation {
 
   private final SiteId localSite;
   private final LeaseClock lease;
+  private final ServiceAddressMonitor address;
   private ReachAssessment reach = ReachAssessment.SUFFICIENT;
 
   /** Another site was connected while this site was isolated, and the hold-down is not over. */
@@ -31,13 +36,25 @@ public final class SiteIsolation {
 
   private long recoveredAtNanos = LeaseClock.NEVER;
 
-  public SiteIsolation(SiteId localSite, LeaseClock lease) {
+  public SiteIsolation(SiteId localSite, LeaseClock lease, SiteConditions conditions) {
+    address = new ServiceAddressMonitor(localSite, lease, conditions);
     this.localSite = localSite;
     this.lease = lease;
   }
 
-  /** Applies the latest checkpoint results and advances the hold-down. */
+  /** Returns the state of the site's service address. */
+  public ServiceAddressMonitor address() {
+    return address;
+  }
+
+  /** Whether clients cannot reach this site now, because it is isolated or its address fails. */
+  public boolean isUnreachableForClients() {
+    return isIsolated() || address.isFailing();
+  }
+
+  /** Applies the latest checkpoint and address probe results and advances the hold-down. */
   public void update(ReachAssessment latest, SiteSettings.Service service, long nowNanos) {
+    address.update(service, nowNanos);
     reach = latest;
     for (SiteId site : reach.connectedSites()) {
       outOfService |= service.pools().containsKey(site);
@@ -59,6 +76,10 @@ public final class SiteIsolation {
 
   /** Whether clients may be unable to reach this site, now or within the hold-down. */
   public boolean affectsClients() {
+    return hasReachProblem() || address.affectsClients();
+  }
+
+  private boolean hasReachProblem() {
     return outOfService || reach.level() != Level.SUFFICIENT;
   }
 
@@ -75,7 +96,7 @@ public final class SiteIsolation {
         && !lease.isClaimable(nowNanos);
   }
 
-  /** The isolation as a sentence. Meaningful only while {@link #affectsClients} is true. */
+  /** The isolation as a sentence. Meaningful only while the checkpoints affect clients. */
   public String describe() {
     return isIsolated()
         ? localSite + " is isolated: " + reach.summary()
@@ -89,7 +110,7 @@ public final class SiteIsolation {
    */
   public Optional<OperatorResult> recover(String pool, boolean dryRun) {
     if (!outOfService) {
-      return Optional.empty();
+      return address.recover(pool, dryRun);
     }
     if (reach.level() != Level.SUFFICIENT) {
       return Optional.of(
@@ -100,16 +121,25 @@ public final class SiteIsolation {
     if (!dryRun) {
       outOfService = false;
     }
-    return Optional.of(OperatorResult.done("pool " + pool + " returns to service"));
+    return address
+        .recover(pool, dryRun)
+        .or(() -> Optional.of(OperatorResult.done("pool " + pool + " returns to service")));
   }
 
   /**
-   * Returns the alert for the pool view.
+   * Returns the alerts for the pool view.
    *
    * @param whyStillActive why an isolated ACTIVE site does not switch over; otherwise empty
    */
-  public Optional<NetworkAlert> alert(SiteSettings.Service service, String whyStillActive) {
-    if (!affectsClients()) {
+  public List<NetworkAlert> alerts(SiteSettings.Service service, String whyStillActive) {
+    List<NetworkAlert> alerts = new ArrayList<>();
+    reachAlert(service, whyStillActive).ifPresent(alerts::add);
+    address.alert(service, isIsolated() ? "" : whyStillActive).ifPresent(alerts::add);
+    return alerts;
+  }
+
+  private Optional<NetworkAlert> reachAlert(SiteSettings.Service service, String whyStillActive) {
+    if (!hasReachProblem()) {
       return Optional.empty();
     }
     String repair = REMEDY.formatted(localSite);

@@ -209,9 +209,7 @@ public final class ServiceViewBuilder {
   private List<NetworkAlert> alerts() {
     List<NetworkAlert> alerts = new ArrayList<>();
     splitBrain.alert(localPool.pool()).ifPresent(alerts::add);
-    isolation
-        .alert(topology.service(), switchoverController.whyStillActive())
-        .ifPresent(alerts::add);
+    alerts.addAll(isolation.alerts(topology.service(), switchoverController.whyStillActive()));
     pairPeer.independentPathAlert().ifPresent(alerts::add);
     return alerts;
   }

@@ -24,6 +24,7 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
 import dev.mpp.core.service.fencing.FencingCoordinator;
+import dev.mpp.core.service.network.ServiceAddressMonitor;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.replication.DesiredReplication;
 import dev.mpp.core.service.replication.ReplicationReconciler;
@@ -341,7 +342,7 @@ public final class SwitchoverController {
     markedAtNanos = LeaseClock.NEVER;
     nextProposalAtNanos = LeaseClock.NEVER;
     cancelReason = "";
-    if (isolation.isIsolated()) {
+    if (isolation.isUnreachableForClients()) {
       isolationAttemptId = switchoverId;
       nextIsolationAttemptNanos = step.nowNanos() + AUTOMATIC_RETRY_NANOS;
     }
@@ -413,8 +414,8 @@ public final class SwitchoverController {
     PoolState.Server active = localPool.pool().active().orElse(null);
     if (obstacle.isEmpty() && active != null && !promotionProgress.hasPromotion()) {
       source = active.address();
-      // Leaving an isolated site is a failover, which never waits for routers.
-      if (!isolation.isIsolated() && trafficDrain.isRequired(step.nowNanos())) {
+      // Leaving an unreachable site is a failover, which never waits for routers.
+      if (!isolation.isUnreachableForClients() && trafficDrain.isRequired(step.nowNanos())) {
         enterPhase(SwitchoverPhase.DRAIN_TRAFFIC, switchover, trafficDrain.begin(step), step);
       } else {
         beginFence(switchover, step);
@@ -432,7 +433,7 @@ public final class SwitchoverController {
     }
     // Evaluated throughout the drain, to keep measuring the target's apply delay.
     Optional<String> obstacle = findCatchUpObstacle(switchover, step);
-    boolean drained = trafficDrain.awaitRouters(step) || isolation.isIsolated();
+    boolean drained = trafficDrain.awaitRouters(step) || isolation.isUnreachableForClients();
     if (drained && obstacle.isEmpty()) {
       trafficDrain.onFenceStarted();
       beginFence(switchover, step);
@@ -640,6 +641,7 @@ public final class SwitchoverController {
    *       which it can replicate.
    *   <li>An isolated site does the same, but only to a site whose checkpoints have kept succeeding
    *       (R21, R22).
+   *   <li>So does a site whose service address fails, to a site whose address works (R26).
    *   <li>With {@code site-failback}, the role returns to the preferred or highest-priority site
    *       once that site has been ready, and this site ACTIVE, for the whole hold-down. It never
    *       goes to a site from which this site could not replicate.
@@ -654,7 +656,7 @@ public final class SwitchoverController {
       // The role has moved, so there is no failed attempt to back off from.
       nextIsolationAttemptNanos = LeaseClock.NEVER;
     }
-    if (!isolation.isIsolated()) {
+    if (!isolation.isUnreachableForClients()) {
       isolationAttemptId = "";
     }
     if (!servingStably || entry.switchover().isPresent() || entry.paused().isPresent()) {
@@ -675,9 +677,9 @@ public final class SwitchoverController {
                       target,
                       SiteMaintenanceRegistry.describe(topology.localSite(), drained.get()),
                       step));
-    } else if (isolation.isIsolated()) {
+    } else if (isolation.isUnreachableForClients()) {
       failbackReadySinceNanos = LeaseClock.NEVER;
-      whyStillActive = leaveIsolatedSite(step);
+      whyStillActive = leaveUnreachableSite(step);
     } else if (topology.service().siteFailback()) {
       failBackIfDue(entry, step);
     }
@@ -692,18 +694,29 @@ public final class SwitchoverController {
   }
 
   /** Starts a switchover to a connected site. Returns why that is not possible, or "". */
-  private String leaveIsolatedSite(StepContext step) {
+  private String leaveUnreachableSite(StepContext step) {
     if (localPool.pool().active().filter(server -> server.override().pinsActive()).isPresent()) {
       return "an operator has pinned its ACTIVE server";
     }
+    ServiceAddressMonitor address = isolation.address();
+    boolean leavesAddress = address.isFailureConfirmed() && isActiveServerHealthy();
+    if (!isolation.isIsolated() && !leavesAddress) {
+      return isActiveServerHealthy()
+          ? "fewer than two nodes confirm the failure"
+          : "its ACTIVE server is not writable and healthy";
+    }
     // Clients already have an outage, so a site whose last promotion failed is tried too.
     Predicate<SiteId> connected =
-        site -> isolation.isConnected(site) && isEligibleTarget(site, step);
+        site ->
+            (isolation.isConnected(site)
+                    || (leavesAddress && address.canSwitchOverTo(site, step.nowNanos())))
+                && isEligibleTarget(site, step);
     Optional<SiteId> target =
         bestTarget(connected.and(site -> !hasFailedPromotion(site, step)), step)
             .or(() -> bestTarget(connected, step));
     if (target.isEmpty()) {
-      return "no site with working checkpoints is ready to take over";
+      return "no site with %s is ready to take over"
+          .formatted(isolation.isIsolated() ? "working checkpoints" : "a working address");
     }
     if (step.nowNanos() < nextIsolationAttemptNanos) {
       return lease
@@ -715,8 +728,21 @@ public final class SwitchoverController {
           .orElse("");
     }
     nextIsolationAttemptNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
-    proposeSwitchover(target.get(), isolation.describe(), step);
+    proposeSwitchover(
+        target.get(), isolation.isIsolated() ? isolation.describe() : address.describe(), step);
     return "";
+  }
+
+  /** An address also fails when its server does, which is a matter for the failover rules. */
+  private boolean isActiveServerHealthy() {
+    LocalServerState active = localPool.activeServer();
+    return active != null
+        && localPool.pool().active().filter(server -> server.consecutiveFailures() == 0).isPresent()
+        && active
+            .polls
+            .facts()
+            .filter(facts -> !facts.isReadOnly() && !facts.commitProbe().isStalledOrFailed())
+            .isPresent();
   }
 
   private void failBackIfDue(LeaseEntry entry, StepContext step) {
@@ -737,6 +763,7 @@ public final class SwitchoverController {
                 site ->
                     !site.equals(localSite)
                         && isReadyTarget(site, step)
+                        && isolation.address().canFailBackTo(site, step.nowNanos())
                         && !switchoverHazards.containsKey(site));
     failbackReadySinceNanos =
         LeaseClock.trackTrueSince(

@@ -313,26 +313,27 @@ public final class InitialConfigWriter {
       }
       writeLine("      - site: " + site);
       String given = options.serviceAddresses.get(site);
+      // DNS distinguishes sites by address, so a single server's host must not be shared with
+      // another site.
+      boolean ambiguous =
+          siteServers.size() == 1
+              && topology.members().stream()
+                  .anyMatch(
+                      m ->
+                          !siteServers.contains(m)
+                              && m.host().equals(siteServers.getFirst().host()));
       if (given == null
-          && siteServers.size() > 1
+          && !ambiguous
           && siteServers.stream().allMatch(m -> HostName.isLiteral(m.host()))) {
         writeLine("        addresses: servers  # DNS returns the ACTIVE server's address");
       } else {
-        String host = siteServers.getFirst().host();
-        // DNS distinguishes sites by address, so a host shared by two sites is ambiguous.
-        boolean usable =
-            HostName.isLiteral(host)
-                && topology.members().stream()
-                    .noneMatch(m -> !siteServers.contains(m) && m.host().equals(host));
         String address =
             YamlQuoting.scalar(
                 given != null
                     ? given
-                    : usable
-                        ? host
-                        : answers.ask(
-                            "IP address that applications connect to while " + site + " is ACTIVE",
-                            "--service-address " + site + "=IP"));
+                    : answers.ask(
+                        "IP address that applications connect to while " + site + " is ACTIVE",
+                        "--service-address " + site + "=IP"));
         writeLine("        addresses: [" + address + "]  # DNS answer while this site is ACTIVE");
       }
       writeLine("        pool:");

@@ -134,6 +134,15 @@ final class DeploymentNodes {
     return changes;
   }
 
+  /** Returns the distinct warnings of the last {@link #validateReload}, each with its remedy. */
+  List<String> configWarnings() {
+    return validated.stream()
+        .flatMap(node -> node.reply().getWarningsList().stream())
+        .map(warning -> warning.getDescription() + " (" + warning.getRemedy() + ")")
+        .distinct()
+        .toList();
+  }
+
   /**
    * Validates the files of all reachable nodes, and then reloads those nodes in turn.
    *

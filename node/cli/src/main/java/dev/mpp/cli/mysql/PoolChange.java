@@ -81,6 +81,7 @@ final class PoolChange {
         new PoolChange(cli, audit, config, nodes, server.service(), server.address(), site);
     change.requireManagedService();
     var _ = nodes.validateReload();
+    nodes.configWarnings().forEach(warning -> cli.terminal().print("warning: " + warning + "\n"));
     return change;
   }
 

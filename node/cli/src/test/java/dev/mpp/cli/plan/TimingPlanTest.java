@@ -36,7 +36,7 @@ class TimingPlanTest {
         %s
             mysql: {user: mpp, password-env: PATH}
             sites:
-              - {site: site1, addresses: [127.0.1.1], pool: "%s"}
+              - {site: site1, addresses: servers, pool: "%s"}
               - {site: site2, addresses: [127.0.2.1], pool: "name:two;primary:127.0.2.1:13306"}
               - {site: site3, addresses: [127.0.3.1], pool: "name:three;primary:127.0.3.1:13306"}
         dns:

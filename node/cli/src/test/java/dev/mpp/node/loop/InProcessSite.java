@@ -98,7 +98,7 @@ public final class InProcessSite implements AutoCloseable {
           mysql: {user: mpp, password-env: PATH}
           MORE
           sites:
-            - {site: site1, addresses: [127.0.1.1], pool: "name:eraser;POOL"}
+            - {site: site1, addresses: servers, pool: "name:eraser;POOL"}
       """;
 
   public final MppConfig config;

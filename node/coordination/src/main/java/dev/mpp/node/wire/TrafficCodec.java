@@ -1,12 +1,15 @@
 package dev.mpp.node.wire;
 
+import dev.mpp.core.model.AddressObservation;
+import dev.mpp.core.model.AddressReport;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.proto.v1.AddressState;
 
-/** Converts the holds and router reports of a site view to and from protobuf. */
+/** Converts the holds, router reports and address reports of a site view to and from protobuf. */
 final class TrafficCodec {
   private TrafficCodec() {}
 
@@ -28,12 +31,35 @@ final class TrafficCodec {
           .setHoldId(report.holdId())
           .addAllPending(report.pending());
     }
+    for (AddressReport report : traffic.addresses()) {
+      var encoded = view.addAddressReportsBuilder().setService(report.service().name());
+      report.observations().forEach(observation -> encoded.addObservations(encode(observation)));
+    }
+  }
+
+  private static dev.mpp.proto.v1.AddressObservation encode(AddressObservation observation) {
+    return dev.mpp.proto.v1.AddressObservation.newBuilder()
+        .setSite(observation.site().name())
+        .setHost(observation.host())
+        .setState(
+            switch (observation.state()) {
+              case WORKING -> AddressState.ADDRESS_STATE_WORKING;
+              case SUSPECT -> AddressState.ADDRESS_STATE_SUSPECT;
+              case FAILING -> AddressState.ADDRESS_STATE_FAILING;
+              case INCONCLUSIVE -> AddressState.ADDRESS_STATE_INCONCLUSIVE;
+            })
+        .setEpoch(observation.epoch())
+        .setDetail(observation.detail())
+        .setOnlyWritesFail(observation.onlyWritesFail())
+        .addAllWorkingSites(observation.workingSites().stream().map(SiteId::name).toList())
+        .build();
   }
 
   static TrafficView decode(dev.mpp.proto.v1.SiteView view) {
     return new TrafficView(
         view.getTrafficHoldsList().stream().map(TrafficCodec::decode).toList(),
-        view.getRoutersList().stream().map(TrafficCodec::decode).toList());
+        view.getRoutersList().stream().map(TrafficCodec::decode).toList(),
+        view.getAddressReportsList().stream().map(TrafficCodec::decode).toList());
   }
 
   private static TrafficHold decode(dev.mpp.proto.v1.TrafficHold hold) {
@@ -53,5 +79,28 @@ final class TrafficCodec {
         report.getCount(),
         report.getHoldId(),
         report.getPendingList());
+  }
+
+  private static AddressReport decode(dev.mpp.proto.v1.AddressReport report) {
+    return new AddressReport(
+        new ServiceName(report.getService()),
+        report.getObservationsList().stream().map(TrafficCodec::decode).toList());
+  }
+
+  private static AddressObservation decode(dev.mpp.proto.v1.AddressObservation observation) {
+    return new AddressObservation(
+        new SiteId(observation.getSite()),
+        observation.getHost(),
+        switch (observation.getState()) {
+          case ADDRESS_STATE_WORKING -> AddressObservation.State.WORKING;
+          case ADDRESS_STATE_SUSPECT -> AddressObservation.State.SUSPECT;
+          case ADDRESS_STATE_FAILING -> AddressObservation.State.FAILING;
+          case ADDRESS_STATE_INCONCLUSIVE, ADDRESS_STATE_UNSPECIFIED, UNRECOGNIZED ->
+              AddressObservation.State.INCONCLUSIVE;
+        },
+        observation.getEpoch(),
+        observation.getDetail(),
+        observation.getOnlyWritesFail(),
+        observation.getWorkingSitesList().stream().map(SiteId::new).toList());
   }
 }

@@ -1,6 +1,8 @@
 package dev.mpp.node.wire;
 
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.AddressObservation;
+import dev.mpp.core.model.AddressReport;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.ClusterHistory;
@@ -83,7 +85,8 @@ final class RandomViews {
         randomOptional(this::head),
         text(),
         random.nextBoolean(),
-        new TrafficView(randomList(this::hold), randomList(this::routers)));
+        new TrafficView(
+            randomList(this::hold), randomList(this::routers), randomList(this::addresses)));
   }
 
   private JournalHead head() {
@@ -358,5 +361,20 @@ final class RandomViews {
         random.nextInt(),
         text(),
         randomList(this::text));
+  }
+
+  private AddressReport addresses() {
+    return new AddressReport(
+        new ServiceName("db" + random.nextInt(9) + ".example.org"),
+        randomList(
+            () ->
+                new AddressObservation(
+                    new SiteId("site" + random.nextInt(9)),
+                    text(),
+                    randomElement(AddressObservation.State.values()),
+                    random.nextLong(),
+                    text(),
+                    random.nextBoolean(),
+                    randomList(() -> new SiteId("site" + random.nextInt(9))))));
   }
 }

@@ -10,6 +10,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -20,6 +21,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -602,6 +604,17 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           "the mpp schema on "
               + successors.getFirst().server().address()
               + " needs mpp mysql prepare";
+    }
+    Optional<String> addressProblem =
+        plan.nextActiveSite()
+            .flatMap(
+                site ->
+                    snapshot
+                        .findAlert(site, name, NetworkAlert.Kind.ADDRESS_FAILING, nowNanos)
+                        .map(alert -> SwitchoverPrecondition.describe(site, alert)));
+    if (failoverPossible && addressProblem.isPresent()) {
+      failoverPossible = false;
+      explanation = addressProblem.get();
     }
     Optional<StandbyReadiness> failedPromotion =
         standbys.stream().filter(s -> s.server().hasFailedPromotion()).findFirst();

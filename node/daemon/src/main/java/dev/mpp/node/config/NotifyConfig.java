@@ -37,6 +37,8 @@ public record NotifyConfig(
     NO_QUORUM,
     /** A site's reach falls below {@code require-reachability}, and recovers. */
     ISOLATED,
+    /** A site's service address fails, and recovers. */
+    ADDRESS_FAILING,
     /** Both sites of a pair were ACTIVE, and their data has been reconciled. */
     SPLIT_BRAIN,
     /** A site's certificate expires soon. */

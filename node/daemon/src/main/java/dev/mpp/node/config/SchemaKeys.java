@@ -563,6 +563,26 @@ final class SchemaKeys {
             Restart.NO,
             "the replication lag above which replication is considered failed"),
         key(
+            "services[].address-probe.interval",
+            new Range(Unit.DURATION, "0ms", "1m"),
+            new Literal("4s"),
+            Restart.NO,
+            "the interval at which each node probes the load balancers at the sites' `addresses`,"
+                + " or 0ms to disable the probes (docs/concepts/address-probes.md)"),
+        key(
+            "services[].address-probe.write-port",
+            new Range(Unit.INTEGER, "1", "65535"),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the load balancers' port for writes; if omitted, MPP tries the port of the generated"
+                + " files and the port of the pool's first server"),
+        key(
+            "services[].address-probe.read-port",
+            new Range(Unit.INTEGER, "1", "65535"),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the load balancers' port for reads; if omitted, the write port plus 1"),
+        key(
             "services[].heartbeat.interval",
             new Range(Unit.DURATION, "0ms", "1m"),
             new Literal("2s"),
@@ -1498,6 +1518,7 @@ final class SchemaKeys {
                     "data-loss",
                     "no-quorum",
                     "isolated",
+                    "address-failing",
                     "split-brain",
                     "certificate",
                     "disk",

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  * @param switchoverPause the maximum write pause of a switchover between sites
  * @param switchoverDrain how long a switchover waits for routers; zero disables the drain phase
  * @param heartbeat MPP's heartbeat commits on the ACTIVE server
+ * @param addressProbe how the nodes probe the load balancers at the sites' addresses
  * @param fence additional fencing measures
  * @param allowedUntestedSeries untested release series that the operator accepts, such as {@code
  *     12.3}
@@ -58,6 +59,7 @@ public record ServiceConfig(
     @ConfigKey("switchover-pause") Duration switchoverPause,
     @ConfigKey("switchover-drain") Duration switchoverDrain,
     @ConfigKey("heartbeat") Heartbeat heartbeat,
+    @ConfigKey("address-probe") AddressProbe addressProbe,
     @ConfigKey("fence") FenceConfig fence,
     @ConfigKey("readiness") ReadinessConfig readiness,
     @ConfigKey("allow-untested-series") List<String> allowedUntestedSeries,
@@ -87,6 +89,23 @@ public record ServiceConfig(
   /** Returns the pool servers of one site; empty if it has no pool. */
   public List<ServerAddress> serversAt(SiteId id) {
     return findSite(id).map(ServiceSite::servers).orElse(List.of());
+  }
+
+  /**
+   * Returns the site's addresses that do not lead directly to one of its servers. A load balancer
+   * on a server's host is recognized by its {@code address-probe.write-port}.
+   */
+  public List<String> loadBalancerAddresses(ServiceSite site) {
+    return site.addresses().stream()
+        .filter(
+            host ->
+                site.servers().stream()
+                    .noneMatch(
+                        server ->
+                            server.equals(
+                                new ServerAddress(
+                                    host, addressProbe.writePort().orElse(server.port())))))
+        .toList();
   }
 
   /** Returns the replicas outside the pools, across all sites. */
@@ -140,6 +159,18 @@ public record ServiceConfig(
   /** The administrative account with which MPP reverts unacknowledged errant transactions. */
   public record AutoRejoin(
       @ConfigKey("user") String user, @ConfigKey("password") Secret password) {}
+
+  /**
+   * The probes of the service addresses.
+   *
+   * @param interval the time between probes of a working address; zero disables the probes
+   * @param writePort the load balancers' port for writes; empty to try the usual ports
+   * @param readPort their port for reads; empty for the port after the write port
+   */
+  public record AddressProbe(
+      @ConfigKey("interval") Duration interval,
+      @ConfigKey("write-port") Optional<Integer> writePort,
+      @ConfigKey("read-port") Optional<Integer> readPort) {}
 
   /** How a failed server returns to service. */
   public enum Recovery {

@@ -4,6 +4,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.ManagementState.Mode;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -707,6 +708,7 @@ public final class DnsTables {
      */
     private boolean canServeReads(PoolView pool, boolean siteIsServing) {
       return pool.status() != HealthLevel.FAIL
+          && !pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING)
           && pool.servers().stream().anyMatch(n -> canServeReads(n, siteIsServing));
     }
 

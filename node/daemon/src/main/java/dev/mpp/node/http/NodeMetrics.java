@@ -157,6 +157,16 @@ public final class NodeMetrics {
                       "1 while the site's reachability is below require-reachability; absent while"
                           + " the site is unreachable",
                       pool.hasAlert(NetworkAlert.Kind.ISOLATED)));
+      s.freshPool(site, v.name(), nowNanos)
+          .filter(pool -> !pool.hasAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED))
+          .ifPresent(
+              pool ->
+                  siteSamples.booleanGauge(
+                      "mpp_site_address_failing",
+                      "1 while probes of the site's load balancer fail; absent while its address is"
+                          + " not checked or the site is unreachable",
+                      pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING)
+                          || pool.hasAlert(NetworkAlert.Kind.ADDRESS_PARTLY_FAILING)));
     }
     samples.booleanGauge(
         "mpp_service_split_brain",

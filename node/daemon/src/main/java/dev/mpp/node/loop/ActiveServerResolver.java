@@ -32,8 +32,8 @@ import java.util.Optional;
  * no ACTIVE server since this process started     no server: SERVFAIL
  * </pre>
  *
- * <p>The site may report a server that is not yet in the local configuration. Event-loop thread
- * only.
+ * <p>A site with a single server needs no report. The site may report a server that is not yet in
+ * the local configuration. Event-loop thread only.
  */
 final class ActiveServerResolver {
   private record ServiceSite(ServiceName service, SiteId site) {}
@@ -80,7 +80,7 @@ final class ActiveServerResolver {
             || (receivedAtNanos != LeaseClock.NEVER
                 && epoch != null
                 && receivedAtNanos - epoch.atNanos() >= 0);
-    boolean byServer = !configured.servers().isEmpty();
+    boolean byServer = !configured.servers().isEmpty() && !hasSingleServer(configured, pool);
     ServiceSite key = new ServiceSite(service, configured.site());
     List<ServerAddress> clusterWriters =
         pool.flatMap(PoolView::cluster).map(ClusterView::writers).orElse(List.of());
@@ -112,5 +112,13 @@ final class ActiveServerResolver {
         configured.pool(),
         viewIsCurrent,
         known);
+  }
+
+  /** Returns whether one server is configured, and the site reports no other. */
+  private static boolean hasSingleServer(SiteAddress configured, Optional<PoolView> pool) {
+    return configured.servers().size() == 1
+        && pool.stream()
+            .flatMap(view -> view.servers().stream())
+            .allMatch(server -> configured.servers().contains(server.address()));
   }
 }

@@ -249,6 +249,8 @@ public final class NodeLoop implements AutoCloseable {
               .filter(v -> !ViewChangeDetector.isSignificant(v, p.view()))
               .isPresent();
       case SiteEvent.PeerLinkChanged l -> l.up() == controller.peer(l.peer()).isLinkUp();
+      // The controller requests a snapshot if the result changes anything.
+      case SiteEvent.AddressProbed _ -> true;
       case SiteEvent.CheckpointResult c -> c.ok() && isPublishedAsReachable(c.spec());
       default -> false;
     };

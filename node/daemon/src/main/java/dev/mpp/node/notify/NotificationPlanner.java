@@ -295,8 +295,9 @@ final class NotificationPlanner {
         case DATA_LOSS -> Duration.ofSeconds(problem.isPresent() ? 0 : 30);
         case NOT_READY -> Duration.ofMinutes(1); // time to change a setting on every server
         case NO_QUORUM -> Duration.ofSeconds(20);
-        // The checkpoint failure thresholds have already filtered out short failures.
-        case ISOLATED, SPLIT_BRAIN -> Duration.ofSeconds(problem.isPresent() ? 0 : 10);
+        // The probes' failure thresholds have already filtered out short failures.
+        case ISOLATED, ADDRESS_FAILING, SPLIT_BRAIN ->
+            Duration.ofSeconds(problem.isPresent() ? 0 : 10);
         // Report immediately, because MPP may exit as a result.
         case DISK -> Duration.ofSeconds(problem.isPresent() ? 0 : 10);
         // Routine work, such as a rolling reload, raises warnings for a few minutes.
@@ -488,7 +489,9 @@ final class NotificationPlanner {
             headline(name, faults, Fault.FaultType.SPLIT_BRAIN),
             name + ": the split brain is resolved at " + site));
     // The incident stays open during the hold-down, so a flapping uplink is reported once.
-    if (pool.hasAlert(NetworkAlert.Kind.ISOLATED) || pool.reachProblem().isEmpty()) {
+    if (pool.hasAlert(NetworkAlert.Kind.ISOLATED)
+        || !(pool.hasAlert(NetworkAlert.Kind.ISOLATION_HOLD_DOWN)
+            || pool.hasAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING))) {
       conditions.add(
           new Condition(
               new Topic(
@@ -499,6 +502,20 @@ final class NotificationPlanner {
                   "mpp list checkpoint"),
               headline(name, faults, Fault.FaultType.ISOLATED),
               name + ": " + site + " is no longer isolated"));
+    }
+    if (!pool.hasAlert(NetworkAlert.Kind.ADDRESS_HOLD_DOWN)
+        && !pool.hasAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED)) {
+      conditions.add(
+          new Condition(
+              new Topic(
+                  "address/" + name + "/" + site,
+                  Event.ADDRESS_FAILING,
+                  Optional.of(name),
+                  senderSites,
+                  "mpp status"),
+              headline(name, faults, Fault.FaultType.ADDRESS_FAILING)
+                  .or(() -> headline(name, faults, Fault.FaultType.ADDRESS_PARTLY_FAILING)),
+              name + ": " + site + "'s service address is no longer failing"));
     }
     return conditions;
   }

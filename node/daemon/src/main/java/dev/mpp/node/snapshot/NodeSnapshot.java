@@ -8,6 +8,7 @@ import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.QuorumConnectivity;
 import dev.mpp.core.model.ServerAddress;
@@ -228,6 +229,12 @@ public record NodeSnapshot(
    */
   public Optional<PoolView> freshPool(SiteId site, ServiceName service, long nowNanos) {
     return freshView(site, nowNanos).flatMap(v -> v.pool(service));
+  }
+
+  /** Returns the alert of that kind in {@link #freshPool}. */
+  public Optional<NetworkAlert> findAlert(
+      SiteId site, ServiceName service, NetworkAlert.Kind kind, long nowNanos) {
+    return freshPool(site, service, nowNanos).flatMap(pool -> pool.findAlert(kind));
   }
 
   /** Returns the servers of {@link #freshPool}. */

@@ -48,6 +48,7 @@ import java.util.stream.Stream;
  *   the ACTIVE site is unreachable                                    DEGRADED
  *   the ACTIVE site is promoting another local server                 DOWN
  *   the ACTIVE server fails its polls or cannot commit                DOWN
+ *   the ACTIVE site's service address is failing                      DOWN
  *   a pause, a pinned server or a switchover is in effect             DEGRADED
  *   there is no failover target                                       DEGRADED
  *   another site is unreachable or ineligible, or a server failed     DEGRADED
@@ -119,7 +120,8 @@ public record ServiceVerdict(
       Readiness readiness,
       long nowNanos) {
     Evaluator evaluator = new Evaluator(snapshot, service, outageHistory, readiness, nowNanos);
-    return evaluator.withUntestedSeries(evaluator.withHeadlines(evaluator.evaluate()));
+    return evaluator.withUntestedSeries(
+        evaluator.withHeadlines(evaluator.withAddressProbes(evaluator.evaluate())));
   }
 
   /** Applies the decision table to one service at one instant. */
@@ -209,6 +211,55 @@ public record ServiceVerdict(
       return unwritable
           ? evaluateWithoutWritableServer(active.get())
           : evaluateWritable(active.get());
+    }
+
+    /**
+     * Reports a writable service as DOWN if its published address fails, and names unchecked
+     * addresses.
+     */
+    private ServiceVerdict withAddressProbes(ServiceVerdict base) {
+      if (base.level() == Level.DOWN) {
+        return base;
+      }
+      Optional<Fault> failing =
+          networkFaults()
+              .filter(fault -> fault.type() == Fault.FaultType.ADDRESS_FAILING)
+              .filter(fault -> service.activeSite(nowNanos).equals(Optional.of(fault.site())))
+              .findFirst();
+      if (failing.isPresent()) {
+        Fault fault = failing.get();
+        List<Fault> others =
+            nonHeadlineFaults().stream().filter(other -> !other.equals(fault)).toList();
+        return new ServiceVerdict(
+            Level.DOWN,
+            Optional.of(fault.code()),
+            faultText(fault)
+                .withDetail("only direct connections can write" + describeLocation(fault.site()))
+                .withDetail(describeRemainingFaults(others, 0)),
+            faultDurationMillis(fault),
+            base.dataImpact(),
+            remedyFor(fault));
+      }
+      String unchecked =
+          service.addresses().stream()
+              .map(NodeSnapshot.SiteAddress::site)
+              .filter(
+                  site ->
+                      snapshot
+                          .findAlert(
+                              site, service.name(), NetworkAlert.Kind.ADDRESS_NOT_CHECKED, nowNanos)
+                          .isPresent())
+              .map(SiteId::name)
+              .collect(Collectors.joining(", "));
+      return unchecked.isEmpty()
+          ? base
+          : new ServiceVerdict(
+              base.level(),
+              base.code(),
+              base.text().withDetail("service address not checked: " + unchecked),
+              base.durationMillis(),
+              base.dataImpact(),
+              base.remedy());
     }
 
     /**
@@ -807,7 +858,10 @@ public record ServiceVerdict(
           !eligible.isEmpty()
               && eligible.stream()
                   .flatMap(site -> snapshot.freshPool(site, service.name(), nowNanos).stream())
-                  .allMatch(pool -> pool.status() == HealthLevel.FAIL);
+                  .allMatch(
+                      pool ->
+                          pool.status() == HealthLevel.FAIL
+                              || pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING));
       String readinessClause =
           promotionFailed || !blockers.isEmpty()
               ? " would be tried in a failover"

@@ -34,7 +34,7 @@ function lacksOnlySemiSync({blockers}) {
 
 function isSwitchoverTarget(site, serviceName) {
   return !site.stale && !site.maintenanceMode && site.pools.some(pool => pool.service === serviceName
-    && !hasAlert(pool, "ISOLATED", "ISOLATION_HOLD_DOWN", "CHECKPOINTS_FAILING")
+    && !hasAlert(pool, "ISOLATED", "ISOLATION_HOLD_DOWN", "CHECKPOINTS_FAILING", "ADDRESS_FAILING", "ADDRESS_HOLD_DOWN")
     && (pool.eligible || lacksOnlySemiSync(pool)));
 }
 

@@ -78,7 +78,7 @@ class ConfigProblemsTest {
           primary:127.0.2.1:13306|primary:127.0.2.1;primary:127.0.2.2|is not a valid pool: pool pool_b has two primaries
           pool: "name:pool_a|external-replicas: ["127.0.2.1:13306"], pool: "name:pool_a|sites[0].external-replicas contains 127.0.2.1:13306, which is already a pool member or an external replica
           pool: "name:pool_a|external-replicas: ["127.0.1.9:x"], pool: "name:pool_a|external-replicas[0] is "127.0.1.9:x", which is not a valid server address
-          primary:127.0.2.1:13306|primary:127.0.2.1;secondary:127.0.2.2|services[0].sites has more than two servers, so replication is managed by default, but replication-account is missing; add replication-account
+          primary:127.0.2.1:13306|primary:127.0.2.3;secondary:127.0.2.2|services[0].sites has more than two servers, so replication is managed by default, but replication-account is missing; add replication-account
           primary:127.0.2.1:13306|secondary:127.0.2.1|is not a valid pool: pool pool_b has no primary
           primary:127.0.2.1:13306|primary:127.0.2.1;secondary:127.0.2.1|is not a valid pool: pool pool_b lists 127.0.2.1:3306 twice
           primary:127.0.2.1:13306|primary:2001:db8::1|malformed IPv6 literal; write it as [2001:db8::1]:3306
@@ -258,7 +258,10 @@ class ConfigProblemsTest {
     assertEquals(List.of(), ConfigFixtures.load(dir, offline).warnings());
     String withThirdServer =
         edit(
-            edit(offline, "127.0.2.1:13306", "127.0.2.1:13306;secondary:127.0.2.2"),
+            edit(
+                edit(offline, "[127.0.2.1]", "servers"),
+                "127.0.2.1:13306",
+                "127.0.2.1:13306;secondary:127.0.2.2"),
             "    mysql:",
             "    replication-account: {user: repl, password-env: PATH}\n    mysql:");
     assertContains(

@@ -145,4 +145,13 @@ class ActiveServerResolverTest {
     assertEquals(fixed, resolved);
     assertEquals(ActiveServerReport.NONE, resolved.serverReport());
   }
+
+  @Test
+  void singleServerIsKnownWithoutSiteReport() {
+    SiteAddress single = SiteAddress.ofServers(SITE, List.of(FIRST));
+    SiteAddress resolved =
+        resolver.resolve(SERVICE, single, Optional.empty(), false, LeaseClock.NEVER);
+    assertEquals(List.of(FIRST.host()), resolved.addresses());
+    assertEquals(ActiveServerReport.NONE, resolved.serverReport());
+  }
 }

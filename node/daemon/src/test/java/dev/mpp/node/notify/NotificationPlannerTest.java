@@ -571,6 +571,18 @@ class NotificationPlannerTest {
   }
 
   @Test
+  void flappingAddressIsOneIncident() {
+    reportAtA(NetworkAlert.Kind.ADDRESS_NOT_CHECKED);
+    assertEquals(List.of(), events());
+    reportAtA(NetworkAlert.Kind.ADDRESS_PARTLY_FAILING);
+    reportAtA(NetworkAlert.Kind.ADDRESS_HOLD_DOWN);
+    reportAtA(NetworkAlert.Kind.ADDRESS_PARTLY_FAILING);
+    alertsOfA = List.of();
+    advanceSeconds(30);
+    assertEquals(List.of("b address-failing BEGINS", "b address-failing ENDS"), events());
+  }
+
+  @Test
   void splitBrainIsReportedAndReachesTargetsOfDown() {
     reportAtA(NetworkAlert.Kind.SPLIT_BRAIN);
     assertEquals(List.of("b split-brain BEGINS"), events());

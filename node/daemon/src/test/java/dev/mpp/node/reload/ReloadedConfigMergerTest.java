@@ -38,7 +38,7 @@ final class ReloadedConfigMergerTest {
           fence: {hooks: [{command: [/bin/power, "-p", hunter2]}]}
           mysql: {user: mpp, password-file: secrets/mpp}
           sites:
-            - {site: a, addresses: [127.0.1.1], pool: "name:a;primary:127.0.1.1;secondary:127.0.1.2"}
+            - {site: a, addresses: servers, pool: "name:a;primary:127.0.1.1;secondary:127.0.1.2"}
             - {site: b, addresses: [127.0.2.1], pool: "name:b;primary:127.0.2.1"}
       """;
 

@@ -880,6 +880,33 @@ public class ServiceVerdictTest {
   }
 
   @Test
+  void failingAddressIsDownAtActiveSiteAndDegradedAtStandby() {
+    NodeSnapshot healthy = healthySnapshot();
+    List<NetworkAlert> failing = alert(NetworkAlert.Kind.ADDRESS_FAILING, "refused");
+    assertVerdict(
+        "DOWN mysql.eraser.com site1's service address is failing (refused); only direct "
+            + "connections can write at site1 (10.1.0.1) -> repair it [address-failing]",
+        with(
+            healthy,
+            "localView",
+            SnapshotFixtures.withPoolChanges(healthy.localView(), "alerts", failing)));
+    assertVerdict(
+        "DEGRADED mysql.eraser.com site2's service address is failing (refused); writable at "
+            + "site1 (10.1.0.1); site2 would take over only as a last resort -> repair it "
+            + "[address-failing]",
+        withSite2Pool(healthy, "alerts", failing));
+  }
+
+  @Test
+  void uncheckedAddressIsNamedButIsNoFault() {
+    assertVerdict(
+        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over; "
+            + "service address not checked: site2",
+        withSite2Pool(
+            healthySnapshot(), "alerts", alert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, "")));
+  }
+
+  @Test
   void isolatedStandbyIsOnlyALastResort() {
     assertVerdict(
         "DEGRADED mysql.eraser.com site2 is isolated: probes failed; writable at site1 "

@@ -3,7 +3,9 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mpp.checkpoints.HandshakeProbe;
 import dev.mpp.checkpoints.ProbeFactory;
 import dev.mpp.checkpoints.ProbePasswordSource;
 import dev.mpp.core.reachability.CheckpointProbeResult;
@@ -11,6 +13,9 @@ import dev.mpp.core.reachability.CheckpointProfile;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -90,6 +95,52 @@ abstract class CheckpointContract extends RealServerTestBase {
     CheckpointProbeResult result = probeGreeting();
     assertTrue(result.ok(), result.message());
     assertEquals("server version " + db.queryValue("SELECT VERSION()"), result.message());
+  }
+
+  @Test
+  void addressProbesDoNotGetLoadBalancerBlocked() throws Exception {
+    assumeTrue(
+        Files.readString(Path.of("/etc/hosts")).contains("127.0.1.1"),
+        "servers count errors only for a resolvable address; add 127.0.1.1 to /etc/hosts");
+    ServerProcess server =
+        startUnprepared(
+            22, "--skip-name-resolve=OFF", "--max-connect-errors=2", byFlavor("--ssl", ""));
+    server.executeLocally("CREATE USER anyone@'%' IDENTIFIED BY 'secret'");
+    var balancer = closeLater(new SourceNatRelay(server.address().port()));
+    var probe = closeLater(new HandshakeProbe(balancer.address(), TIMEOUT));
+    assertNeverBlocked(probe);
+
+    balancer.hold();
+    var impatient = closeLater(new HandshakeProbe(balancer.address(), Duration.ofMillis(50)));
+    for (int i = 0; i < 10; i++) {
+      assertTrue(impatient.findFailure().isPresent());
+    }
+    balancer.release();
+    assertNeverBlocked(probe);
+
+    server.executeLocally("SET GLOBAL require_secure_transport = ON");
+    assertNeverBlocked(probe);
+    if (mariaDb) {
+      // MariaDB authenticates an unknown user with the plugin of an arbitrary account.
+      server.executeLocally("INSTALL SONAME 'auth_ed25519'");
+      server.executeLocally(
+          "CREATE USER 'mpp-checkpoint'@'%' IDENTIFIED VIA ed25519 USING PASSWORD('secret')");
+      assertNeverBlocked(probe);
+    }
+
+    await(
+        seconds(30),
+        "bare TCP connections get the address blocked",
+        () -> {
+          new Socket(balancer.address().host(), balancer.address().port()).close();
+          return probe.findFailure().orElse("").startsWith("error 1129");
+        });
+  }
+
+  private static void assertNeverBlocked(HandshakeProbe probe) throws InterruptedException {
+    for (int i = 0; i < 10; i++) {
+      assertEquals(Optional.empty(), probe.findFailure());
+    }
   }
 
   @Test

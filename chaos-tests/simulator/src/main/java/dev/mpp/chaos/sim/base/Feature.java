@@ -77,6 +77,8 @@ public enum Feature {
   FIREWALL("firewall", Kind.FINALE, 10, "a firewall rejects MPP at the ACTIVE server"),
   ALL_SERVERS_CRASH(
       "all-servers-crash", Kind.FINALE, 6, "all servers crash, and replication must resume"),
+  LOAD_BALANCERS(
+      "load-balancers", Kind.FINALE, 8, "the load balancers at the sites' addresses fail"),
   NETWORK_SCENARIO(
       "network-scenario",
       Kind.FINALE,
@@ -162,6 +164,7 @@ public enum Feature {
           CIRCULAR_REPLICATION,
           SITE_FAILBACK,
           UPLINK_FAULTS,
+          LOAD_BALANCERS,
           NETWORK_SCENARIO,
           SITE_LOSS ->
           sites > 1;

@@ -60,6 +60,10 @@ public enum InjectedBug {
   STALE_CHECKPOINTS("R22", "a peer's last successful probe counts as new in every view"),
   ISOLATED_TARGET("R23", "a switchover to an isolated site is allowed"),
   NO_ISOLATION_HOLD_DOWN("R24", "a site is a switchover target as soon as its uplink is back"),
+  ADDRESS_IGNORED("R26", "the probes of a dead load balancer count as successful"),
+  STALE_ADDRESS_PROBES(
+      "R26", "a success from before the failure proves that another address works"),
+  NO_ADDRESS_HOLD_DOWN("R26", "a site is a switchover target as soon as its address answers again"),
   DENIED_IS_FENCED(
       "R12", "before the first promotion, a server that denies access is treated as fenced"),
   NO_GRACE("R13", "claimants ignore the grace period of a planned restart"),
@@ -147,6 +151,9 @@ public enum InjectedBug {
       case STALE_CHECKPOINTS -> "stale-checkpoints";
       case ISOLATED_TARGET -> "isolated-target";
       case NO_ISOLATION_HOLD_DOWN -> "no-isolation-hold-down";
+      case ADDRESS_IGNORED -> "address-ignored";
+      case STALE_ADDRESS_PROBES -> "stale-address-probes";
+      case NO_ADDRESS_HOLD_DOWN -> "no-address-hold-down";
       case DENIED_IS_FENCED -> "denied-is-fenced";
       case NO_GRACE -> "no-grace";
       case LONG_TOLERANCE -> "long-tolerance";
@@ -235,6 +242,8 @@ public enum InjectedBug {
       case PAIR_BROKEN_PATH, ISOLATION_IGNORED, STALE_CHECKPOINTS, ISOLATED_TARGET ->
           Set.of(Feature.NETWORK_SCENARIO);
       case NO_ISOLATION_HOLD_DOWN -> Set.of(Feature.NETWORK_SCENARIO, Feature.SITE_FAILBACK);
+      case ADDRESS_IGNORED, STALE_ADDRESS_PROBES -> Set.of(Feature.LOAD_BALANCERS);
+      case NO_ADDRESS_HOLD_DOWN -> Set.of(Feature.LOAD_BALANCERS, Feature.SITE_FAILBACK);
       case DENIED_IS_FENCED -> Set.of(Feature.ONBOARDING);
       case HASTY_ALONE -> Set.of(Feature.SERVER_PARTITIONS);
       case NO_BOUND, UNDATED_VIEWS -> Set.of(Feature.RPO_BOUNDED);

@@ -53,6 +53,7 @@ public record Scenario(long seed, int sites, Set<Feature> features) {
           new Exclusion(
               EnumSet.of(Feature.STRICT_MODE),
               EnumSet.of(
+                  Feature.LOAD_BALANCERS,
                   Feature.NETWORK_SCENARIO,
                   Feature.FORCED_TAKEOVER,
                   Feature.SITE_LOSS,

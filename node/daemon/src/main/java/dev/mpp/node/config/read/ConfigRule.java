@@ -376,9 +376,10 @@ enum ConfigRule {
       "use an IP address"),
   ADDRESS_OF_ONE_POOL_MEMBER(
       "addresses",
-      "@ contains %s, one of several servers in this pool: after a local failover,"
+      "@ contains %s, one of several servers in this pool: while another one is ACTIVE,"
           + " DNS would send writes to a read-only server",
-      "use \"addresses: servers\", or a virtual IP address that routes to the ACTIVE server"),
+      "use \"addresses: servers\", or a virtual IP address that routes to the ACTIVE server;"
+          + " for a load balancer on that host, set address-probe.write-port"),
   ADDRESS_OF_OTHER_SITE(
       "addresses",
       "@ contains %s, a server at %s, which is read-only while %s is ACTIVE",

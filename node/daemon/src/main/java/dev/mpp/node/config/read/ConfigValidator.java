@@ -1,6 +1,7 @@
 package dev.mpp.node.config.read;
 
 import dev.mpp.core.check.CheckId;
+import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
@@ -522,6 +523,11 @@ final class ConfigValidator {
           ConfigRule.SERVERS_NEED_IP_ADDRESSES,
           names);
       for (String address : serviceSite.addresses()) {
+        reportIf(
+            bypassesPromotableServer(s, serviceSite, address),
+            block,
+            ConfigRule.ADDRESS_OF_ONE_POOL_MEMBER,
+            address);
         ConfigBlock other = owners.putIfAbsent(address, block);
         reportIf(
             other != null,
@@ -531,6 +537,20 @@ final class ConfigValidator {
             other == null ? "" : other.name);
       }
     }
+  }
+
+  /**
+   * Returns whether the address leads directly to one server although another can become ACTIVE.
+   */
+  private static boolean bypassesPromotableServer(
+      ServiceConfig service, ServiceSite site, String address) {
+    List<String> promotableHosts =
+        site.pool().servers().stream()
+            .filter(member -> member.type() != ServerType.READ_ONLY)
+            .map(member -> member.address().host())
+            .toList();
+    return !service.loadBalancerAddresses(site).contains(address)
+        && !promotableHosts.equals(List.of(HostName.canonical(address)));
   }
 
   /** Returns whether a loopback address would refer to a different server at each site. */
@@ -806,11 +826,7 @@ final class ConfigValidator {
         PoolConfig pool = other.pool();
         boolean isPoolServer =
             pool.servers().stream().anyMatch(m -> m.address().host().equals(address));
-        reportIf(
-            isPoolServer && other == serviceSite && pool.servers().size() > 1,
-            block,
-            ConfigRule.ADDRESS_OF_ONE_POOL_MEMBER,
-            address);
+
         reportIf(
             isPoolServer && other != serviceSite,
             block,

@@ -47,10 +47,15 @@ class ServiceAddressesConfigTest {
   }
 
   @Test
-  void warnsWhenFixedAddressIsOneOfSeveralServers() throws Exception {
-    String warned = warnings("[127.0.1.1]", TWO_SERVER_POOL);
+  void rejectsFixedAddressOfOneOfSeveralServers() throws Exception {
+    String withReadOnlyServer = TWO_SERVER_POOL.replace("secondary", "read-only");
+    assertEquals("[]", warnings("[127.0.1.1]", withReadOnlyServer));
+    assertThrows(ConfigException.class, () -> load("[127.0.1.2]", withReadOnlyServer));
+    var refused = assertThrows(ConfigException.class, () -> load("[127.0.1.1]", TWO_SERVER_POOL));
     assertContains(
-        warned, "contains 127.0.1.1, one of several servers in this pool", "addresses: servers");
+        refused.getMessage(),
+        "contains 127.0.1.1, one of several servers in this pool",
+        "addresses: servers");
     assertEquals(
         "[]", warnings("[127.0.1.9]", TWO_SERVER_POOL), "a virtual address follows the role");
     assertEquals("[]", warnings("[127.0.1.1]", ONE_SERVER_POOL));

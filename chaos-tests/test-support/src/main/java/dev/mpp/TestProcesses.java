@@ -29,6 +29,13 @@ public final class TestProcesses {
     return builder;
   }
 
+  /** Runs a main method under the heap limit of {@code bin/mpp}, and asserts that it succeeds. */
+  public static void runWithShippedHeap(Class<?> mainClass, String... args) throws Exception {
+    String options =
+        "-Xmx256m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1";
+    runForOutput(0, javaProcess(options, mainClass, args));
+  }
+
   /** Runs the program, asserts its exit code, and returns its merged stdout and stderr. */
   public static String runForOutput(int expectedExitCode, ProcessBuilder program) throws Exception {
     Process process = program.redirectErrorStream(true).start();

@@ -121,7 +121,8 @@ final class HttpWiring implements AutoCloseable {
     Duration lease = config.lease().duration();
     List<Object> sources = new ArrayList<>();
     sources.add(new LoadBalancerCheckSource(new LoadBalancerCheck(lease), snapshots, time::nanos));
-    sources.add(new RoutingWatchers(node.routers(), time::nanos));
+    sources.add(
+        new RoutingWatchers(node.routers(), time::nanos, () -> node.config().routingClients()));
     var health =
         new HealthSource(
             snapshots, time::nanos, lease, outageHistory, serverProfiles, () -> warnings.get());

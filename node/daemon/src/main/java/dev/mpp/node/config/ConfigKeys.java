@@ -52,6 +52,7 @@ public final class ConfigKeys {
           "journal",
           "tls",
           "dashboard",
+          "routing-clients",
           "https",
           "tokens",
           "publish",

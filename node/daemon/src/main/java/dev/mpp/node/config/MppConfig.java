@@ -23,6 +23,8 @@ import java.util.Optional;
  *     #tls}
  * @param tls this site's certificates; empty for plaintext
  * @param dashboard whether local users may read the dashboard and HTTP API
+ * @param routingClients the CIDR networks that may use the routing API without a token; empty for
+ *     all
  * @param https remote access settings; empty if disabled
  * @param tokens the access token file, which need not exist
  * @param mode how the sites agree on leases
@@ -42,6 +44,7 @@ public record MppConfig(
     @ConfigKey("insecure") boolean insecure,
     @ConfigKey("tls") Optional<TlsFiles> tls,
     @ConfigKey("dashboard") boolean dashboard,
+    @ConfigKey("routing-clients") List<String> routingClients,
     @ConfigKey("https") Optional<HttpsConfig> https,
     @ConfigKey("tokens") Path tokens,
     @ConfigKey("mode") Mode mode,
@@ -101,8 +104,8 @@ public record MppConfig(
   /**
    * Returns a fingerprint of the deployment-wide settings after applying defaults, independent of
    * file layout. Excludes {@link #site}, {@link #instance}, {@link #dataDir}, {@link #journal},
-   * {@link #tls}, {@link #dashboard}, {@link #https}, {@link #tokens}, {@link #publish} and {@link
-   * #messages}.
+   * {@link #tls}, {@link #dashboard}, {@link #routingClients}, {@link #https}, {@link #tokens},
+   * {@link #publish} and {@link #messages}.
    *
    * @return 16 hexadecimal digits, identical on every platform and Java version
    */

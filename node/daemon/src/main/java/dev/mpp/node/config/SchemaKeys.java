@@ -127,6 +127,13 @@ final class SchemaKeys {
             "serves the dashboard and HTTP API on `ports.http`, where every user of this"
                 + " host can read them without logging in (docs/how-to/operator-access.md)"),
         key(
+            "routing-clients",
+            new ListOf(Format.NETWORK),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the networks allowed to use the routing API on `ports.http`;"
+                + " unrestricted if unset (docs/reference/routing-api.md)"),
+        key(
             "https",
             Structure.BLOCK,
             NoDefault.OPTIONAL,

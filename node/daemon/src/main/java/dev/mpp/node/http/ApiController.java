@@ -21,7 +21,6 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Header;
 import io.micronaut.http.annotation.PathVariable;
-import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.io.InputStream;
 import java.util.LinkedHashMap;
@@ -38,7 +37,7 @@ import org.reactivestreams.Publisher;
  */
 @Controller("/api/v1")
 @Requires(beans = OperatorGateway.class)
-@ExecuteOn(TaskExecutors.BLOCKING)
+@ExecuteOn(NodeHttpServer.BLOCKING_ROUTES)
 final class ApiController {
 
   /**

@@ -30,7 +30,6 @@ import io.micronaut.http.annotation.Delete;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Post;
-import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.io.IOException;
 import java.util.Arrays;
@@ -46,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves the endpoints that require a user: operator commands and browser sessions. */
 @Controller("/api/v1")
 @Requires(beans = OperatorGateway.class)
-@ExecuteOn(TaskExecutors.BLOCKING)
+@ExecuteOn(NodeHttpServer.BLOCKING_ROUTES)
 final class CommandController {
   /** About ten times the size of the largest command. */
   private static final int MAX_BODY_CHARS = 8_192;

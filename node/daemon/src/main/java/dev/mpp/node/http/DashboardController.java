@@ -11,7 +11,6 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Produces;
-import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +25,7 @@ import java.util.Map;
  */
 @Controller
 @Requires(beans = OperatorGateway.class)
-@ExecuteOn(TaskExecutors.BLOCKING)
+@ExecuteOn(NodeHttpServer.BLOCKING_ROUTES)
 final class DashboardController {
   private static final Map<String, String> CONTENT_TYPES =
       Map.of(

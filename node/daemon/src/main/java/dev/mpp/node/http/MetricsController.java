@@ -4,7 +4,6 @@ import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
-import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 
 /** Serves {@code /metrics} in the Prometheus text format. */
@@ -21,7 +20,7 @@ final class MetricsController {
    * Returns the node's metrics in Prometheus text format. Available only on the plain HTTP port.
    */
   @Get(produces = "text/plain; version=0.0.4; charset=utf-8")
-  @ExecuteOn(TaskExecutors.BLOCKING)
+  @ExecuteOn(NodeHttpServer.BLOCKING_ROUTES)
   String metrics(HttpRequest<?> request) {
     HttpAccessPolicy.requirePlaintextPort(request);
     return metrics.scrape();

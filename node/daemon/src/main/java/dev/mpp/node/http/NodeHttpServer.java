@@ -15,6 +15,7 @@ import io.micronaut.http.server.exceptions.response.ErrorResponseProcessor;
 import io.micronaut.http.server.netty.NettyEmbeddedServer;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration.NettyListenerConfiguration;
+import io.micronaut.inject.qualifiers.Qualifiers;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -24,6 +25,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +41,21 @@ public final class NodeHttpServer implements AutoCloseable {
 
   /** Bounds shutdown if a client does not read its response. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
+
+  /** The name of the executor for routes that may block. Load balancer checks do not use it. */
+  static final String BLOCKING_ROUTES = "blocking-routes";
+
+  static final int MAX_RUNNING_REQUESTS = 32;
+
+  /** {@link BacklogFilter} limits the queue. */
+  private final ThreadPoolExecutor blockingRoutes =
+      new ThreadPoolExecutor(
+          MAX_RUNNING_REQUESTS,
+          MAX_RUNNING_REQUESTS,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofVirtual().name("http-request-", 0).factory());
 
   private final ApplicationContext context;
   private final NettyEmbeddedServer server;
@@ -85,9 +104,12 @@ public final class NodeHttpServer implements AutoCloseable {
             .environmentPropertySource(false)
             .properties(properties)
             .singletons(beans)
-            .singletons(new ProblemResponse())
+            .singletons(
+                new ProblemResponse(), new BacklogFilter.Backlog(blockingRoutes.getQueue()::size))
             .build();
     try {
+      context.registerSingleton(
+          ExecutorService.class, blockingRoutes, Qualifiers.byName(BLOCKING_ROUTES));
       context.start();
       if (tls.isPresent()) {
         // Micronaut sees two plaintext listeners. HttpConnectionLimiter adds TLS to the second.
@@ -123,6 +145,7 @@ public final class NodeHttpServer implements AutoCloseable {
     server.stop();
     context.close();
     threads.shutdownNow();
+    blockingRoutes.shutdownNow();
   }
 
   /**

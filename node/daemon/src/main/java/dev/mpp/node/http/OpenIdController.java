@@ -12,14 +12,13 @@ import io.micronaut.http.HttpStatus;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.QueryValue;
-import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.net.URI;
 
 /** Redirects a browser to the OpenID provider and creates a session when it returns. */
 @Controller("/api/v1/session/openid")
 @Requires(beans = OpenIdProvider.class)
-@ExecuteOn(TaskExecutors.BLOCKING)
+@ExecuteOn(NodeHttpServer.BLOCKING_ROUTES)
 final class OpenIdController {
   private static final String LOGIN_COOKIE = "mpp-login";
   private static final int LOGIN_TIMEOUT_SECONDS = 600;

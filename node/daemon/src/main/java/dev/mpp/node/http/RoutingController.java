@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Lets applications watch a service's routing and take part in the drain phase. Like the load
- * balancer checks, these routes need no credentials on the plain HTTP port. Over HTTPS they need
- * the viewer role.
+ * balancer checks, these routes need no credentials on the plain HTTP port, where {@code
+ * routing-clients} can restrict them. Over HTTPS they need the viewer role.
  */
 @Controller("/routing")
 @Requires(beans = RoutingWatchers.class)
@@ -82,6 +82,14 @@ final class RoutingController {
   private void authorize(HttpRequest<?> request) {
     if (request.isSecure()) {
       access.orElseThrow(HttpProblemException::notFound).authorizeRead(request);
+    } else if (!watchers.isAllowed(request.getRemoteAddress().getAddress())) {
+      throw HttpProblemException.of(
+          HttpStatus.FORBIDDEN,
+          HttpAccessPolicy.remoteAddress(request) + " may not use the routing API without a token",
+          "add the address to routing-clients in mpp.yml, or use the HTTPS port");
+    }
+    if (request.getContentLength() > 0 || request.getHeaders().contains("Transfer-Encoding")) {
+      throw HttpProblemException.badRequest("send this request without a body");
     }
   }
 

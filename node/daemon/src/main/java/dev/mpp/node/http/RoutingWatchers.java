@@ -2,19 +2,24 @@ package dev.mpp.node.http;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.dns.record.AccessList;
+import dev.mpp.dns.record.QuerySource;
 import dev.mpp.node.http.login.HttpProblemException;
 import dev.mpp.node.routing.RouterRegistry;
 import dev.mpp.node.routing.Routing;
 import io.micronaut.http.HttpStatus;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +53,7 @@ public final class RoutingWatchers {
 
   private final RouterRegistry registry;
   private final LongSupplier nanoClock;
+  private final Supplier<List<String>> allowedNetworks;
   private final Limits limits;
   private final Map<Key, Watcher> watchers = new HashMap<>();
 
@@ -55,15 +61,28 @@ public final class RoutingWatchers {
    * Limits the number of watchers according to the process's file descriptor limit.
    *
    * @param nanoClock the registry's monotonic clock
+   * @param allowedNetworks supplies the CIDR networks that need no credentials; empty for all
    */
-  public RoutingWatchers(RouterRegistry registry, LongSupplier nanoClock) {
-    this(registry, nanoClock, Limits.forThisProcess());
+  public RoutingWatchers(
+      RouterRegistry registry, LongSupplier nanoClock, Supplier<List<String>> allowedNetworks) {
+    this(registry, nanoClock, allowedNetworks, Limits.forThisProcess());
   }
 
-  RoutingWatchers(RouterRegistry registry, LongSupplier nanoClock, Limits limits) {
+  RoutingWatchers(
+      RouterRegistry registry,
+      LongSupplier nanoClock,
+      Supplier<List<String>> allowedNetworks,
+      Limits limits) {
+    this.allowedNetworks = allowedNetworks;
     this.registry = registry;
     this.nanoClock = nanoClock;
     this.limits = limits;
+  }
+
+  boolean isAllowed(InetAddress client) {
+    List<String> networks = allowedNetworks.get();
+    return networks.isEmpty()
+        || AccessList.of(networks).contains(new QuerySource().setAddress(client));
   }
 
   String read(ServiceName service) {

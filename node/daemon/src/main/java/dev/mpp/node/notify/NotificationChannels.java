@@ -251,6 +251,7 @@ final class NotificationChannels implements AutoCloseable {
                         url.describeOrigin() + " does not contain a valid HTTP or HTTPS URL"));
     HttpRequest.Builder request =
         HttpRequest.newBuilder(uri)
+            .version(HttpClient.Version.HTTP_1_1) // HTTP/2 would buffer megabytes of the response.
             .timeout(target.deadline())
             .header("Content-Type", "application/json")
             .header("User-Agent", "mpp")
@@ -387,6 +388,7 @@ final class NotificationChannels implements AutoCloseable {
     var smtp =
         new AuthenticatingSMTPClient(
             mail.encryption() == Encryption.TLS, ClientSslContexts.trusting(caFile));
+    smtp.setSocketFactory(new LimitedSocketFactory());
     smtp.setEndpointCheckingEnabled(true);
     smtp.setConnectTimeout(Math.toIntExact(deadline.toMillis()));
     smtp.setDefaultTimeout(Math.toIntExact(deadline.toMillis()));
@@ -404,7 +406,8 @@ final class NotificationChannels implements AutoCloseable {
       }
       Optional<Secret> password = mail.login().password();
       if (password.isPresent()) {
-        boolean usePlain = !smtp.getReplyString().matches("(?s).*AUTH(?!.*PLAIN).*LOGIN.*");
+        String extensions = smtp.getReplyString();
+        boolean usePlain = extensions.contains("PLAIN") || !extensions.contains("LOGIN");
         AUTH_METHOD authMethod = usePlain ? AUTH_METHOD.PLAIN : AUTH_METHOD.LOGIN;
         require(
             smtp, smtp.auth(authMethod, mail.login().user(), password.get().reveal()), "the login");
@@ -425,7 +428,7 @@ final class NotificationChannels implements AutoCloseable {
       require(smtp, smtp.sendShortMessageData(formatMail(mail, message)), "the mail");
       String outcome =
           (rejectedRecipients.isEmpty() ? "" : "rejected recipients: " + rejectedRecipients + "; ")
-              + smtp.getReplyString();
+              + PlainText.sanitizeLine(smtp.getReplyString(), MAX_RESPONSE_LENGTH);
       try {
         smtp.setSoTimeout(200);
         boolean unused = smtp.logout();

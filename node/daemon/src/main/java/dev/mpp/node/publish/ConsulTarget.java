@@ -52,7 +52,9 @@ final class ConsulTarget implements PublishTarget {
     if (response.status() != HttpURLConnection.HTTP_NOT_FOUND) {
       for (JsonNode entry : response.requireSuccess()) {
         String key = entry.path("Key").asText();
-        values.put(key, decodeBase64(entry.path("Value")));
+        if (layout.keys().contains(key)) {
+          values.put(key, KeyLayout.truncate(decodeBase64(entry.path("Value"))));
+        }
         if (key.equals(layout.markKey())) {
           markIndex = entry.path("ModifyIndex").asLong();
         }

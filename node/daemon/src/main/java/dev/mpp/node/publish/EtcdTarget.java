@@ -43,8 +43,10 @@ final class EtcdTarget implements PublishTarget {
     for (JsonNode response : transact(Map.of("success", reads)).path("responses")) {
       for (JsonNode entry : response.path("response_range").path("kvs")) {
         String key = decodeBase64(entry.path("key"));
-        values.put(key, decodeBase64(entry.path("value")));
-        revisions.put(key, entry.path("mod_revision").asLong());
+        if (layout.keys().contains(key)) {
+          values.put(key, KeyLayout.truncate(decodeBase64(entry.path("value"))));
+          revisions.put(key, entry.path("mod_revision").asLong());
+        }
       }
     }
     return layout.toState(

@@ -2,9 +2,9 @@ package dev.mpp.node.publish;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.Socket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -31,9 +32,18 @@ record HaproxyRuntimeApi(Optional<Path> unixSocket, TargetConnector connector) {
   /** HAProxy's SC_ST_EST. Lower states are still connecting, and higher states are closing. */
   private static final int ESTABLISHED = 8;
 
+  private static final int MAX_SESSION_LIST_BYTES = 4 << 20;
+  private static final int MAX_SESSION_LINE_LENGTH = 1024;
+
+  @FunctionalInterface
+  private interface ResponseReader<T> {
+    T read(InputStream in) throws IOException;
+  }
+
   /** Runs the commands in order and returns one response for each, which may be empty. */
   List<String> query(List<String> commands) throws IOException {
-    String output = send(String.join(";", commands) + "\n");
+    String output = send(String.join(";", commands) + "\n", ResponseBudget::readText);
+    ResponseBudget.reserve(output.lines().count() * ResponseBudget.ELEMENT_BYTES);
     // An empty line ends each response, but HAProxy 2.6 omits it after the value of a variable.
     output = output.replaceAll("(?m)^(proc\\..*>)\n+", "$1\n\n");
     List<String> responses = new ArrayList<>();
@@ -70,40 +80,52 @@ record HaproxyRuntimeApi(Optional<Path> unixSocket, TargetConnector connector) {
   /**
    * Returns the backend's servers that have established sessions and no session that is still
    * connecting. If HAProxy 3.0.11 shuts down a connecting session, the client stays connected
-   * without a server or a timeout. Sessions beyond the response size limit are not considered.
+   * without a server or a timeout. Sessions beyond {@link #MAX_SESSION_LIST_BYTES} are not
+   * considered.
    */
   Set<String> findServersReadyForShutdown(String backend) throws IOException {
-    Map<String, Integer> lowestStates = new HashMap<>();
-    SESSION
-        .matcher(send("show sess\n"))
-        .results()
-        .filter(session -> session.group(1).equals(backend))
-        .forEach(
-            session ->
-                lowestStates.merge(
-                    session.group(2), Integer.parseInt(session.group(3)), Math::min));
+    Map<String, Integer> lowestStates =
+        send("show sess\n", in -> readLowestStates(new BufferedInputStream(in), backend));
     lowestStates.values().removeIf(state -> state != ESTABLISHED);
     return lowestStates.keySet();
   }
 
-  private String send(String request) throws IOException {
+  /** Returns the lowest connection state by server. Keeps only one line of the list in memory. */
+  private static Map<String, Integer> readLowestStates(InputStream in, String backend)
+      throws IOException {
+    Map<String, Integer> lowestStates = new HashMap<>();
+    StringBuilder line = new StringBuilder();
+    for (int count = 0, next; count < MAX_SESSION_LIST_BYTES && (next = in.read()) >= 0; count++) {
+      if (next == '\n') {
+        Matcher session = SESSION.matcher(line);
+        if (session.find() && session.group(1).equals(backend)) {
+          String server = session.group(2);
+          if (!lowestStates.containsKey(server)) {
+            ResponseBudget.reserve((long) ResponseBudget.ELEMENT_BYTES + server.length());
+          }
+          lowestStates.merge(server, Integer.parseInt(session.group(3)), Math::min);
+        }
+        line.setLength(0);
+      } else if (line.length() < MAX_SESSION_LINE_LENGTH) {
+        line.append((char) next);
+      }
+    }
+    return lowestStates;
+  }
+
+  private <T> T send(String request, ResponseReader<T> reader) throws IOException {
     if (unixSocket.isPresent()) {
       try (SocketChannel channel =
           SocketChannel.open(UnixDomainSocketAddress.of(unixSocket.get()))) {
-        return exchange(
-            request, Channels.newOutputStream(channel), Channels.newInputStream(channel));
+        Channels.newOutputStream(channel).write(request.getBytes(UTF_8));
+        return reader.read(Channels.newInputStream(channel));
       }
     }
     try (Socket plain = connector.connect();
         Socket socket = connector.secure(plain)) {
-      return exchange(request, socket.getOutputStream(), socket.getInputStream());
+      socket.getOutputStream().write(request.getBytes(UTF_8));
+      return reader.read(socket.getInputStream());
     }
-  }
-
-  private static String exchange(String request, OutputStream out, InputStream in)
-      throws IOException {
-    out.write(request.getBytes(UTF_8));
-    return new String(in.readNBytes(TargetConnector.MAX_RESPONSE_BYTES), UTF_8);
   }
 
   /** Parses the output of {@code show stat typed} into the fields of each frontend or server. */

@@ -2,24 +2,30 @@ package dev.mpp.node.publish;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.node.wire.HttpCall;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.Proxy;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
-import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Exchanges JSON with Consul or etcd. Thread-safe. Uses {@link HttpURLConnection}, because {@code
- * HttpClient} would need a platform thread for each target.
- */
+/** Exchanges JSON with Consul or etcd. Thread-safe. */
 record JsonHttpClient(TargetConnector connector) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON =
+      new ObjectMapper(
+          JsonFactory.builder()
+              .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+              .streamReadConstraints(
+                  StreamReadConstraints.builder().maxNestingDepth(16).maxTokenCount(20_000).build())
+              .build());
 
   /** A response with any status. */
   record Response(int status, String body) {
@@ -43,30 +49,27 @@ record JsonHttpClient(TargetConnector connector) {
    */
   Response send(String method, String path, Optional<String> authorization, @Nullable Object body)
       throws IOException {
-    String scheme = connector.tlsFactory().isPresent() ? "https://" : "http://";
-    var connection =
-        (HttpURLConnection)
-            URI.create(scheme + connector.address() + path).toURL().openConnection(Proxy.NO_PROXY);
-    if (connection instanceof HttpsURLConnection https) {
-      https.setSSLSocketFactory(connector.tlsFactory().orElseThrow());
+    String scheme = connector.tlsContext().isPresent() ? "https://" : "http://";
+    var settings = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY);
+    connector.tlsContext().ifPresent(settings::sslContext);
+    var request = HttpRequest.newBuilder(URI.create(scheme + connector.address() + path));
+    try {
+      authorization.ifPresent(value -> request.header("Authorization", value));
+    } catch (IllegalArgumentException _) {
+      // The exception's message would disclose the token.
+      throw new IOException("the token has characters that HTTP does not allow; correct the token");
     }
-    connection.setInstanceFollowRedirects(false);
-    connection.setRequestMethod(method);
-    authorization.ifPresent(value -> connection.setRequestProperty("Authorization", value));
-    if (body != null) {
-      connection.setRequestProperty("Content-Type", "application/json");
-      connection.setDoOutput(true);
-      JSON.writeValue(connection.getOutputStream(), body);
+    if (body == null) {
+      request.method(method, HttpRequest.BodyPublishers.noBody());
+    } else {
+      request.header("Content-Type", "application/json");
+      request.method(method, HttpRequest.BodyPublishers.ofByteArray(JSON.writeValueAsBytes(body)));
     }
-    int status = connection.getResponseCode();
-    try (InputStream in =
-        status < HttpURLConnection.HTTP_BAD_REQUEST
-            ? connection.getInputStream()
-            : connection.getErrorStream()) {
-      return new Response(
-          status,
-          in == null ? "" : new String(in.readNBytes(TargetConnector.MAX_RESPONSE_BYTES), UTF_8));
-    }
+    return HttpCall.send(
+        settings,
+        request.build(),
+        Duration.ofMillis(connector.timeoutMillis()),
+        (status, in) -> new Response(status, ResponseBudget.readText(in)));
   }
 
   static String encodeBase64(String text) {

@@ -14,6 +14,9 @@ import java.util.stream.Stream;
  * writes, the list of all writers, and the {@link RoutingMark}.
  */
 record KeyLayout(String key, String separator) {
+  /** Longer than any value that MPP writes, so a truncated value always counts as different. */
+  static final int MAX_VALUE_LENGTH = RoutingMark.MAX_LENGTH + 1;
+
   private static final List<String> SUFFIXES =
       List.of("hostname", "port", "ipv4", "ipv6", "writers", "mpp");
 
@@ -22,6 +25,10 @@ record KeyLayout(String key, String separator) {
   interface ConditionalWrite {
     /** Returns false, and writes nothing, if the mark has changed since the read. */
     boolean write(Map<String, String> changes) throws IOException;
+  }
+
+  static String truncate(String value) {
+    return value.substring(0, Math.min(value.length(), MAX_VALUE_LENGTH));
   }
 
   String markKey() {

@@ -1,15 +1,20 @@
 package dev.mpp.node.publish;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.shyiko.mysql.binlog.io.ByteArrayInputStream;
 import com.github.shyiko.mysql.binlog.network.Authenticator;
 import com.github.shyiko.mysql.binlog.network.ClientCapabilities;
 import com.github.shyiko.mysql.binlog.network.protocol.ErrorPacket;
 import com.github.shyiko.mysql.binlog.network.protocol.GreetingPacket;
 import com.github.shyiko.mysql.binlog.network.protocol.PacketChannel;
-import com.github.shyiko.mysql.binlog.network.protocol.ResultSetRowPacket;
+import com.github.shyiko.mysql.binlog.network.protocol.command.Command;
 import com.github.shyiko.mysql.binlog.network.protocol.command.QueryCommand;
 import com.github.shyiko.mysql.binlog.network.protocol.command.SSLRequestCommand;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +33,7 @@ final class ProxySqlAdminSession {
   private static final byte EOF_PACKET = (byte) 0xFE;
   private static final byte ERROR_PACKET = (byte) 0xFF;
   private static final byte COM_QUIT = 1;
+  private static final int MAX_LOGIN_PACKETS = 16;
 
   private final PacketChannel channel;
 
@@ -38,7 +44,7 @@ final class ProxySqlAdminSession {
   }
 
   private ProxySqlAdminSession(Socket socket) throws IOException {
-    channel = new PacketChannel(socket);
+    channel = new BoundedChannel(socket);
   }
 
   /** Logs in, does the work and disconnects. */
@@ -54,7 +60,7 @@ final class ProxySqlAdminSession {
 
   private void logIn(TargetConnector connector, Socket socket) throws IOException {
     GreetingPacket greeting = new GreetingPacket(readPacket());
-    if (connector.tlsFactory().isPresent()) {
+    if (connector.tlsContext().isPresent()) {
       if ((greeting.getServerCapabilities() & ClientCapabilities.SSL) == 0) {
         throw new IOException("ProxySQL does not offer TLS; set mysql-have_ssl to true");
       }
@@ -74,20 +80,32 @@ final class ProxySqlAdminSession {
     channel.authenticationComplete();
   }
 
-  /**
-   * Runs one statement and returns its rows, if any. The library reads at most 250 rows and columns
-   * in total, and no NULL values.
-   */
+  /** Runs one statement and returns its rows, if any. NULL values are not supported. */
   List<List<String>> execute(String statement) throws IOException {
     channel.write(new QueryCommand(statement));
     List<List<String>> rows = new ArrayList<>();
     if (readPacket()[0] != OK_PACKET) {
       readUntilEof(); // The column definitions.
       for (byte[] row : readUntilEof()) {
-        rows.add(List.of(new ResultSetRowPacket(row).getValues()));
+        rows.add(parseRow(row));
       }
     }
     return rows;
+  }
+
+  private static List<String> parseRow(byte[] row) throws IOException {
+    List<String> values = new ArrayList<>();
+    try (var in = new ByteArrayInputStream(row)) {
+      while (in.available() > 0) {
+        ResponseBudget.reserve(ResponseBudget.ELEMENT_BYTES);
+        int length = in.readPackedInteger();
+        if (length < 0 || length > in.available()) {
+          throw new IOException("a value is shorter than its declared length");
+        }
+        values.add(new String(in.read(length), UTF_8));
+      }
+    }
+    return values;
   }
 
   private List<byte[]> readUntilEof() throws IOException {
@@ -105,5 +123,46 @@ final class ProxySqlAdminSession {
           new ErrorPacket(Arrays.copyOfRange(packet, 1, packet.length)).getErrorMessage());
     }
     return packet;
+  }
+
+  /** Frames packets itself, because the library allocates whatever length a packet declares. */
+  private static final class BoundedChannel extends PacketChannel {
+    private int nextSequence;
+    private boolean loggedIn;
+
+    BoundedChannel(Socket socket) throws IOException {
+      super(socket);
+    }
+
+    @Override
+    public void authenticationComplete() {
+      loggedIn = true;
+    }
+
+    @Override
+    public byte[] read() throws IOException {
+      int length = getInputStream().readInteger(3);
+      if (getInputStream().read() != (nextSequence++ & 0xff)) {
+        throw new IOException(
+            "packets are out of sequence; check that this is ProxySQL's admin port");
+      }
+      if (!loggedIn && nextSequence > MAX_LOGIN_PACKETS) {
+        throw new IOException("the login does not end; check that this is ProxySQL's admin port");
+      }
+      ResponseBudget.reserve((long) ResponseBudget.ELEMENT_BYTES + length);
+      return getInputStream().read(length);
+    }
+
+    @Override
+    public void write(Command command) throws IOException {
+      if (loggedIn) {
+        nextSequence = 0;
+      }
+      byte[] payload = command.toByteArray();
+      int header = payload.length | (nextSequence++ << 24);
+      ByteBuffer packet = ByteBuffer.allocate(4 + payload.length).order(ByteOrder.LITTLE_ENDIAN);
+      getOutputStream().write(packet.putInt(header).put(payload).array());
+      getOutputStream().flush();
+    }
   }
 }

@@ -23,12 +23,22 @@ final class RedisTarget implements PublishTarget {
    * KEYS: the mark, then the keys to set. ARGV: the expected mark, the values, the channel and the
    * message. PUBLISH comes last because a replica accepts it but rejects SET.
    */
-  private static final String SCRIPT =
+  private static final String WRITE_SCRIPT =
       """
       if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
       for i = 2, #KEYS do redis.call('SET', KEYS[i], ARGV[i]) end
       if ARGV[#ARGV] ~= '' then redis.call('PUBLISH', ARGV[#ARGV - 1], ARGV[#ARGV]) end
       return 1
+      """;
+
+  /** Like MGET, but returns only the first ARGV[1] bytes of each value. */
+  private static final String READ_SCRIPT =
+      """
+      local values = {}
+      for i, key in ipairs(KEYS) do
+        values[i] = redis.call('TYPE', key).ok == 'string' and redis.call('GETRANGE', key, 0, ARGV[1] - 1)
+      end
+      return values
       """;
 
   private final PublishConfig.Redis settings;
@@ -44,11 +54,12 @@ final class RedisTarget implements PublishTarget {
   @Override
   public State read() throws IOException {
     List<String> keys = layout.keys();
-    List<String> values = withConnection(redis -> redis.mget(keys.toArray(String[]::new)));
+    List<String> maxLength = List.of(Integer.toString(KeyLayout.MAX_VALUE_LENGTH));
+    List<?> values = withConnection(redis -> (List<?>) redis.eval(READ_SCRIPT, keys, maxLength));
     Map<String, String> stored = new HashMap<>();
     for (int i = 0; i < keys.size(); i++) {
-      if (values.get(i) != null) {
-        stored.put(keys.get(i), values.get(i));
+      if (values.get(i) instanceof String value) {
+        stored.put(keys.get(i), KeyLayout.truncate(value));
       }
     }
     return layout.toState(
@@ -62,7 +73,7 @@ final class RedisTarget implements PublishTarget {
     arguments.addAll(changes.values());
     arguments.add(settings.channel());
     arguments.add(changes.getOrDefault(layout.key(), ""));
-    return withConnection(redis -> redis.eval(SCRIPT, keys, arguments)).equals(1L);
+    return withConnection(redis -> redis.eval(WRITE_SCRIPT, keys, arguments)).equals(1L);
   }
 
   private <T> T withConnection(Function<Jedis, T> command) throws IOException {
@@ -75,7 +86,7 @@ final class RedisTarget implements PublishTarget {
     connector.secret().ifPresent(client::password);
     try (Socket plain = connector.connect();
         Socket socket = connector.secure(plain);
-        Jedis redis = new Jedis(() -> socket, client.build())) {
+        Jedis redis = new Jedis(new BoundedRedisConnection(socket, client.build()))) {
       return command.apply(redis);
     } catch (JedisException e) {
       throw new IOException(e.getMessage(), e);

@@ -17,12 +17,14 @@ import java.util.stream.Stream;
  * @param writers at least one address, with the main writer first
  */
 record RoutingMark(long epoch, long sequence, String author, List<ServerAddress> writers) {
+  static final int MAX_LENGTH = 8192;
+
   private static final Pattern FORMAT = Pattern.compile("(\\d{1,18})/(\\d{1,19})/([\\w-]+)/(\\S+)");
 
   /** Returns empty if the text is not a valid mark. */
   static Optional<RoutingMark> parse(String text) {
     Matcher matcher = FORMAT.matcher(text);
-    if (!matcher.matches()) {
+    if (text.length() > MAX_LENGTH || !matcher.matches()) {
       return Optional.empty();
     }
     try {

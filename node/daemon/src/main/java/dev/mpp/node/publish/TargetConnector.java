@@ -24,17 +24,16 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides an adapter with its address, credentials and TLS settings, and enforces the deadline of
- * each call. After a failure it moves to the next address and re-reads the secret and the
- * certificates, which may have been rotated. Thread-safe.
+ * Provides an adapter with its address, credentials and TLS settings, and enforces the deadline and
+ * the {@link ResponseBudget} of each call. After a failure it moves to the next address and
+ * re-reads the secret and the certificates, which may have been rotated. Thread-safe.
  */
 final class TargetConnector {
-  static final int MAX_RESPONSE_BYTES = 4 << 20;
 
   private final PublishConfig config;
   private final AtomicInteger failures = new AtomicInteger();
   private volatile String secret = "";
-  private volatile @Nullable SSLSocketFactory tlsFactory;
+  private volatile @Nullable SSLContext tlsContext;
   private volatile boolean failing;
 
   TargetConnector(PublishConfig config) {
@@ -62,7 +61,7 @@ final class TargetConnector {
    * @throws IOException if the call fails or misses the deadline
    */
   <T> T call(Callable<T> operation) throws IOException {
-    FutureTask<T> task = new FutureTask<>(operation);
+    FutureTask<T> task = new FutureTask<>(() -> ResponseBudget.call(operation));
     try {
       loadCredentials();
       Thread.ofVirtual().name("publish-call").start(task);
@@ -91,14 +90,13 @@ final class TargetConnector {
       }
       secret = source.reveal();
     }
-    if (config.tls().isPresent() && (tlsFactory == null || failing)) {
+    if (config.tls().isPresent() && (tlsContext == null || failing)) {
       PublishConfig.Tls tls = config.tls().get();
-      SSLContext context =
+      tlsContext =
           tls.certificate().isPresent()
               ? ClientSslContexts.presenting(
                   tls.certificate().get(), tls.key().orElseThrow(), tls.ca())
               : ClientSslContexts.trusting(tls.ca());
-      tlsFactory = context.getSocketFactory();
     }
   }
 
@@ -138,8 +136,8 @@ final class TargetConnector {
   }
 
   /** Returns empty for plaintext. Valid inside {@link #call}. */
-  Optional<SSLSocketFactory> tlsFactory() {
-    return Optional.ofNullable(tlsFactory);
+  Optional<SSLContext> tlsContext() {
+    return Optional.ofNullable(tlsContext);
   }
 
   int timeoutMillis() {
@@ -168,7 +166,7 @@ final class TargetConnector {
    * Returns a TLS socket that will verify the target's host name. Requires TLS to be configured.
    */
   SSLSocket wrapInTls(Socket socket) throws IOException {
-    SSLSocketFactory factory = tlsFactory().orElseThrow();
+    SSLSocketFactory factory = tlsContext().orElseThrow().getSocketFactory();
     SSLSocket secured =
         (SSLSocket) factory.createSocket(socket, address().host(), socket.getPort(), true);
     SSLParameters parameters = secured.getSSLParameters();

@@ -95,7 +95,7 @@ final class HttpsTest {
                 CONTROL.outageHistory,
                 StandbyReadiness.ProfileSource.NONE,
                 List::of),
-            new RoutingWatchers(routers, System::nanoTime),
+            new RoutingWatchers(routers, System::nanoTime, List::of),
             RawHttp.operatorGateway(CONTROL),
             ApiControllerTest.dashboardData(),
             new HttpAccessPolicy(

@@ -39,6 +39,7 @@ final class RoutingControllerTest {
   private static final int MAX_WATCHERS = 3;
 
   private final AtomicLong clock = new AtomicLong(SnapshotFixtures.NOW_NANOS);
+  private volatile List<String> allowedNetworks = List.of();
   private volatile List<RouterReport> reports = List.of();
   private final RouterRegistry registry =
       new RouterRegistry(
@@ -49,7 +50,9 @@ final class RoutingControllerTest {
       new RoutingWatchers.Limits(10, MAX_WATCHERS, Duration.ofMillis(200), Duration.ofMillis(100));
   private final NodeHttpServer server =
       NodeHttpServer.start(
-          RawHttp.anyPort(), Optional.empty(), new RoutingWatchers(registry, clock::get, limits));
+          RawHttp.anyPort(),
+          Optional.empty(),
+          new RoutingWatchers(registry, clock::get, () -> allowedNetworks, limits));
   private final HttpClient client = HttpClient.newHttpClient();
 
   @AfterEach
@@ -112,6 +115,8 @@ final class RoutingControllerTest {
     String version = send("GET", "").join().body().lines().findFirst().orElseThrow();
     var response = send("PUT", "/watchers/shop?" + version);
     awaitReport("", "shop@127.0.0.1");
+    // This request waits for the registration to finish, so the poll's deadline is set afterwards.
+    assertEquals(204, status("PUT", "/watchers/shop/drained/none"));
     return response.thenApply(HttpResponse::body);
   }
 
@@ -184,6 +189,29 @@ final class RoutingControllerTest {
         socket.close();
       }
     }
+  }
+
+  @Test
+  void servesOnlyAllowedNetworks() {
+    publishHold();
+    allowedNetworks = List.of("192.0.2.0/24", "2001:db8::/32");
+    assertEquals(403, status("GET", ""));
+    assertEquals(403, status("PUT", "/watchers/shop"));
+    assertEquals(403, status("PUT", "/watchers/shop/drained/h1"));
+    assertEquals(403, status("DELETE", "/watchers/shop"));
+    allowedNetworks = List.of("192.0.2.0/24", "127.0.0.0/8");
+    assertEquals(200, status("PUT", "/watchers/shop"));
+  }
+
+  @Test
+  void refusesWatchRequestWithBody() throws IOException {
+    publishHold();
+    RawHttp.exchange(
+            RawHttp.connect(server.port()),
+            "PUT /routing/" + SERVICE + "/watchers/shop",
+            "x",
+            "Content-Length: 1\r\n\r\nx")
+        .assertStatus(400, "without a body");
   }
 
   @Test

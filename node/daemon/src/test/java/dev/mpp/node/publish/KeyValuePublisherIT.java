@@ -50,6 +50,17 @@ final class KeyValuePublisherIT {
     key = "mysql/master/" + node.config.service();
   }
 
+  @Test
+  void replacesOversizedOrMistypedRedisValue() throws Exception {
+    start(Software.REDIS);
+    String redisKey = key.replace('/', ':');
+    server.runClient("setrange " + redisKey + " 300000000 x");
+    server.runClient("lpush " + redisKey + ":port x");
+    node.route(7, 1, FIRST).confirm();
+    assertEquals(FIRST, server.get(key));
+    assertEquals("3306", server.get(key + "/port"));
+  }
+
   @ParameterizedTest
   @EnumSource
   void publishesOrchestratorKeysAndFollowsFailover(Software software) throws Exception {

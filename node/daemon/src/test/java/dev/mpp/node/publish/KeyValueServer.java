@@ -128,7 +128,7 @@ public final class KeyValueServer implements AutoCloseable {
         """
         --port 0 --tls-port %d --tls-cert-file host.pem --tls-key-file host.pem.key
         --tls-ca-cert-file ca.pem --user default off
-        --user mpp on >%s ~mysql:master:* &mysql:master:* +get +mget +set +eval +publish +select
+        --user mpp on >%s ~mysql:master:* &mysql:master:* +get +getrange +type +set +eval +publish +select
         """
             .formatted(port, SECRET);
     return new TargetProcess(
@@ -157,7 +157,7 @@ public final class KeyValueServer implements AutoCloseable {
         (software == Software.REDIS ? "set " + key.replace('/', ':') : "put " + key) + " " + value);
   }
 
-  private String runClient(String command) throws Exception {
+  String runClient(String command) throws Exception {
     String certificates = " --cacert ca.pem --cert host.pem --key host.pem.key ";
     return switch (software) {
       case CONSUL -> {

@@ -3,9 +3,11 @@ package dev.mpp.node.http.connection;
 import dev.mpp.node.wire.ConnectionAdmissionHandler;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -37,6 +39,7 @@ import javax.net.ssl.SSLException;
  */
 public final class HttpConnectionLimiter implements NettyServerCustomizer {
   private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
+  private static final int MAX_EXEMPT_CONNECTIONS = 1_280;
 
   /**
    * Added to every response, including errors, to prevent caching, framing and content sniffing. A
@@ -107,8 +110,8 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
 
   /**
    * Exempts a long-polling connection from the connection limit, so that new connections cannot
-   * evict it. The caller must limit the number of such connections. The connection is closed
-   * shortly after the response, even if the client does not read it.
+   * evict it. At most {@value #MAX_EXEMPT_CONNECTIONS} connections are exempt. The connection is
+   * closed shortly after the response, even if the client does not read it.
    */
   public static void exemptLongPoll(Channel connection, CompletableFuture<?> response) {
     Acceptor acceptor = connection.parent().pipeline().get(Acceptor.class);
@@ -151,15 +154,22 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
       implements NettyServerCustomizer {
     @Override
     public void onStreamPipelineBuilt() {
-      String after = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
-      connection.pipeline().addAfter(after, "request-limits", new RequestLimits(eventStreams));
+      String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
+      var lines = new LineLimit();
+      connection.pipeline().addBefore(codec, "line-limit", lines);
+      connection
+          .pipeline()
+          .addAfter(codec, "request-limits", new RequestLimits(eventStreams, lines));
     }
   }
 
   /** One per listener, so that exhausting one port's limit does not affect the other. */
   private final class Acceptor extends ConnectionAdmissionHandler {
     void exempt(Channel connection) {
-      markAuthenticated(connection);
+      // A watcher's earlier connections may still be closing, so count connections, not watchers.
+      if (eventStreams.size() < MAX_EXEMPT_CONNECTIONS) {
+        markAuthenticated(connection);
+      }
       eventStreams.add(connection);
     }
 
@@ -180,9 +190,37 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
   }
 
   /**
-   * Closes a connection that sends an oversized body or pipelines requests, and adds the {@link
-   * #SECURITY_HEADERS} to its responses. The server would otherwise read an endless body, or buffer
-   * thousands of responses for a client that does not read them. One instance per connection.
+   * Closes a connection whose request has too many lines, before the HTTP decoder sees them. The
+   * decoder limits only bytes, but needs about 100 bytes of heap for a header of 3 bytes.
+   */
+  private static final class LineLimit extends ChannelInboundHandlerAdapter {
+    private static final int MAX_LINES = 128;
+
+    private int lines;
+
+    void reset() {
+      lines = 0;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      if (message instanceof ByteBuf bytes) {
+        var _ = bytes.forEachByte(next -> next != '\n' || ++lines <= MAX_LINES);
+      }
+      if (lines <= MAX_LINES) {
+        context.fireChannelRead(message);
+      } else {
+        ReferenceCountUtil.release(message);
+        var _ = context.close();
+      }
+    }
+  }
+
+  /**
+   * Closes a connection that sends an oversized body or too many parameters or cookies, or
+   * pipelines requests, and adds the {@link #SECURITY_HEADERS} to its responses. The server would
+   * otherwise read an endless body, or buffer thousands of responses for a client that does not
+   * read them. One instance per connection.
    */
   private static final class RequestLimits extends ChannelDuplexHandler {
     /**
@@ -190,7 +228,15 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
      */
     private static final int MAX_BODY_BYTES = 1 << 20;
 
+    /** Each part of a body keeps a network buffer allocated, however few bytes the part has. */
+    private static final int MAX_BODY_PARTS = 128;
+
+    private static final int MAX_PARAMETERS = 32;
+    private static final int MAX_COOKIES = 128;
+
     private final ChannelGroup eventStreams;
+    private final LineLimit lines;
+    private int bodyParts;
     private long bodyBytes;
     private boolean responsePending;
     private boolean closed;
@@ -200,21 +246,25 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
      *
      * @param eventStreams receives this connection if its response is an event stream
      */
-    RequestLimits(ChannelGroup eventStreams) {
+    RequestLimits(ChannelGroup eventStreams, LineLimit lines) {
+      this.lines = lines;
       this.eventStreams = eventStreams;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      boolean pipelined = message instanceof HttpRequest && responsePending;
+      boolean refused =
+          message instanceof HttpRequest request && (responsePending || hasTooManyFields(request));
       if (message instanceof HttpRequest) {
         bodyBytes = 0;
+        bodyParts = 0;
         responsePending = true;
       }
       if (message instanceof HttpContent part) {
         bodyBytes += part.content().readableBytes();
+        bodyParts++;
       }
-      if (!closed && !pipelined && bodyBytes <= MAX_BODY_BYTES) {
+      if (!closed && !refused && bodyBytes <= MAX_BODY_BYTES && bodyParts <= MAX_BODY_PARTS) {
         context.fireChannelRead(message);
         return;
       }
@@ -235,9 +285,16 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
       }
       ChannelPromise sent = promise.unvoid();
       if (message instanceof LastHttpContent && !isInformational(message)) {
+        lines.reset();
         var unused = sent.addListener(done -> responsePending = false);
       }
       var unused = context.write(message, sent);
+    }
+
+    private static boolean hasTooManyFields(HttpRequest request) {
+      String cookies = String.join(";", request.headers().getAll("Cookie"));
+      return request.uri().chars().filter(c -> c == '&' || c == ';').count() >= MAX_PARAMETERS
+          || cookies.chars().filter(c -> c == ';').count() >= MAX_COOKIES;
     }
 
     private static void addSecurityHeaders(HttpHeaders headers) {

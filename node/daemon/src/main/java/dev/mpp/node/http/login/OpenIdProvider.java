@@ -12,7 +12,7 @@ import com.nimbusds.jose.proc.BadJOSEException;
 import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
-import com.nimbusds.jose.util.DefaultResourceRetriever;
+import com.nimbusds.jose.util.Resource;
 import com.nimbusds.jose.util.ResourceRetriever;
 import com.nimbusds.jwt.JWT;
 import com.nimbusds.jwt.JWTClaimsSet;
@@ -48,24 +48,29 @@ import dev.mpp.access.AccessToken;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.OpenIdConfig;
 import dev.mpp.node.config.Secret;
+import dev.mpp.node.wire.HttpCall;
 import dev.mpp.tls.ClientSslContexts;
 import io.micronaut.http.HttpStatus;
 import java.io.IOException;
-import java.net.HttpURLConnection;
+import java.io.InputStream;
 import java.net.URI;
+import java.net.URL;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.text.ParseException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,7 +93,7 @@ public final class OpenIdProvider {
           .collect(Collectors.toUnmodifiableSet());
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenIdProvider.class);
-  private static final int TIMEOUT_MILLIS = 3_000;
+  private static final int TIMEOUT_MILLIS = 5_000;
   private static final int MAX_RESPONSE_BYTES = 256 << 10;
   private static final long KEY_CACHE_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
@@ -103,6 +108,9 @@ public final class OpenIdProvider {
 
   private final OpenIdConfig config;
   private final LongSupplier nanoClock;
+
+  /** Limits the provider's responses in memory, because any client can start a login. */
+  private final Semaphore concurrentLogins = new Semaphore(4);
 
   // Guarded by this.
   private @Nullable Metadata metadata;
@@ -156,12 +164,18 @@ public final class OpenIdProvider {
     }
     var grant =
         new AuthorizationCodeGrant(new AuthorizationCode(code), redirectUri, codeVerifier(secret));
+    if (!concurrentLogins.tryAcquire()) {
+      throw HttpProblemException.of(
+          HttpStatus.TOO_MANY_REQUESTS, "too many logins are in progress", "log in again");
+    }
     try {
       return toUser(validateIdToken(requestIdToken(grant), nonce(secret)));
     } catch (BadJOSEException | ParseException | GeneralException e) {
       warnRateLimited("invalid response from the provider: " + e.getMessage());
       throw HttpProblemException.of(
           HttpStatus.BAD_GATEWAY, "invalid response from the OpenID provider", "see the log");
+    } finally {
+      concurrentLogins.release();
     }
   }
 
@@ -328,12 +342,7 @@ public final class OpenIdProvider {
   }
 
   private Metadata discoverMetadata() throws IOException, GeneralException {
-    // Created per request, because the CA file may have been replaced.
-    ResourceRetriever retriever =
-        url ->
-            new DefaultResourceRetriever(
-                    TIMEOUT_MILLIS, TIMEOUT_MILLIS, MAX_RESPONSE_BYTES, true, socketFactory())
-                .retrieveResource(url);
+    ResourceRetriever retriever = this::retrieve;
     String issuer = config.issuer().toString();
     URI endpoint = new OIDCProviderConfigurationRequest(new Issuer(issuer)).getEndpointURI();
     var document =
@@ -378,15 +387,6 @@ public final class OpenIdProvider {
   }
 
   /**
-   * Returns a socket factory that trusts the configured CA, or null to use the default trust store.
-   */
-  private @Nullable SSLSocketFactory socketFactory() throws IOException {
-    return config.ca().isEmpty()
-        ? null
-        : ClientSslContexts.trusting(config.ca()).getSocketFactory();
-  }
-
-  /**
    * Exchanges an authorization code for an ID token, which the caller must validate.
    *
    * @throws HttpProblemException if the provider rejects the request or is unreachable
@@ -422,26 +422,46 @@ public final class OpenIdProvider {
     }
   }
 
-  /** Sends the request. Unlike {@link HTTPRequest#send()}, limits the size of the response. */
-  private HTTPResponse post(HTTPRequest request) throws IOException {
-    request.setSSLSocketFactory(socketFactory());
-    request.setConnectTimeout(TIMEOUT_MILLIS);
-    request.setReadTimeout(TIMEOUT_MILLIS);
-    request.setFollowRedirects(false);
-    request.setAccept("application/json");
-    HttpURLConnection connection = request.toHttpURLConnection();
-    try {
-      HTTPResponse response = new HTTPResponse(connection.getResponseCode());
-      response.setEntityContentType(ContentType.APPLICATION_JSON);
-      try (var body =
-          response.indicatesSuccess() ? connection.getInputStream() : connection.getErrorStream()) {
-        response.setBody(
-            body == null ? "" : new String(body.readNBytes(MAX_RESPONSE_BYTES), UTF_8));
-      }
-      return response;
-    } finally {
-      connection.disconnect();
+  private Resource retrieve(URL url) throws IOException {
+    HTTPResponse response =
+        send(HttpRequest.newBuilder(URI.create(url.toString())), HttpClient.Redirect.NORMAL);
+    if (!response.indicatesSuccess()) {
+      throw new IOException(url + " answered with HTTP status " + response.getStatusCode());
     }
+    return new Resource(response.getBody(), ContentType.APPLICATION_JSON.getType());
+  }
+
+  /** Follows no redirects, which could disclose the client secret. */
+  private HTTPResponse post(HTTPRequest request) throws IOException {
+    var post =
+        HttpRequest.newBuilder(request.getURI())
+            .POST(HttpRequest.BodyPublishers.ofString(request.getBody()));
+    request
+        .getHeaderMap()
+        .forEach((name, values) -> values.forEach(value -> post.header(name, value)));
+    return send(post, HttpClient.Redirect.NEVER);
+  }
+
+  /** Unlike the library's own HTTP client, limits the size and duration of the whole response. */
+  private HTTPResponse send(HttpRequest.Builder request, HttpClient.Redirect redirects)
+      throws IOException {
+    // The TLS context is created per request, because the CA file may have been replaced.
+    return HttpCall.send(
+        HttpClient.newBuilder()
+            .followRedirects(redirects)
+            .sslContext(ClientSslContexts.trusting(config.ca())),
+        request.setHeader("Accept", "application/json").build(),
+        Duration.ofMillis(TIMEOUT_MILLIS),
+        OpenIdProvider::readResponse);
+  }
+
+  private static HTTPResponse readResponse(int status, InputStream in) throws IOException {
+    // A longer document is truncated and then fails to parse.
+    byte[] body = in.readNBytes(MAX_RESPONSE_BYTES);
+    HTTPResponse response = new HTTPResponse(status);
+    response.setEntityContentType(ContentType.APPLICATION_JSON);
+    response.setBody(new String(body, UTF_8));
+    return response;
   }
 
   private HttpProblemException providerRejected(ErrorObject error) {

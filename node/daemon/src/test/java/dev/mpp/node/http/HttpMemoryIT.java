@@ -1,0 +1,143 @@
+package dev.mpp.node.http;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.CloseableStack;
+import dev.mpp.TestProcesses;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.node.api.SnapshotFixtures;
+import dev.mpp.node.config.OpenIdConfig;
+import dev.mpp.node.http.login.HttpProblemException;
+import dev.mpp.node.http.login.OpenIdProvider;
+import dev.mpp.node.routing.RouterRegistry;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.testsupport.FloodingServer;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.Socket;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the memory that HTTP clients and OpenID providers can make a node use. */
+final class HttpMemoryIT {
+  private static final int WATCHERS = 1024;
+
+  /** Leaves most of the heap to the rest of the node. */
+  private static final long MAX_HEAP_BYTES = 96 << 20;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"clients", "provider"})
+  void survivesFloodWithinShippedHeap(String source) throws Exception {
+    TestProcesses.runWithShippedHeap(HttpMemoryIT.class, source);
+  }
+
+  @Test
+  void limitsRequestsThatOutliveTheirConnections() throws Exception {
+    var snapshot = new CompletableFuture<NodeSnapshot>();
+    var metrics = new NodeMetrics(snapshot::join, () -> SnapshotFixtures.NOW_NANOS, List.of());
+    try (var server = NodeHttpServer.start(RawHttp.anyPort(), Optional.empty(), metrics)) {
+      int capacity = NodeHttpServer.MAX_RUNNING_REQUESTS + BacklogFilter.MAX_QUEUED_REQUESTS;
+      for (int i = 0; i < capacity + 20; i++) {
+        try (Socket socket = RawHttp.connect(server.port())) {
+          RawHttp.send(socket, "GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n");
+          get(server, "/missing").assertStatus(404);
+        }
+      }
+      get(server, "/metrics").assertStatus(503, "too many requests");
+      snapshot.complete(SnapshotFixtures.standard());
+      await().until(() -> get(server, "/metrics").status() == 200);
+    }
+  }
+
+  private static RawHttp.RawResponse get(NodeHttpServer server, String path) throws IOException {
+    return RawHttp.exchange(RawHttp.connect(server.port()), "GET " + path, "x", "\r\n");
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    if (arguments[0].equals("clients")) {
+      var _ = floodWithRequests(2600, 1000);
+      assertEquals(WATCHERS, floodWithRequests(120, 30), "requests just within the limits");
+    } else {
+      assertProviderUnavailable(FloodingServer.HTTP_TRAILERS, "a:b\r\n");
+      assertProviderUnavailable(FloodingServer.HTTP_BODY, "[");
+      assertProviderUnavailable(FloodingServer.HTTP_BODY, "");
+      assertProviderUnavailable(
+          "HTTP/1.1 200 OK\r\nContent-Length: 50000\r\n\r\n" + "{\"a\":".repeat(10_000), "");
+    }
+  }
+
+  /** Opens watch requests and unfinished requests, and returns the number of admitted watchers. */
+  private static int floodWithRequests(int headerCount, int parameterCount) throws Exception {
+    var admitted = new AtomicInteger();
+    var registry =
+        new RouterRegistry(
+            Duration.ofSeconds(6),
+            () -> SnapshotFixtures.NOW_NANOS,
+            event ->
+                ((SiteEvent.RoutersChanged) event)
+                    .reports()
+                    .forEach(report -> admitted.set(report.count())));
+    registry.onSnapshot(SnapshotFixtures.standard());
+    var limits =
+        new RoutingWatchers.Limits(WATCHERS, WATCHERS, Duration.ofHours(1), Duration.ofHours(1));
+    var watchers =
+        new RoutingWatchers(registry, () -> SnapshotFixtures.NOW_NANOS, List::of, limits);
+    String path = "/routing/" + SnapshotFixtures.SERVICE;
+    String query =
+        watchers.read(SnapshotFixtures.SERVICE).lines().findFirst().orElseThrow()
+            + IntStream.range(0, parameterCount)
+                .mapToObj(i -> "&" + "p".repeat(3000 / parameterCount - 3) + Integer.toHexString(i))
+                .collect(Collectors.joining());
+    String headers =
+        "Host: x\r\n" + ("a:" + "b".repeat(7800 / headerCount - 2) + "\r\n").repeat(headerCount);
+    try (var server = NodeHttpServer.start(RawHttp.anyPort(), Optional.empty(), watchers);
+        var sockets = new CloseableStack()) {
+      for (int i = 0; i < WATCHERS + 250; i++) {
+        String head = "PUT " + path + "/watchers/w" + i + "?" + query + " HTTP/1.1\r\n" + headers;
+        RawHttp.send(
+            sockets.add(RawHttp.connect(server.port())), i < WATCHERS ? head + "\r\n" : head);
+        if (i % 10 == 0) {
+          get(server, path).assertStatus(200);
+        }
+      }
+      System.gc();
+      long usedBytes = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+      assertTrue(usedBytes < MAX_HEAP_BYTES, () -> (usedBytes >> 20) + " MB are in use");
+      return admitted.get();
+    }
+  }
+
+  private static void assertProviderUnavailable(String prefix, String repeated) throws Exception {
+    try (var server = new FloodingServer(prefix, repeated)) {
+      URI issuer = URI.create("http://127.0.0.1:" + server.port());
+      var config =
+          new OpenIdConfig(
+              issuer,
+              "mpp",
+              Optional.empty(),
+              Optional.empty(),
+              "name",
+              "groups",
+              List.of(),
+              List.of(),
+              List.of());
+      var provider = new OpenIdProvider(config, System::nanoTime);
+      var error =
+          assertThrows(
+              HttpProblemException.class, () -> provider.authorizationUri("secret", issuer));
+      assertEquals(503, error.getStatus().getCode());
+    }
+  }
+}

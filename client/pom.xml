@@ -19,6 +19,12 @@
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
     </dependency>
+    <dependency>
+      <!-- For DriverSockets. An application that uses MariaDB Connector/J does not need it. -->
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -19,7 +19,8 @@ class DataSourceConfiguration {
   MppDataSource dataSource(
       HikariConfig poolConfig,
       @Value("${mpp.service}") String service,
-      @Value("${mpp.nodes}") String[] nodes) {
-    return MppDataSource.builder(service).nodes(nodes).build(poolConfig);
+      @Value("${mpp.nodes}") String[] nodes,
+      @Value("${mpp.allowed-servers}") String[] servers) {
+    return MppDataSource.builder(service).nodes(nodes).allowedServers(servers).build(poolConfig);
   }
 }

@@ -1,7 +1,10 @@
 package dev.mpp.client;
 
+import java.util.List;
+import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A JDBC URL with one replaceable host. It may contain a password, so it is never printed. */
@@ -40,7 +43,32 @@ final class JdbcUrl {
     return prefix + hostAndPort + suffix;
   }
 
-  boolean hasOption(String name) {
-    return suffix.contains("?" + name + "=") || suffix.contains("&" + name + "=");
+  boolean isMariaDb() {
+    return prefix.endsWith(":mariadb://");
+  }
+
+  /**
+   * Returns the values of a driver option in the URL and the properties, ignoring the name's case.
+   */
+  List<String> findOption(String name, Properties properties) {
+    Stream<String> inUrl =
+        Pattern.compile("(?i)[?&]\\s*" + name + "\\s*=([^&]*)")
+            .matcher(suffix)
+            .results()
+            .map(option -> option.group(1));
+    Stream<String> inProperties =
+        properties.entrySet().stream()
+            .filter(option -> name.equalsIgnoreCase(option.getKey().toString()))
+            .map(option -> option.getValue().toString());
+    return Stream.concat(inUrl, inProperties).map(String::strip).toList();
+  }
+
+  /** Returns whether the driver is told to compare the server's certificate with its host name. */
+  boolean isIdentityVerified(Properties properties) {
+    return findOption("sslMode", properties).stream()
+            .anyMatch(mode -> mode.matches("(?i)verify.+(identity|full)|true|1"))
+        || (isMariaDb()
+            && findOption("useSsl", properties).stream()
+                .anyMatch(flag -> flag.matches("(?i)true|1")));
   }
 }

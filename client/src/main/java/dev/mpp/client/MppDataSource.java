@@ -2,6 +2,7 @@ package dev.mpp.client;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.pool.HikariPool;
 import dev.mpp.client.RoutingState.Route;
 import java.io.Closeable;
 import java.io.PrintWriter;
@@ -42,13 +43,14 @@ import org.jspecify.annotations.Nullable;
  * MppDataSource dataSource =
  *     MppDataSource.builder("db.example.com")
  *         .nodes("http://10.1.0.10:7480", "http://10.2.0.10:7480", "http://10.3.0.10:7480")
+ *         .allowedServers("10.1.0.1", "10.2.0.1")
  *         .build(pool);
  * }</pre>
  *
  * <p>The pool connects to the address that the nodes report, so the JVM's DNS cache has no effect.
  * During a planned switchover, {@link #getConnection()} waits while borrowed connections finish
- * their work. After a switchover or failover, all connections are replaced. Statements are never
- * retried.
+ * their work. After a switchover or failover, all connections are replaced, and those still in use
+ * at the former server are closed after one second. Statements are never retried.
  *
  * <p>If no node is reachable, the pool uses the last reported address, and then the host in the
  * JDBC URL. A new connection is used only if its server has {@code read_only} turned off.
@@ -61,6 +63,7 @@ public final class MppDataSource implements DataSource, Closeable {
 
   private final ConnectionTracker connections = new ConnectionTracker();
   private final RoutingState routing;
+  private final Duration maxHold;
   private final ExecutorService executor;
   private final ServerConnector connector;
   private final HikariDataSource pool;
@@ -79,13 +82,17 @@ public final class MppDataSource implements DataSource, Closeable {
               return thread;
             });
     routing = new RoutingState(builder.service, builder.maxHold, System::nanoTime);
+    maxHold = builder.maxHold;
+    FormerServerCloser closer = new FormerServerCloser(routing);
     connector =
-        new ServerConnector(template, builder.addressMapper, routing, connections, executor);
+        new ServerConnector(
+            template, builder.addressMapper, routing, connections, closer, executor);
     HikariConfig config = new HikariConfig();
     template.copyStateTo(config);
     config.setDataSource(connector);
     try {
       startWatchers(builder, watcherName(template.getPoolName()));
+      executor.execute(closer);
       poolGeneration = routing.route().generation();
       pool = new HikariDataSource(config);
     } catch (RuntimeException e) {
@@ -127,7 +134,8 @@ public final class MppDataSource implements DataSource, Closeable {
     HttpClient http = settings.build();
     for (URI node : builder.nodes) {
       NodeApi api = new NodeApi(http, node, builder.service, name, builder.token);
-      executor.execute(new NodeWatcher(api, routing, connections, executor));
+      executor.execute(
+          new NodeWatcher(api, builder.allowedServers, routing, connections, executor));
     }
     try {
       routing.awaitFirstRoute(builder.nodes.size(), FIRST_ROUTE_TIMEOUT);
@@ -173,8 +181,9 @@ public final class MppDataSource implements DataSource, Closeable {
    * borrowed connections, but only until the service's {@code switchover-drain} has passed.
    *
    * <p>During a switchover this method waits for up to {@link Builder#maxHold}, in addition to
-   * HikariCP's {@code connectionTimeout}. A thread that already has a connection from this data
-   * source does not wait, so nested transactions can finish.
+   * HikariCP's {@code connectionTimeout}. Both limits apply to the whole call. A thread that
+   * already has a connection from this data source does not wait, so nested transactions can
+   * finish.
    *
    * @throws SQLTransientConnectionException if no connection becomes available in time
    * @throws SQLException if the data source is closed or the thread is interrupted
@@ -182,19 +191,7 @@ public final class MppDataSource implements DataSource, Closeable {
   @Override
   public Connection getConnection() throws SQLException {
     try {
-      while (true) {
-        if (routing.route().holdId().isPresent()
-            && connections.countBorrowedByCurrentThread() == 0) {
-          routing.awaitRelease();
-        }
-        if (executor.isShutdown()) {
-          throw new SQLNonTransientConnectionException("the data source is closed", "08003");
-        }
-        Optional<Connection> connection = tryBorrow();
-        if (connection.isPresent()) {
-          return connection.get();
-        }
-      }
+      return borrowBeforeDeadline();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new SQLException("interrupted while waiting for a switchover to finish", e);
@@ -218,16 +215,45 @@ public final class MppDataSource implements DataSource, Closeable {
     throw new SQLFeatureNotSupportedException("set the user name and password in HikariConfig");
   }
 
+  private Connection borrowBeforeDeadline() throws SQLException, InterruptedException {
+    long startNanos = System.nanoTime();
+    long heldNanos = 0;
+    while (true) {
+      if (routing.route().holdId().isPresent() && connections.countBorrowedByCurrentThread() == 0) {
+        long holdStartNanos = System.nanoTime();
+        routing.awaitRelease(maxHold.toNanos() - heldNanos);
+        heldNanos += System.nanoTime() - holdStartNanos;
+      }
+      if (executor.isShutdown() || pool.isClosed()) {
+        throw new SQLNonTransientConnectionException("the data source is closed", "08003");
+      }
+      long elapsedNanos = System.nanoTime() - startNanos - heldNanos;
+      long remainingNanos =
+          TimeUnit.MILLISECONDS.toNanos(pool.getConnectionTimeout()) - elapsedNanos;
+      if (remainingNanos <= 0) {
+        throw new SQLTransientConnectionException(
+            pool.getPoolName() + " - no connection to the ACTIVE server within connectionTimeout",
+            "08001");
+      }
+      Optional<Connection> connection = tryBorrow(remainingNanos, heldNanos < maxHold.toNanos());
+      if (connection.isPresent()) {
+        return connection.get();
+      }
+    }
+  }
+
   /** Returns empty if the pool's next connection is outdated, or if a hold began meanwhile. */
-  private Optional<Connection> tryBorrow() throws SQLException {
+  private Optional<Connection> tryBorrow(long timeoutNanos, boolean obeyHold) throws SQLException {
     evictOutdatedConnections();
-    Connection handle = pool.getConnection();
+    Connection handle =
+        ((HikariPool) pool.getHikariPoolMXBean())
+            .getConnection(TimeUnit.NANOSECONDS.toMillis(timeoutNanos));
     Connection physical = handle.unwrap(Connection.class);
     // Record the borrow before reading the route: either a drain sees the borrow, or this thread
     // sees the hold.
     long generation = connections.markBorrowed(physical, handle);
     Route route = routing.route();
-    if (route.holdId().isPresent() && connections.countBorrowedByCurrentThread() <= 1) {
+    if (obeyHold && route.holdId().isPresent() && connections.countBorrowedByCurrentThread() <= 1) {
       handle.close();
       return Optional.empty();
     }
@@ -310,6 +336,7 @@ public final class MppDataSource implements DataSource, Closeable {
   public static final class Builder {
     private final String service;
     private List<URI> nodes = List.of();
+    private AllowedServers allowedServers = new AllowedServers(List.of());
     private Duration maxHold = Duration.ofSeconds(15);
     private UnaryOperator<String> addressMapper = UnaryOperator.identity();
     private @Nullable SSLContext sslContext;
@@ -350,8 +377,28 @@ public final class MppDataSource implements DataSource, Closeable {
     }
 
     /**
-     * Limits how long one switchover can make {@link MppDataSource#getConnection()} wait, whatever
-     * the nodes report. After the limit, waiting threads borrow from the pool as usual.
+     * Restricts the addresses to which a node can send the pool, and thus its password. By default
+     * any address is accepted, as from DNS. The list is required if the driver verifies host names,
+     * because the driver compares the certificate with the reported address. The host in the JDBC
+     * URL is always allowed.
+     *
+     * @param addresses the service's addresses at all sites as the nodes report them, before {@link
+     *     #addressMapper}. Each is a host or a network with an optional port, such as {@code
+     *     10.1.0.1:3306}, {@code 10.2.0.0/28} or {@code [2001:db8::]/64}. Names are not resolved.
+     * @return this builder
+     * @throws IllegalArgumentException if the list is empty or an address is malformed
+     */
+    public Builder allowedServers(String... addresses) {
+      if (addresses.length == 0) {
+        throw new IllegalArgumentException("allowedServers needs at least one address");
+      }
+      allowedServers = new AllowedServers(List.of(addresses));
+      return this;
+    }
+
+    /**
+     * Limits how long switchovers can make one call of {@link MppDataSource#getConnection()} wait,
+     * whatever the nodes report. After the limit, waiting threads borrow from the pool as usual.
      *
      * @param limit more than zero and at most 10 minutes; the default is 15 seconds
      * @return this builder
@@ -426,6 +473,13 @@ public final class MppDataSource implements DataSource, Closeable {
           || config.getDataSourceJNDI() != null) {
         throw new IllegalArgumentException(
             "set jdbcUrl instead of dataSource, dataSourceClassName or dataSourceJNDI");
+      }
+      if (allowedServers.isUnrestricted()
+          && new JdbcUrl(config.getJdbcUrl())
+              .isIdentityVerified(config.getDataSourceProperties())) {
+        throw new IllegalArgumentException(
+            "the driver would verify certificates against whatever address a node reports;"
+                + " call allowedServers(...) with the service's addresses at all sites");
       }
       return new MppDataSource(this, config);
     }

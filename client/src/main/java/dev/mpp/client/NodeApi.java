@@ -6,6 +6,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +22,7 @@ final class NodeApi {
 
   private final HttpClient http;
   private final URI node;
+  private final String routingUrl;
   private final String watcherUrl;
   private final @Nullable Supplier<String> token;
 
@@ -25,7 +30,8 @@ final class NodeApi {
       HttpClient http, URI node, String service, String watcher, @Nullable Supplier<String> token) {
     this.http = http;
     this.node = node;
-    this.watcherUrl = node + "/routing/" + service + "/watchers/" + watcher;
+    this.routingUrl = node + "/routing/" + service;
+    this.watcherUrl = routingUrl + "/watchers/" + watcher;
     this.token = token;
   }
 
@@ -40,23 +46,26 @@ final class NodeApi {
    */
   RoutingReport poll(String knownVersion) throws IOException, InterruptedException {
     String query = knownVersion.isEmpty() ? "" : "?version=" + knownVersion;
-    return RoutingReport.parse(send("PUT", query, POLL_TIMEOUT));
+    return RoutingReport.parse(send("PUT", watcherUrl + query, POLL_TIMEOUT));
+  }
+
+  /** Returns the routing at once, without registering. */
+  RoutingReport read() throws IOException, InterruptedException {
+    return RoutingReport.parse(send("GET", routingUrl, REQUEST_TIMEOUT));
   }
 
   void acknowledge(String holdId) throws IOException, InterruptedException {
-    send("PUT", "/drained/" + holdId, REQUEST_TIMEOUT);
+    send("PUT", watcherUrl + "/drained/" + holdId, REQUEST_TIMEOUT);
   }
 
   void unregister() throws IOException, InterruptedException {
-    send("DELETE", "", REQUEST_TIMEOUT);
+    send("DELETE", watcherUrl, REQUEST_TIMEOUT);
   }
 
-  private String send(String method, String suffix, Duration timeout)
+  private String send(String method, String url, Duration timeout)
       throws IOException, InterruptedException {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(watcherUrl + suffix))
-            .method(method, HttpRequest.BodyPublishers.noBody())
-            .timeout(timeout);
+        HttpRequest.newBuilder(URI.create(url)).method(method, HttpRequest.BodyPublishers.noBody());
     if (token != null) {
       try {
         request.header("Authorization", "Bearer " + token.get().strip());
@@ -65,20 +74,48 @@ final class NodeApi {
         throw new IOException("the token supplier gave no usable token: " + e.getClass().getName());
       }
     }
-    HttpResponse<String> response =
-        http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    HttpResponse<String> response = exchange(request.build(), timeout);
     int status = response.statusCode();
     if (status / 100 != 2) {
-      throw new IOException(
+      throw new RefusedException(
           "HTTP status "
               + status
               + switch (status) {
                 case 401, 403 -> "; check the token and the node's access settings";
                 case 404 -> "; check that the node's mpp.yml has this service";
                 case 429 -> "; the node has too many watchers, so use another node";
+                case 503 -> "; the node is starting or overloaded";
                 default -> "";
               });
     }
     return response.body();
+  }
+
+  /** Applies the timeout to the whole exchange. A request's own timeout ends with the headers. */
+  private HttpResponse<String> exchange(HttpRequest request, Duration timeout)
+      throws IOException, InterruptedException {
+    CompletableFuture<HttpResponse<String>> response =
+        http.sendAsync(request, headers -> new BoundedBody());
+    try {
+      return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      // The JDK leaves the connection open after malformed or oversized headers. The failed future
+      // can no longer be cancelled, but a future derived from it can.
+      response.newIncompleteFuture().cancel(true);
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+    } catch (TimeoutException e) {
+      throw new IOException("no complete response within " + timeout.toSeconds() + " s", e);
+    } finally {
+      response.cancel(true);
+    }
+  }
+
+  /** The node is reachable, but answered with an error status. */
+  static final class RefusedException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    RefusedException(String message) {
+      super(message);
+    }
   }
 }

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Passes one node's reports to the {@link RoutingState} and tells that node when the pool has
@@ -13,17 +15,26 @@ import java.util.concurrent.RejectedExecutionException;
 final class NodeWatcher implements Runnable {
   private static final System.Logger LOG = System.getLogger(NodeWatcher.class.getName());
   private static final long MIN_RETRY_MILLIS = 100;
-  private static final long MAX_RETRY_MILLIS = 2_000;
+  private static final long MAX_RETRY_MILLIS = 1_000;
   private static final long DRAIN_POLL_MILLIS = 5;
 
+  /** Keeps a node that answers every long poll at once from occupying a processor. */
+  private static final long MIN_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   private final NodeApi api;
+  private final AllowedServers allowedServers;
   private final RoutingState routing;
   private final ConnectionTracker connections;
   private final ExecutorService executor;
 
   NodeWatcher(
-      NodeApi api, RoutingState routing, ConnectionTracker connections, ExecutorService executor) {
+      NodeApi api,
+      AllowedServers allowedServers,
+      RoutingState routing,
+      ConnectionTracker connections,
+      ExecutorService executor) {
     this.api = api;
+    this.allowedServers = allowedServers;
     this.routing = routing;
     this.connections = connections;
     this.executor = executor;
@@ -44,16 +55,20 @@ final class NodeWatcher implements Runnable {
   private void watch() throws InterruptedException {
     String version = "";
     long retryMillis = 0;
+    Optional<Future<?>> drain = Optional.empty();
     while (!executor.isShutdown()) {
       try {
-        RoutingReport report = api.poll(version);
+        long startNanos = System.nanoTime();
+        RoutingReport report = allowedServers.restrict(api.poll(version));
         if (retryMillis > 0) {
           LOG.log(Level.INFO, "watching MPP node {0} again", api.node());
         }
         retryMillis = 0;
         version = report.version();
         routing.onReport(api.node(), report);
-        report.hold().ifPresent(hold -> executor.execute(() -> acknowledgeWhenDrained(hold.id())));
+        drain.ifPresent(previous -> previous.cancel(true));
+        drain = report.hold().map(hold -> executor.submit(() -> acknowledgeWhenDrained(hold.id())));
+        TimeUnit.NANOSECONDS.sleep(startNanos + MIN_POLL_INTERVAL_NANOS - System.nanoTime());
       } catch (IOException e) {
         LOG.log(
             retryMillis == 0 ? Level.WARNING : Level.DEBUG,
@@ -61,10 +76,23 @@ final class NodeWatcher implements Runnable {
             api.node(),
             e.toString());
         version = "";
-        routing.onUnreachable(api.node());
+        if (!(e instanceof NodeApi.RefusedException && readWithoutWatching())) {
+          routing.onUnreachable(api.node());
+        }
         retryMillis = Math.min(MAX_RETRY_MILLIS, Math.max(MIN_RETRY_MILLIS, 2 * retryMillis));
         Thread.sleep(retryMillis);
       }
+    }
+  }
+
+  /** Follows failovers at a node that refuses the watch. Returns false if this fails too. */
+  private boolean readWithoutWatching() throws InterruptedException {
+    try {
+      routing.onReport(api.node(), allowedServers.restrict(api.read()));
+      return true;
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "cannot read the routing from MPP node " + api.node(), e);
+      return false;
     }
   }
 

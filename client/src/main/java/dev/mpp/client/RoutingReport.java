@@ -22,11 +22,12 @@ record RoutingReport(
     Destination destination,
     boolean writable,
     Optional<Hold> hold) {
-  private static final Pattern IDENTIFIER = Pattern.compile("[\\w.~-]+");
+  private static final int MAX_ADDRESSES = 64;
+  private static final Pattern IDENTIFIER = Pattern.compile("[\\w.~-]{1,256}");
 
   /** Addresses become part of a JDBC URL, where any other character could set a driver option. */
   private static final Pattern ADDRESS =
-      Pattern.compile("([\\w.-]+|\\[[\\p{XDigit}:.]+]):\\d{1,5}");
+      Pattern.compile("([\\w.-]{1,253}|\\[[\\p{XDigit}:.]{2,45}]):\\d{1,5}");
 
   /**
    * The location of the ACTIVE server, as lists of {@code host:port}. Both lists are empty if the
@@ -43,7 +44,7 @@ record RoutingReport(
   record Hold(String id, Duration remaining) {}
 
   /**
-   * Parses a response body and ignores unknown keys.
+   * Parses a response body and ignores unknown keys. The format is flat, so nothing can be nested.
    *
    * @throws IOException if a key is missing or malformed
    */
@@ -86,17 +87,18 @@ record RoutingReport(
   }
 
   private static long number(Properties values, String key) throws IOException {
-    try {
-      return Long.parseLong(values.getProperty(key, ""));
-    } catch (NumberFormatException e) {
+    String value = values.getProperty(key, "");
+    if (!value.matches("\\d{1,18}")) {
       throw malformed(key);
     }
+    return Long.parseLong(value);
   }
 
   private static List<String> addresses(Properties values, String key) throws IOException {
     String value = values.getProperty(key, "");
     List<String> addresses = value.isEmpty() ? List.of() : List.of(value.split(","));
-    if (!addresses.stream().allMatch(ADDRESS.asMatchPredicate())) {
+    if (addresses.size() > MAX_ADDRESSES
+        || !addresses.stream().allMatch(ADDRESS.asMatchPredicate())) {
       throw malformed(key);
     }
     return addresses;

@@ -6,6 +6,7 @@ import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,24 +18,27 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the reports of all nodes into one route. Thread-safe.
  *
- * <p>The destination comes from the newest report that names a writable server.
+ * <p>The destination is the one that most reachable nodes report as writable. The newest epoch
+ * decides a tie, unless its destination has failed. No report counts after its node has replaced
+ * it, so a false report has no lasting effect.
  *
  * <p>A hold makes connection requests wait during a switchover. A hold starts when any node
  * announces it, and never restarts. It ends when a node withdraws it, the destination changes, no
- * reachable node announces it, or its deadline passes.
+ * reachable node announces it, or its deadline passes. A node cannot extend a hold by changing its
+ * ID.
  */
 final class RoutingState {
   /**
-   * Epochs start again if the lease store is recreated. A lower epoch is therefore accepted once
-   * the destination has failed and has not been confirmed for this long, which is several lease
-   * durations.
+   * For this long after a change of destination, one node's older report is taken for a delayed
+   * report. Later, it shows that the newer epoch was false or that the lease store was recreated.
    */
-  static final Duration EPOCH_MEMORY = Duration.ofMinutes(1);
+  static final Duration REPORT_DELAY = Duration.ofSeconds(5);
 
   private static final int REMEMBERED_HOLDS = 16;
   private static final System.Logger LOG = System.getLogger(RoutingState.class.getName());
@@ -47,7 +51,13 @@ final class RoutingState {
    * @param holdId the hold in effect, if any
    */
   record Route(
-      long generation, List<String> endpoints, boolean confirmed, Optional<String> holdId) {}
+      long generation, Destination destination, boolean confirmed, Optional<String> holdId) {
+    List<String> endpoints() {
+      return destination.endpoints();
+    }
+  }
+
+  private record Received(RoutingReport report, long atNanos) {}
 
   private final String service;
   private final Duration maxHold;
@@ -56,16 +66,22 @@ final class RoutingState {
   // A monitor would pin waiting virtual threads to their carriers before Java 24.
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private final Map<URI, RoutingReport> reports = new HashMap<>();
+  private final Map<URI, Received> reports = new HashMap<>();
   private final Set<URI> contactedNodes = new HashSet<>();
   private final Deque<String> seenHolds = new ArrayDeque<>();
   private @Nullable RoutingReport newest;
-  private long confirmedAtNanos;
-  private boolean destinationFailed;
+  private long adoptedAtNanos;
+
+  /** Reported destinations at which the last attempt found no writable server. */
+  private final Set<Destination> failedDestinations = new HashSet<>();
+
+  /** Nodes whose hold has expired, and which have announced a hold in every report since. */
+  private final Set<URI> nodesWithExpiredHold = new HashSet<>();
+
   private @Nullable String holdId;
   private long holdDeadlineNanos;
   private long generation;
-  private volatile Route route = new Route(0, List.of(), false, Optional.empty());
+  private volatile Route route = new Route(0, Destination.UNKNOWN, false, Optional.empty());
 
   RoutingState(String service, Duration maxHold, LongSupplier clockNanos) {
     this.service = service;
@@ -78,7 +94,11 @@ final class RoutingState {
     if (route.holdId().isPresent()) {
       update(
           () -> {
-            if (clockNanos.getAsLong() - holdDeadlineNanos >= 0) {
+            if (holdId != null && clockNanos.getAsLong() - holdDeadlineNanos >= 0) {
+              reports.entrySet().stream()
+                  .filter(entry -> entry.getValue().report().hold().isPresent())
+                  .map(Map.Entry::getKey)
+                  .forEach(nodesWithExpiredHold::add);
               endHold("the hold reached its time limit");
             }
           });
@@ -90,19 +110,18 @@ final class RoutingState {
     update(
         () -> {
           contactedNodes.add(node);
-          RoutingReport previous = reports.put(node, report);
-          boolean stale = isStale(report);
-          if (!stale && report.writable() && !report.destination().endpoints().isEmpty()) {
-            adoptDestination(report);
-          }
+          Received previous = reports.put(node, new Received(report, clockNanos.getAsLong()));
+          chooseDestination();
           if (holdId != null
               && previous != null
-              && previous.announces(holdId)
-              && !report.announces(holdId)) {
+              && previous.report().announces(holdId)
+              && report.hold().isEmpty()) {
             endHold("MPP released the hold");
           }
-          if (!stale) {
-            report.hold().ifPresent(this::startHold);
+          if (report.hold().isEmpty()) {
+            nodesWithExpiredHold.remove(node);
+          } else if (!isSuperseded(report) && !nodesWithExpiredHold.contains(node)) {
+            startHold(report.hold().get());
           }
         });
   }
@@ -112,16 +131,25 @@ final class RoutingState {
         () -> {
           contactedNodes.add(node);
           reports.remove(node);
+          chooseDestination();
           String id = holdId;
-          if (id != null && reports.values().stream().noneMatch(report -> report.announces(id))) {
+          if (id != null && currentReports().noneMatch(report -> report.announces(id))) {
             endHold("no reachable node announces the hold");
           }
         });
   }
 
-  /** Records whether the route's endpoints led to a writable server. */
-  void onConnectResult(boolean writable) {
-    update(() -> destinationFailed = !writable);
+  /** Records whether a destination's endpoints led to a writable server. */
+  void onConnectResult(Destination destination, boolean writable) {
+    update(
+        () -> {
+          if (writable) {
+            failedDestinations.remove(destination);
+          } else {
+            failedDestinations.add(destination);
+          }
+          chooseDestination();
+        });
   }
 
   /** Waits until the route is confirmed, every node has answered or failed, or the time is up. */
@@ -134,13 +162,14 @@ final class RoutingState {
     await(() -> !route.equals(known), limit);
   }
 
-  /** Waits until the hold that is now in effect, if any, has ended. */
-  void awaitRelease() throws InterruptedException {
+  /** Waits until no hold is in effect, or the time is up. */
+  void awaitRelease(long limitNanos) throws InterruptedException {
+    long deadlineNanos = clockNanos.getAsLong() + limitNanos;
     lock.lockInterruptibly();
     try {
-      Optional<String> awaited = route().holdId();
-      while (awaited.isPresent() && route().holdId().equals(awaited)) {
-        changed.awaitNanos(holdDeadlineNanos - clockNanos.getAsLong());
+      while (route().holdId().isPresent() && deadlineNanos - clockNanos.getAsLong() > 0) {
+        long nowNanos = clockNanos.getAsLong();
+        changed.awaitNanos(Math.min(deadlineNanos - nowNanos, holdDeadlineNanos - nowNanos));
       }
     } finally {
       lock.unlock();
@@ -168,11 +197,10 @@ final class RoutingState {
       Destination destination = destination();
       boolean confirmed =
           newest != null
-              && reports.values().stream()
+              && currentReports()
                   .anyMatch(
                       report -> report.writable() && report.destination().equals(destination));
-      Route next =
-          new Route(generation, destination.endpoints(), confirmed, Optional.ofNullable(holdId));
+      Route next = new Route(generation, destination, confirmed, Optional.ofNullable(holdId));
       if (!next.equals(route) || contactedNodes.size() != contactedBefore) {
         route = next;
         changed.signalAll();
@@ -186,17 +214,45 @@ final class RoutingState {
     return newest == null ? Destination.UNKNOWN : newest.destination();
   }
 
-  private boolean isStale(RoutingReport report) {
-    boolean forgotten =
-        destinationFailed && clockNanos.getAsLong() - confirmedAtNanos >= EPOCH_MEMORY.toNanos();
+  private Stream<RoutingReport> currentReports() {
+    return reports.values().stream().map(Received::report);
+  }
+
+  private long countVotes(Destination destination) {
+    return currentReports()
+        .filter(report -> report.writable() && report.destination().equals(destination))
+        .count();
+  }
+
+  private boolean isSuperseded(RoutingReport report) {
     return newest != null
         && report.isOlderThan(newest)
-        && !report.destination().equals(destination())
-        && !forgotten;
+        && !report.destination().equals(destination());
+  }
+
+  /** Returns whether the report may describe the time before the last change of destination. */
+  private boolean mayBeDelayed(Received received) {
+    long delayNanos = countVotes(received.report().destination()) > 1 ? 0 : REPORT_DELAY.toNanos();
+    return isSuperseded(received.report()) && received.atNanos() - adoptedAtNanos < delayNanos;
+  }
+
+  private void chooseDestination() {
+    failedDestinations.removeIf(destination -> countVotes(destination) == 0);
+    reports.values().stream()
+        .filter(received -> received.report().writable() && !mayBeDelayed(received))
+        .filter(received -> !received.report().destination().endpoints().isEmpty())
+        .max(
+            Comparator.<Received>comparingLong(
+                    received -> countVotes(received.report().destination()))
+                .thenComparing(
+                    received -> !failedDestinations.contains(received.report().destination()))
+                .thenComparingLong(received -> received.report().epoch())
+                .thenComparingLong(received -> received.report().sequence())
+                .thenComparingLong(received -> received.atNanos() - adoptedAtNanos))
+        .ifPresent(received -> adoptDestination(received.report()));
   }
 
   private void adoptDestination(RoutingReport report) {
-    confirmedAtNanos = clockNanos.getAsLong();
     if (newest == null || !report.destination().equals(destination())) {
       LOG.log(
           Level.INFO,
@@ -204,26 +260,27 @@ final class RoutingState {
           service,
           String.join(", ", report.destination().endpoints()),
           Long.toString(report.epoch()));
-      newest = report;
-      destinationFailed = false;
+      adoptedAtNanos = clockNanos.getAsLong();
       generation++;
       endHold("the ACTIVE server changed");
-    } else if (newest.isOlderThan(report)) {
-      newest = report;
     }
+    newest = report;
   }
 
   private void startHold(Hold hold) {
     if (seenHolds.contains(hold.id())) {
       return;
     }
-    endHold("another switchover started");
+    boolean replacesHold = holdId != null;
     seenHolds.addLast(hold.id());
     if (seenHolds.size() > REMEMBERED_HOLDS) {
       seenHolds.removeFirst();
     }
     Duration limit = hold.remaining().compareTo(maxHold) < 0 ? hold.remaining() : maxHold;
     holdId = hold.id();
+    if (replacesHold) {
+      return;
+    }
     holdDeadlineNanos = clockNanos.getAsLong() + limit.toNanos();
     LOG.log(Level.INFO, "{0}: holding connection requests for a switchover", service);
   }

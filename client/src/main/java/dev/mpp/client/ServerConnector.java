@@ -12,6 +12,7 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,7 @@ final class ServerConnector implements DataSource {
   private final UnaryOperator<String> addressMapper;
   private final RoutingState routing;
   private final ConnectionTracker connections;
+  private final FormerServerCloser closer;
   private final ExecutorService executor;
   private volatile boolean poolStarted;
   private volatile int loginTimeoutSeconds;
@@ -56,6 +59,7 @@ final class ServerConnector implements DataSource {
       UnaryOperator<String> addressMapper,
       RoutingState routing,
       ConnectionTracker connections,
+      FormerServerCloser closer,
       ExecutorService executor) {
     this.url = new JdbcUrl(config.getJdbcUrl());
     this.validationTimeoutMillis = config.getValidationTimeout();
@@ -63,6 +67,7 @@ final class ServerConnector implements DataSource {
     this.addressMapper = addressMapper;
     this.routing = routing;
     this.connections = connections;
+    this.closer = closer;
     this.executor = executor;
     try {
       driver = DriverManager.getDriver(url.withAddress(url.address()));
@@ -71,12 +76,31 @@ final class ServerConnector implements DataSource {
           "no JDBC driver accepts jdbcUrl; add the driver to the class path or set driverClassName",
           e);
     }
-    if (!url.hasOption(CONNECT_TIMEOUT)) {
+    if (url.findOption(CONNECT_TIMEOUT, properties).isEmpty()) {
       properties.setProperty(CONNECT_TIMEOUT, DEFAULT_CONNECT_TIMEOUT_MILLIS);
     }
     config
         .getDataSourceProperties()
         .forEach((key, value) -> properties.setProperty(key.toString(), value.toString()));
+    installSocketFactory();
+  }
+
+  private void installSocketFactory() {
+    boolean customSockets =
+        Stream.of("socketFactory", "socksProxyHost")
+            .anyMatch(option -> !url.findOption(option, properties).isEmpty());
+    Optional<String> factory =
+        customSockets ? Optional.empty() : DriverSockets.findFactory(driver, url);
+    if (factory.isPresent()) {
+      properties.setProperty("socketFactory", factory.get());
+    } else {
+      LOG.log(
+          Level.WARNING,
+          "a statement that waits for a lost server will end only after socketTimeout, because {0}",
+          customSockets
+              ? "socketFactory or socksProxyHost is set"
+              : "the JDBC driver's class loader cannot load mpp-client");
+    }
   }
 
   /**
@@ -185,19 +209,24 @@ final class ServerConnector implements DataSource {
     SQLException failure = null;
     for (String endpoint : route.endpoints()) {
       try {
-        Connection connection = openWritable(addressMapper.apply(endpoint), login);
-        routing.onConnectResult(true);
+        List<String> servers = route.destination().servers();
+        Connection connection =
+            openWritable(
+                addressMapper.apply(endpoint),
+                servers.contains(endpoint) ? List.of(endpoint) : servers,
+                login);
+        routing.onConnectResult(route.destination(), true);
         return connection;
       } catch (SQLException e) {
         failure = chain(failure, e);
       }
     }
-    routing.onConnectResult(false);
+    routing.onConnectResult(route.destination(), false);
     if (failure != null && route.confirmed()) {
       throw failure;
     }
     try {
-      return openWritable(url.address(), login);
+      return openWritable(url.address(), List.of(), login);
     } catch (SQLException e) {
       throw chain(failure, e);
     }
@@ -211,7 +240,9 @@ final class ServerConnector implements DataSource {
     return first;
   }
 
-  private Connection openWritable(String address, Properties login) throws SQLException {
+  private Connection openWritable(String address, List<String> servers, Properties login)
+      throws SQLException {
+    DriverSockets.startListening(socket -> closer.track(socket, servers));
     Connection connection = null;
     try {
       // Drivers may add the URL's options to the properties.
@@ -224,6 +255,8 @@ final class ServerConnector implements DataSource {
       }
       throw new SQLException(
           "cannot use " + address + ": " + e.getMessage(), e.getSQLState(), e.getErrorCode(), e);
+    } finally {
+      DriverSockets.stopListening();
     }
   }
 

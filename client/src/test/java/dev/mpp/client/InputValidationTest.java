@@ -45,7 +45,13 @@ class InputValidationTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"endpoints=a:1/?allowLoadLocalInfile=true", "epoch=x", "hold=h", "version=a b"})
+      strings = {
+        "endpoints=a:1/?allowLoadLocalInfile=true",
+        "epoch=x",
+        "hold=h\nhold-millis=-9223372036854775807",
+        "hold=h",
+        "version=a b"
+      })
   void rejectsMalformedReport(String line) {
     assertThrows(IOException.class, () -> RoutingReport.parse(REPORT + line));
   }
@@ -79,6 +85,49 @@ class InputValidationTest {
       })
   void rejectsMalformedNodeUrl(String url) {
     assertThrows(IllegalArgumentException.class, () -> MppDataSource.builder("db").nodes(url));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10.1.0.1, 10.1.0.1:3307, true",
+    "10.1.0.1, 10.1.0.10:3306, false",
+    "10.1.0.1:3306, 10.1.0.1:3307, false",
+    "10.1.0.0/28, 10.1.0.15:3306, true",
+    "10.1.0.0/28, 10.1.0.16:3306, false",
+    "10.1.0.0/28, 10.1.0.1.example.net:3306, false",
+    "127.0.0.0/8, localhost:3306, false",
+    "[2001:db8::]/64, [2001:DB8:0::1]:3306, true",
+    "[::]/0, 10.1.0.1:3306, false",
+    "DB1.example.com, db1.example.com:3306, true"
+  })
+  void matchesAllowedServersWithoutResolvingNames(String rule, String endpoint, boolean allowed) {
+    assertEquals(allowed, new AllowedServers(List.of(rule)).contains(endpoint));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "10.1.0.*", "10.1.0.0/33", "db/0", "2001:db8::1"})
+  void rejectsMalformedAllowedServer(String rule) {
+    assertThrows(
+        IllegalArgumentException.class, () -> MppDataSource.builder("db").allowedServers(rule));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mysql, sslMode, VERIFY_IDENTITY",
+    "mariadb, sslmode, verify-full",
+    "mariadb, useSsl, true"
+  })
+  void hostNameVerificationRequiresAllowedServers(String driver, String option, String value) {
+    var inUrl = new HikariConfig();
+    inUrl.setJdbcUrl("jdbc:%s://db/shop?%s=%s".formatted(driver, option, value));
+    var inProperties = new HikariConfig();
+    inProperties.setJdbcUrl("jdbc:%s://db/shop".formatted(driver));
+    inProperties.addDataSourceProperty(option, value);
+    var builder = MppDataSource.builder("db").nodes("http://node:7480");
+    for (HikariConfig config : List.of(inUrl, inProperties)) {
+      var error = assertThrows(IllegalArgumentException.class, () -> builder.build(config));
+      assertTrue(error.getMessage().contains("allowedServers"));
+    }
   }
 
   @Test

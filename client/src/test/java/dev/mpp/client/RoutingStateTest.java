@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RoutingStateTest {
   private static final URI NODE1 = URI.create("http://node1");
   private static final URI NODE2 = URI.create("http://node2");
+  private static final URI NODE3 = URI.create("http://node3");
   private static final List<String> SERVER1 = List.of("192.0.2.1:3306");
   private static final List<String> SERVER2 = List.of("192.0.2.2:3306");
 
@@ -32,13 +33,17 @@ class RoutingStateTest {
   }
 
   private static RoutingReport hold(long seconds) {
+    return hold("h", seconds);
+  }
+
+  private static RoutingReport hold(String id, long seconds) {
     return new RoutingReport(
         "v",
         1,
         1,
         new Destination(SERVER1, SERVER1),
         true,
-        Optional.of(new Hold("h", Duration.ofSeconds(seconds))));
+        Optional.of(new Hold(id, Duration.ofSeconds(seconds))));
   }
 
   private boolean isHeld() {
@@ -59,19 +64,58 @@ class RoutingStateTest {
   }
 
   @Test
-  void acceptsRecreatedLeaseStoreOnlyAfterDestinationFailedAndWentUnconfirmed() {
-    state.onReport(NODE1, active(9, 1, SERVER2));
-    state.onConnectResult(false);
+  void acceptsOlderEpochOnceItCannotBeDelayedReport() {
+    state.onReport(NODE1, active(999, 1, SERVER2));
     state.onReport(NODE1, active(1, 1, SERVER1));
     assertEquals(SERVER2, state.route().endpoints());
     assertFalse(state.route().confirmed());
-    nowNanos += RoutingState.EPOCH_MEMORY.toNanos();
-    state.onConnectResult(true);
-    state.onReport(NODE1, active(1, 1, SERVER1));
-    assertEquals(SERVER2, state.route().endpoints());
-    state.onConnectResult(false);
+    nowNanos += RoutingState.REPORT_DELAY.toNanos();
     state.onReport(NODE1, active(1, 1, SERVER1));
     assertEquals(SERVER1, state.route().endpoints());
+  }
+
+  @Test
+  void twoNodesOutvoteFalseEpoch() {
+    state.onReport(NODE3, active(999, 1, SERVER2));
+    state.onReport(NODE1, active(1, 1, SERVER1));
+    state.onReport(NODE2, active(1, 1, SERVER1));
+    var route = state.route();
+    assertEquals(SERVER1, route.endpoints());
+    state.onReport(NODE3, active(1000, 1, SERVER2));
+    assertEquals(route, state.route());
+  }
+
+  @Test
+  void falseEpochForCurrentServerDoesNotBlockFailover() {
+    state.onReport(NODE1, active(1, 1, SERVER1));
+    state.onReport(NODE3, active(999, 1, SERVER1));
+    state.onUnreachable(NODE3);
+    state.onReport(NODE2, active(2, 1, SERVER2));
+    assertEquals(SERVER2, state.route().endpoints());
+  }
+
+  @Test
+  void failedDestinationLosesTieOnlyToLaterReport() {
+    state.onReport(NODE1, active(1, 1, SERVER1));
+    state.onReport(NODE2, active(999, 1, SERVER2));
+    nowNanos += RoutingState.REPORT_DELAY.toNanos();
+    state.onConnectResult(state.route().destination(), false);
+    assertEquals(SERVER2, state.route().endpoints(), "node1 may be at a lost site");
+    state.onReport(NODE1, active(1, 1, SERVER1));
+    state.onReport(NODE2, active(1000, 1, SERVER2));
+    assertEquals(SERVER1, state.route().endpoints());
+  }
+
+  @Test
+  void newHoldIdsNeitherExtendNorRestartHold() {
+    for (int second = 0; second < 40; second++) {
+      state.onReport(NODE1, hold("h" + second, 3600));
+      assertEquals(second < 15, isHeld());
+      nowNanos += Duration.ofSeconds(1).toNanos();
+    }
+    state.onReport(NODE1, active(1, 1, SERVER1));
+    state.onReport(NODE1, hold(10));
+    assertTrue(isHeld());
   }
 
   @Test
@@ -145,7 +189,7 @@ class RoutingStateTest {
   void waitingThreadIsReleasedWithoutFurtherReports() throws InterruptedException {
     RoutingState timed = new RoutingState("db", Duration.ofMillis(200), System::nanoTime);
     timed.onReport(NODE1, hold(3600));
-    timed.awaitRelease();
+    timed.awaitRelease(Duration.ofHours(1).toNanos());
     assertEquals(Optional.empty(), timed.route().holdId());
   }
 }

@@ -314,6 +314,22 @@ final class HaproxyPublisherIT {
   }
 
   @Test
+  void acceptsHttpCheckThatIsStillRunning() throws Exception {
+    var node = resources.add(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+    extraSection = "  option httpchk\n  timeout check 5m";
+    start(
+        RoutingPrograms.haproxy3(), "level admin", "check inter 200ms port " + node.getLocalPort());
+    while (runCommand("show stat").split("L7OK", -1).length <= 2) {
+      resources
+          .add(node.accept())
+          .getOutputStream()
+          .write("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n".getBytes(UTF_8));
+    }
+    await().until(() -> runCommand("show stat").split("\\* L7OK", -1).length == 3);
+    coordinator.confirm();
+  }
+
+  @Test
   void unreachableProxyDoesNotDelayDrain() {
     assertContains(coordinator.run(), "Connection refused");
     assertEquals(Set.of("h1"), coordinator.startDrain("h1").acknowledged);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds and signs the release. docs/releasing.md describes the procedure, and ADR 56 the design.
+# Builds the release. docs/releasing.md describes the procedure, and ADR 56 the design.
 set -euo pipefail
 umask 022
 export LC_ALL=C.UTF-8 TZ=UTC
@@ -18,11 +18,9 @@ source "$home/scripts/bundled-runtime.sh"
 
 print_usage() {
   cat <<'END'
-Usage: scripts/release.sh (--key FILE | --unsigned) [OPTION...]
+Usage: scripts/release.sh [OPTION...]
 Writes the packages, archives, client library, SBOM, release notes and checksums to deploy/target/dist.
-  --key FILE    Sign the checksums with this minisign secret key. Alternatively, put the contents of the file
-                into MPP_SIGNING_KEY. The password is read from MPP_SIGNING_PASSWORD or the terminal.
-  --unsigned    Do not sign.
+Build plugins run with your permissions, so keep the signing key on another machine or account.
   --tag TAG     Require that TAG names this commit and the Maven version, and that no file is modified.
   --portable    Skip the deb, the rpm and the x86-64 archive, which bundle Java. Works with any JDK 25.
   --built       Reuse the jars of the previous run.
@@ -30,12 +28,10 @@ END
 }
 
 parse_options() {
-  key='' unsigned='' tag='' portable='' built=''
+  tag='' portable='' built=''
   while (($# > 0)); do
     case $1 in
-      --key) key=$(readlink -m "${2:?--key requires a file}") && shift ;;
       --tag) tag=${2:?--tag requires a name} && shift ;;
-      --unsigned) unsigned=true ;;
       --portable) portable=true ;;
       --built) built=true ;;
       -h | --help) print_usage && exit ;;
@@ -43,9 +39,6 @@ parse_options() {
     esac
     shift
   done
-  [[ -n $key$unsigned${MPP_SIGNING_KEY:-} && (-z $key || -z $unsigned) ]] ||
-    fail "Supply either a signing key or --unsigned." "$(print_usage)"
-  [[ -z $key || -f $key && -r $key ]] || fail "Cannot read the key $key. To create a key, run: minisign -G"
   [[ -z $tag || -z $built ]] || fail "--tag requires a new build. Remove --built."
 }
 
@@ -70,7 +63,6 @@ check_tag() {
 install_tools() {
   [[ -n $portable ]] || check_runtime_sources
   require_build_tools
-  [[ -n $unsigned ]] || require_program minisign minisign minisign
   if [[ -z $portable ]]; then
     require_program rpmbuild rpm rpm-build
     require_program zip zip zip
@@ -170,21 +162,10 @@ pack_deb() {
   echo /etc/default/mpp >"$1/DEBIAN/conffiles"
   (cd "$1" && find etc usr -type f -print0 | sort -z | xargs -0 md5sum) >"$1/DEBIAN/md5sums"
   normalize_metadata "$1"
+  chmod 600 "$1/etc/default/mpp"
   dpkg-deb --root-owner-group -Zgzip -z6 --build "$1" "$out/mpp_${version}_amd64.deb" >/dev/null
 }
 
-sign_checksums() {
-  local command=(minisign -S -s "${key:-/dev/fd/3}" -t "MPP $version" -m "$out/SHA256SUMS")
-  if [[ -v MPP_SIGNING_PASSWORD ]]; then
-    "${command[@]}" <<<"$MPP_SIGNING_PASSWORD"
-  else
-    "${command[@]}"
-  fi 3<<<"${MPP_SIGNING_KEY:-}" ||
-    fail "The release was built, but not signed. Check the key and its password, then run:" \
-      "  minisign -S -s KEY_FILE -t 'MPP $version' -m $out/SHA256SUMS"
-}
-
-export -n MPP_SIGNING_KEY MPP_SIGNING_PASSWORD # Maven and its plugins must not inherit these secrets.
 parse_options "$@"
 cd "$home"
 version=$(read_pom version)
@@ -227,6 +208,6 @@ rm -rf "$work"
 cp "$client_jar" "$out"
 print_release_notes >"$out/RELEASE-NOTES.md"
 (cd "$out" && sha256sum mpp* RELEASE-NOTES.md >SHA256SUMS)
-[[ -n $unsigned ]] || sign_checksums
 echo "The release is in $out:"
 ls -1sh "$out"
+echo "To sign it, run this command where the key is: minisign -S -s KEY_FILE -t 'MPP $version' -m SHA256SUMS"

@@ -90,7 +90,9 @@ check_writes_were_not_interrupted() {
 
 test_installation() {
   check "the system has no Java" prints_nothing find "$root/usr" "$root/opt" -name libjvm.so
-  check "the package installs" inside dpkg -i /root/first.deb
+  inside groupadd --system mpp
+  check "the package installs although its group exists" inside dpkg -i /root/first.deb
+  check "only root can read the environment file" prints "root 600" inside stat -c '%U %a' /etc/default/mpp
   check "the unit is valid" inside systemd-analyze verify --man=no /usr/lib/systemd/system/mpp.service
   check "the node is enabled" has_unit_property UnitFileState enabled
   inside systemctl start mpp
@@ -116,7 +118,7 @@ test_adoption() {
       sed "s|/etc/mpp/|/etc/$unit/|; s|/run/mpp.once|/run/$unit.once|" "$root/usr/lib/systemd/system/mpp.service" \
         >"$root/etc/systemd/system/$unit.service"
     fi
-    inside sh -ec "cd /root/bundles/hosts/$site; chown -R mpp .; cp -a * /etc/$unit"
+    inside sh -ec "cd /root/bundles/hosts/$site; chown -R root:mpp .; find . -type f -perm 600 -exec chown mpp {} +; cp -a * /etc/$unit"
     inside sh -c "echo MPP_ONCE=--bootstrap >/run/$unit.once"
   done
   check "the nodes use TLS" grep '^tls:' "$root/etc/mpp/mpp.yml"
@@ -141,6 +143,7 @@ test_local_access() {
   local file
   inside useradd --groups mpp ann
   inside useradd bob
+  check "the node cannot change its configuration" as_user mpp test ! -w /etc/mpp/mpp.yml -a ! -w /etc/mpp/secrets
   check "a member of the group mpp runs mpp status without options" as_user ann mpp status
   for file in /etc/mpp/secrets/mpp "$(inside find /etc/mpp/tls -name '*.key')"; do
     check "that member cannot read $file" prints "Permission denied" as_user ann wc -c "$file"

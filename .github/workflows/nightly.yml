@@ -46,6 +46,6 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - run: scripts/release.sh --unsigned
+      - run: scripts/release.sh
       - run: sudo scripts/try-package.sh bookworm deploy/target/dist/*.deb
       - run: sudo scripts/try-package.sh trixie deploy/target/dist/*.deb

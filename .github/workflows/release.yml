@@ -12,13 +12,11 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
-  release:
+  # Runs Maven and its plugins, and therefore gets neither secrets nor write access.
+  build:
     needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    environment: release
-    permissions:
-      contents: write
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,14 +27,39 @@ jobs:
           java-version: 25
           check-latest: true
       - run: scripts/release.sh --tag "$GITHUB_REF_NAME"
+      - run: sudo scripts/try-package.sh bookworm deploy/target/dist/*.deb
+      - run: sudo scripts/try-package.sh trixie deploy/target/dist/*.deb
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: deploy/target/dist
+          if-no-files-found: error
+
+  # Runs on a new machine, without a checkout, and executes none of the built files.
+  sign:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - run: sudo apt-get update && sudo apt-get install -y minisign
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+          path: dist
+      - name: Sign the checksums
+        working-directory: dist
+        run: |
+          sha256sum --check --strict SHA256SUMS
+          minisign -S -s /dev/fd/3 -t "MPP ${GITHUB_REF_NAME#v}" -m SHA256SUMS \
+            3<<<"$MPP_SIGNING_KEY" <<<"$MPP_SIGNING_PASSWORD"
         env:
           MPP_SIGNING_KEY: ${{ secrets.MPP_SIGNING_KEY }}
           MPP_SIGNING_PASSWORD: ${{ secrets.MPP_SIGNING_PASSWORD }}
-      - run: sudo scripts/try-package.sh bookworm deploy/target/dist/*.deb
-      - run: sudo scripts/try-package.sh trixie deploy/target/dist/*.deb
       - name: Upload the files to a draft release
-        run: >-
-          gh release create "$GITHUB_REF_NAME" deploy/target/dist/*
-          --draft --verify-tag --notes-file deploy/target/dist/RELEASE-NOTES.md
+        run: gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --notes-file dist/RELEASE-NOTES.md
         env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

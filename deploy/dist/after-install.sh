@@ -35,10 +35,13 @@ delete_unused_snapshots() {
   done
 }
 
+getent group mpp >/dev/null || groupadd --system mpp
 getent passwd mpp >/dev/null ||
-  useradd --system --user-group --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
+  useradd --system --gid mpp --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
 install -d -o mpp -g mpp -m 0750 /var/lib/mpp
 install -d -o root -g mpp -m 0750 /etc/mpp
+# The file may contain passwords, and dpkg keeps the mode of an existing configuration file.
+[ ! -e /etc/default/mpp ] || chmod go= /etc/default/mpp
 
 delete_unused_snapshots
 activate_new_snapshot

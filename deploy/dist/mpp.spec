@@ -26,8 +26,9 @@ cp -a %{tree}/. %{buildroot}
 # Create the user before unpacking the files that it owns. During an upgrade, the node keeps
 # running.
 %pre
+getent group mpp >/dev/null || groupadd --system mpp
 getent passwd mpp >/dev/null ||
-  useradd --system --user-group --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
+  useradd --system --gid mpp --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
 
 %post
 if [ "$1" -eq 1 ]; then systemctl preset mpp.service >/dev/null 2>&1 || :; fi
@@ -44,7 +45,7 @@ fi
 
 %files
 %defattr(-,root,root)
-%config(noreplace) /etc/default/mpp
+%attr(0600,root,root) %config(noreplace) /etc/default/mpp
 %attr(0750,root,mpp) %dir /etc/mpp
 /etc/mpp/data
 /usr/bin/mpp

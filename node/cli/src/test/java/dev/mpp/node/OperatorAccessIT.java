@@ -1,5 +1,13 @@
 package dev.mpp.node;
 
+import java.math.BigInteger;
+import dev.mpp.tls.KeyMaterial;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import dev.mpp.proto.v1.WatchRequest;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -202,4 +210,35 @@ final class OperatorAccessIT extends LoopbackSitesTestBase {
         text + " in the journal of " + site,
         () -> operator.run("journal --json --at " + site).out().contains(text));
   }
+
+@Test
+void revokesOperatorCertificateOnReloadAndClosesItsConnections() throws Exception {
+BigInteger serial = KeyMaterial.load(TlsFiles.inDirectory(operatorFiles, "operator-ann"), Instant.now()).chain().getFirst().getSerialNumber();
+Cli cli = new Cli(TestTerminals.of(new StringWriter(), new StringWriter()));
+new CommandLine(cli).parseArgs(operator.options().toArray(String[]::new));
+var updates = new AtomicInteger();
+var watch = CompletableFuture.runAsync(() -> cli.client().stream(stub -> {
+ stub.watch(WatchRequest.getDefaultInstance()).forEachRemaining(_ -> updates.incrementAndGet());
+ return true; }), Thread::startVirtualThread);
+awaitCondition(Duration.ofSeconds(60), "the watch has started", () -> updates.get() > 0);
+
+denyAtWitness("{name: bob}, {name: w}, {name: ann, serial: %X}".formatted(serial.add(BigInteger.ONE)));
+operator.run("list").assertExit(0);
+assertFalse(watch.isDone());
+
+denyAtWitness("{name: ann, serial: 00%X}".formatted(serial));
+operator.run("list").assertExit(3);
+awaitCondition(Duration.ofSeconds(60), "the watch is closed", watch::isCompletedExceptionally);
+
+denyAtWitness("");
+operator.run("list").assertExit(0);
+denyAtWitness("{name: ann}");
+operator.run("list").assertExit(3);
+}
+
+private void denyAtWitness(String entries) throws IOException {
+String text = Files.readString(file("w")).replaceAll("denied-operators: .*\n", "");
+Files.writeString(file("w"), text + "denied-operators: [" + entries + "]\n");
+nodes.get("w").reload("test");
+}
 }

@@ -1,5 +1,7 @@
 package dev.mpp.tls;
 
+import java.util.function.Predicate;
+
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertificateException;
@@ -20,9 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerTrustManager extends X509ExtendedTrustManager {
   private final Supplier<KeyMaterial> currentMaterial;
-  private final PeerAuthorizer authorizer;
+  private final Predicate<X509Certificate> isRevoked;
+private final PeerAuthorizer authorizer;
 
-  PeerTrustManager(Supplier<KeyMaterial> currentMaterial, PeerAuthorizer authorizer) {
+  PeerTrustManager(Supplier<KeyMaterial> currentMaterial, Predicate<X509Certificate> isRevoked, PeerAuthorizer authorizer) {
+this.isRevoked = isRevoked;
     this.currentMaterial = currentMaterial;
     this.authorizer = authorizer;
   }
@@ -53,7 +57,10 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
               + printableSubject(chain[0])
               + ") identifies neither a site nor an operator");
     }
-    Optional<String> refusal = authorizer.rejectionReason(presented.get(), host, port);
+    if (isRevoked.test(chain[0])) {
+throw new CertificateException("the peer's certificate (" + presented.get() + ") is listed in denied-operators");
+}
+Optional<String> refusal = authorizer.rejectionReason(presented.get(), host, port);
     if (refusal.isPresent()) {
       throw new CertificateException(refusal.get());
     }

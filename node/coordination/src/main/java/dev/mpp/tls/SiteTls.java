@@ -1,5 +1,8 @@
 package dev.mpp.tls;
 
+import java.util.function.BiPredicate;
+import java.math.BigInteger;
+
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -36,7 +39,7 @@ public final class SiteTls {
 
   /** The reason reported when revalidation closes a connection. */
   public static final String NO_LONGER_TRUSTED_REASON =
-      "the peer's certificate has expired, or its CA is no longer trusted";
+      "the peer's certificate has expired or was revoked, or its CA is no longer trusted";
 
   private final TlsFiles files;
   private final CertificateIdentity expected;
@@ -44,6 +47,7 @@ public final class SiteTls {
   private final ReloadingKeyManager<KeyMaterial> keyManager;
 
   private KeyMaterial.@Nullable FileContents lastValidContents;
+private volatile BiPredicate<String, BigInteger> denyList = (_, _) -> false;
 
   private SiteTls(TlsFiles files, CertificateIdentity expected, InstantSource clock)
       throws TlsConfigException {
@@ -114,8 +118,23 @@ public final class SiteTls {
 
   /** Returns a trust manager that validates peers against the current CAs and the authorizer. */
   public X509ExtendedTrustManager trustManager(PeerAuthorizer authorizer) {
-    return new PeerTrustManager(this::material, authorizer);
-  }
+    return new PeerTrustManager(this::material, this::isRevoked, authorizer);
+}
+
+/**
+ * Sets the deny list, which is consulted at every handshake and revalidation.
+ *
+ * @param isDenied tests an operator's name and certificate serial number; must not block
+ */
+public void setOperatorDenyList(BiPredicate<String, BigInteger> isDenied) {
+denyList = isDenied;
+}
+
+private boolean isRevoked(Certificate presented) {
+return presented instanceof X509Certificate leaf && CertificateIdentity.of(leaf)
+.filter(identity -> identity.role() == CertificateIdentity.Role.OPERATOR)
+.filter(identity -> denyList.test(identity.name(), leaf.getSerialNumber())).isPresent();
+}
 
   /**
    * Creates a JDK TLS 1.3 context with this key manager and trust manager. Sessions are not
@@ -137,7 +156,7 @@ public final class SiteTls {
 
   /**
    * Returns whether an established session may continue. False if its CA was removed from the file
-   * or an operator certificate has expired; true if the peer presented no certificate. An expired
+   * or an operator certificate has expired or was revoked; true if the peer presented no certificate. An expired
    * site certificate is rejected only on reconnect, because the service depends on that connection.
    */
   public boolean isStillTrusted(SSLSession session) {
@@ -148,7 +167,7 @@ public final class SiteTls {
           peerIdentity(session).role() == CertificateIdentity.Role.OPERATOR
               && chain[0] instanceof X509Certificate presented
               && clock.instant().isAfter(presented.getNotAfter().toInstant());
-      return !operatorExpired
+      return !operatorExpired && !isRevoked(chain[0])
           && material().caCertificates().stream()
               .anyMatch(a -> a.equals(last) || hasSigned(a, last));
     } catch (SSLPeerUnverifiedException e) {

@@ -229,6 +229,7 @@ final class NodeProcess implements AutoCloseable {
 
     RejectionRecorder rejected = new RejectionRecorder(node::journal, time::nanos);
     Optional<SiteTls> tls = CertificateMonitor.openSiteTls(config);
+tls.ifPresent(site -> site.setOperatorDenyList((name, serial) -> node.config().isOperatorDenied(name, serial)));
     Optional<HttpsCertificate> httpsCertificate = CertificateMonitor.openHttpsCertificate(config);
     // With TLS configured, an operator certificate also authenticates HTTPS requests.
     Optional<TlsListener> https =

@@ -375,10 +375,11 @@ public final class InitCommand extends Subcommand {
     hosts.forEach(
         (site, host) ->
             printLine(
-                "     rsync -a --chown=mpp %s/* %s:/etc/mpp/",
+                "     rsync -a --chown=root:mpp --chmod=D750 %s/* %s:/etc/mpp/",
                 shellQuote(outputDirectory.resolve(HostBundles.pathOf(site, "")).toString()),
                 shellQuote(HostName.bracketed(host))));
-    String remainingSteps =
+    printLine("   On each host, give the passwords and keys to the user mpp:%n     find /etc/mpp -type f \\( -path '/etc/mpp/secrets/*' -o -name '*.key' \\) -exec chown mpp {} +");
+String remainingSteps =
         switch (kind) {
           case FAILOVER ->
               """

@@ -62,7 +62,8 @@ public abstract class ConnectionAdmissionHandler extends ChannelInboundHandlerAd
             closeImmediately(connection);
           }
         };
-    long intervalSeconds = SiteTls.RECHECK_SECONDS;
+    check.run(); // A resumed TLS session bypasses the trust manager.
+long intervalSeconds = SiteTls.RECHECK_SECONDS;
     var scheduledCheck =
         connection
             .eventLoop()

@@ -1,5 +1,7 @@
 package dev.mpp.node.config;
 
+import java.math.BigInteger;
+
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.tls.TlsFiles;
@@ -22,6 +24,7 @@ import java.util.Optional;
  * @param insecure whether plaintext is allowed on non-loopback addresses; never true with {@link
  *     #tls}
  * @param tls this site's certificates; empty for plaintext
+ * @param deniedOperators the revoked operator certificates
  * @param dashboard whether local users may read the dashboard and HTTP API
  * @param routingClients the CIDR networks that may use the routing API without a token; empty for
  *     all
@@ -43,8 +46,10 @@ public record MppConfig(
     @ConfigKey("journal") Journal journal,
     @ConfigKey("insecure") boolean insecure,
     @ConfigKey("tls") Optional<TlsFiles> tls,
+@ConfigKey("denied-operators") List<DeniedOperator> deniedOperators,
     @ConfigKey("dashboard") boolean dashboard,
     @ConfigKey("routing-clients") List<String> routingClients,
+
     @ConfigKey("https") Optional<HttpsConfig> https,
     @ConfigKey("tokens") Path tokens,
     @ConfigKey("mode") Mode mode,
@@ -121,7 +126,21 @@ public record MppConfig(
    */
   public record Journal(@ConfigKey("keep") Duration keep, @ConfigKey("size") long size) {}
 
-  /** How the sites agree on the ACTIVE site. */
+  /** Returns whether {@code denied-operators} revokes the operator's certificate with this serial number. */
+public boolean isOperatorDenied(String name, BigInteger serial) {
+return deniedOperators.stream().filter(denied -> denied.name().equals(name))
+.anyMatch(denied -> denied.serial().map(hex -> new BigInteger(hex, 16).equals(serial)).orElse(true));
+}
+
+/**
+ * Revokes certificates of one operator. A fingerprint would not do, because the holder can alter an
+ * ECDSA signature, and thus the fingerprint, without invalidating the certificate.
+ *
+ * @param serial a serial number in hexadecimal; empty for all certificates with this name
+ */
+public record DeniedOperator(@ConfigKey("name") String name, @ConfigKey("serial") Optional<String> serial) {}
+
+/** How the sites agree on the ACTIVE site. */
   public enum Mode {
     /** Three or more voters decide by majority. */
     QUORUM,

@@ -119,7 +119,10 @@ final class SchemaKeys {
             Restart.YES,
             "the PEM certificate of the CA that signs site and operator certificates;"
                 + " include both CAs during a CA rotation"),
-        key(
+        key("denied-operators", Structure.BLOCK_LIST, NoDefault.OPTIONAL, Restart.NO, "the revoked operator certificates (docs/how-to/certificates.md)"),
+key("denied-operators[].name", Format.OPERATOR_NAME, NoDefault.REQUIRED, Restart.NO, "the operator's name, exactly as given to `mpp certs issue --operator`"),
+key("denied-operators[].serial", Format.SERIAL_NUMBER, NoDefault.OPTIONAL, Restart.NO, "revokes only the certificate with this serial number, instead of all" + " certificates with that name"),
+key(
             "dashboard",
             Format.FLAG,
             new Derived("true without tls, false with tls"),

@@ -1,5 +1,8 @@
 package dev.mpp.node.store;
 
+import dev.mpp.access.RootFileGuard;
+import java.util.Optional;
+
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -41,7 +44,11 @@ final class SqliteNativeLibrary {
                   + " choose another directory with MPP_JAVA_OPTS=-D%s=FOLDER")
               .formatted(tempDirectory, dataDirectory, TMPDIR_PROPERTY));
     }
-    System.setProperty(TMPDIR_PROPERTY, dataDirectory.toString());
+    Optional<String> unsafe = RootFileGuard.findUnsafePath(dataDirectory);
+if (unsafe.isPresent()) {
+throw new StoreException(("cannot load SQLite's native library as root, because %s is mounted noexec and %s:" + " choose another directory with MPP_JAVA_OPTS=-D%s=FOLDER").formatted(tempDirectory, unsafe.get(), TMPDIR_PROPERTY));
+}
+System.setProperty(TMPDIR_PROPERTY, dataDirectory.toString());
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.mpp.node.config.read;
 
+import dev.mpp.tls.CertificateIdentity;
+
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
@@ -204,7 +206,11 @@ final class ValueParsers {
           "not a SHA-256 fingerprint",
           "use the value printed by openssl x509 -noout -fingerprint -sha256, in quotes");
 
-  private static final Syntax VERSION =
+  private static final Syntax OPERATOR_NAME = new Syntax(".*", validateOnly(value -> new CertificateIdentity("mpp", CertificateIdentity.Role.OPERATOR, value)), ErrorDetail.VALUE, "not an operator's name", "use the name that mpp certs check prints, for example ann");
+
+private static final Syntax SERIAL_NUMBER = new Syntax("([0-9A-Fa-f]:?){1,42}", value -> value.replace(":", ""), ErrorDetail.VALUE, "not a serial number", "use the hexadecimal number printed by openssl x509 -noout -serial");
+
+private static final Syntax VERSION =
       new Syntax(
           ".*",
           validateOnly(value -> new DnsServerIdentity(Optional.empty(), Optional.of(value))),
@@ -305,7 +311,9 @@ final class ValueParsers {
       case EXPECTED_RESPONSE -> EXPECTED_RESPONSE.parse(text);
       case DNS_NAME -> DNS_NAME.parse(text);
       case FINGERPRINT -> FINGERPRINT.parse(text);
-      case VERSION -> VERSION.parse(text);
+      case OPERATOR_NAME -> OPERATOR_NAME.parse(text);
+case SERIAL_NUMBER -> SERIAL_NUMBER.parse(text);
+case VERSION -> VERSION.parse(text);
     };
   }
 
@@ -517,7 +525,7 @@ final class ValueParsers {
     Shape shape = key.form() == SecretType.TSIG_KEY ? Shape.WHOLE : Shape.FIRST_LINE;
     if (sourceKey.endsWith("-command")) {
       // The command runs at startup, not during validation.
-      List<String> commandLine = block.readTextList(sourceKey);
+      List<String> commandLine = block.readCommandLine(sourceKey);
       if (!commandLine.isEmpty()) {
         return new Secret(
             "command " + commandLine.getFirst(),

@@ -38,6 +38,7 @@ nav:
       - concepts/lease-and-quorum.md
       - concepts/fencing.md
       - concepts/replication.md
+      - concepts/status.md
       - concepts/readiness.md
       - concepts/dns.md
       - concepts/publishers.md

@@ -65,6 +65,8 @@ tests:
         values: 0+0x4 1+0x11 0
       - series: 'mpp_service_status{job="mpp", instance="a", service="down"}'
         values: 2+0x17
+      - series: 'mpp_service_status{job="mpp", instance="a", service="observed"}'
+        values: 3+0x17
     alert_rule_test:
       - {alertname: MppServiceDegraded, eval_time: 14m45s, exp_alerts: []}
       - alertname: MppServiceDegraded

@@ -7,7 +7,7 @@ groups:
     rules:
       # An isolated node reports DOWN even if the service works, so all nodes must agree.
       - alert: MppServiceDown
-        expr: min by (job, service) (mpp_service_status) == 2
+        expr: min by (job, service) (mpp_service_status % 3) == 2
         for: 15s
         labels:
           severity: critical
@@ -34,11 +34,11 @@ groups:
           summary: '{{ $labels.service }} cannot fail over. Run mpp ready for the cause.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/no-failover-target.md'
 
-      # Covers every fault that has no alert of its own.
+      # Covers every fault that has no alert of its own. The modulo counts OBSERVING (3) as no fault.
       - alert: MppServiceDegraded
         expr: |
-          max by (job, service) (mpp_service_status) > 0
-          unless min by (job, service) (mpp_service_status) == 2
+          max by (job, service) (mpp_service_status % 3) > 0
+          unless min by (job, service) (mpp_service_status % 3) == 2
         for: 10m
         labels:
           severity: warning

@@ -14,7 +14,11 @@ import java.util.Locale;
  */
 public record CheckId(String name) {
   public static final CheckId BINLOG_FILTER = new CheckId("BINLOG_FILTER");
+  public static final CheckId CHANNEL = new CheckId("CHANNEL");
+  public static final CheckId CHANNEL_STOPPED = new CheckId("CHANNEL_STOPPED");
   public static final CheckId CLUSTER = new CheckId("CLUSTER");
+  public static final CheckId COMMIT = new CheckId("COMMIT");
+  public static final CheckId COMPARISON = new CheckId("COMPARISON");
   public static final CheckId DEAD_MAN = new CheckId("DEAD_MAN");
   public static final CheckId DELAY = new CheckId("DELAY");
   public static final CheckId ENFORCE_GTID_CONSISTENCY = new CheckId("ENFORCE_GTID_CONSISTENCY");

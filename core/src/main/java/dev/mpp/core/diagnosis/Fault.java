@@ -437,7 +437,8 @@ public record Fault(
             remedy);
       }
       if (view.galera().isPresent()) {
-        return diagnoseClusterMember(view.galera().get());
+        return diagnoseClusterMember(view.galera().get())
+            .or(() -> view.facts().flatMap(this::diagnoseDespiteSuccessfulPoll));
       }
       boolean failing =
           view.state().isFailed() || view.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL);
@@ -513,6 +514,7 @@ public record Fault(
       return view.facts()
           .flatMap(
               view.state() == ServerState.ACTIVE ? this::diagnoseActive : this::diagnoseStandby)
+          .or(() -> view.facts().flatMap(this::diagnoseDespiteSuccessfulPoll))
           .or(
               () ->
                   serverFault(
@@ -520,6 +522,24 @@ public record Fault(
                           loginProblem,
                           "follow the message for {} in mpp status --all")
                       .filter(_ -> !loginProblem.isEmpty()));
+    }
+
+    /** Finds problems that affect clients or replicas, but not MPP's established sessions. */
+    private Optional<Fault> diagnoseDespiteSuccessfulPoll(ServerFacts facts) {
+      if (facts.vitals().isAtConnectionLimit()) {
+        return diagnosePollFailure(PollFailure.TOO_MANY_CONNECTIONS);
+      }
+      return facts
+          .integrity()
+          .binlogProblem()
+          .filter(
+              problem ->
+                  view.state() == ServerState.ACTIVE
+                      && problem.kind() == BinlogProblem.Kind.FILTERED)
+          .flatMap(
+              problem ->
+                  serverFault(
+                      FaultType.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy()));
     }
 
     /** Diagnoses a Galera member that answered its last poll. */

@@ -19,6 +19,7 @@ import java.util.Set;
  * @param passive whether the other instance acts for the site, in which case this view says nothing
  *     about the site's actions
  * @param traffic the site's routers and the holds in force there
+ * @param problems the problems of the node itself
  */
 public record SiteView(
     SiteId site,
@@ -36,9 +37,11 @@ public record SiteView(
     Optional<JournalHead> journal,
     String instance,
     boolean passive,
-    TrafficView traffic) {
+    TrafficView traffic,
+    List<NodeProblem> problems) {
 
   public SiteView {
+    problems = List.copyOf(problems);
     roles = List.copyOf(roles);
     checkpoints = List.copyOf(checkpoints);
     pools =
@@ -49,13 +52,14 @@ public record SiteView(
   }
 
   /**
-   * Returns a copy with the given pools and with the lease store status and journal head, which
-   * only the daemon knows.
+   * Returns a copy with the given pools and with the lease store status, journal head and node
+   * problems, which only the daemon knows.
    */
-  public SiteView withPoolsAndStores(
+  public SiteView withPoolsAndNodeState(
       List<PoolView> newPools,
       Optional<LeaseStoreReplicaView> leaseStoreStatus,
-      Optional<JournalHead> journalHead) {
+      Optional<JournalHead> journalHead,
+      List<NodeProblem> nodeProblems) {
     return new SiteView(
         site,
         incarnation,
@@ -72,7 +76,8 @@ public record SiteView(
         journalHead,
         instance,
         passive,
-        traffic);
+        traffic,
+        nodeProblems);
   }
 
   /**

@@ -1,7 +1,10 @@
 package dev.mpp.core.readiness;
 
+import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -9,6 +12,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -39,7 +43,7 @@ public record Readiness(
     standbys = List.copyOf(standbys);
   }
 
-  /** A finding of severity ERROR, and the server that it concerns. */
+  /** A finding, normally of severity ERROR, and the server that it concerns. */
   public record Blocker(ServerAddress server, Finding finding) {
     /** The server and the problem, without the remedy. */
     public String problem() {
@@ -82,8 +86,11 @@ public record Readiness(
                     .noneMatch(profile::predatesRoleChange));
 
     List<StandbyReadiness> standbys = new ArrayList<>();
+    List<ServerProfile> promotable = new ArrayList<>(reference.stream().toList());
+    Set<String> members = new HashSet<>();
     for (SiteView view : views) {
       for (ServerView server : StandbyReadiness.serversOf(service, view)) {
+        members.add(server.address().toString());
         if (isActive.test(server)) {
           continue;
         }
@@ -93,6 +100,7 @@ public record Readiness(
             server.isSeeding()
                 ? Optional.empty()
                 : profiles.findProfile(view.site(), service, server.address());
+        profile.filter(_ -> server.type() != ServerType.READ_ONLY).ifPresent(promotable::add);
         List<Finding> findings = new ArrayList<>(findingsOf(profile));
         boolean compared =
             reference.isPresent()
@@ -106,8 +114,11 @@ public record Readiness(
                 view.site(), server, compared, filterAndSort(findings, service, profiles)));
       }
     }
-    return new Readiness(
-        active, filterAndSort(findingsOf(activeProfile), service, profiles), standbys);
+    List<Finding> activeFindings = new ArrayList<>(findingsOf(activeProfile));
+    activeFindings.addAll(profiles.listDisabledChecks(service));
+    reference.ifPresent(
+        profile -> activeFindings.addAll(ExternalChannelCheck.run(profile, promotable, members)));
+    return new Readiness(active, filterAndSort(activeFindings, service, profiles), standbys);
   }
 
   private static List<Finding> findingsOf(Optional<ServerProfile> profile) {
@@ -117,31 +128,74 @@ public record Readiness(
   private static List<Finding> filterAndSort(
       List<Finding> findings, ServiceName service, StandbyReadiness.ProfileSource profiles) {
     return findings.stream()
-        .filter(finding -> !profiles.isIgnored(service, finding.check()))
+        .map(
+            finding ->
+                profiles.isIgnored(service, finding.check())
+                    ? Finding.notChecked(
+                        finding.check(), "findings are hidden by readiness.ignore", "")
+                    : finding)
+        .distinct()
         .sorted(Comparator.comparing(Finding::severity))
         .toList();
   }
 
   /** All blockers on the ACTIVE server and on candidates. Any one makes the service DEGRADED. */
   public List<Blocker> blockers() {
-    return blockers(_ -> true);
+    return selectFindings(_ -> true, Finding::isError);
+  }
+
+  /**
+   * The checks on the ACTIVE server and on candidates that could not run or are ignored, sorted by
+   * name.
+   */
+  public List<CheckId> skippedChecks() {
+    return skippedChecks(_ -> true);
+  }
+
+  /** Like {@link #skippedChecks()}, for the selected candidates. */
+  public List<CheckId> skippedChecks(Predicate<StandbyReadiness> isTarget) {
+    Stream<CheckId> uncompared =
+        standbys.stream()
+            .filter(isTarget)
+            .filter(s -> s.isCandidate() && !s.compared() && s.server().galera().isEmpty())
+            .map(_ -> CheckId.COMPARISON);
+    Stream<CheckId> reported =
+        selectFindings(isTarget, f -> f.severity() == Severity.NOT_CHECKED).stream()
+            .map(located -> located.finding().check());
+    return Stream.concat(uncompared, reported)
+        .distinct()
+        .sorted(Comparator.comparing(CheckId::name))
+        .toList();
   }
 
   /**
    * The blockers of a switchover to the selected candidates, including those on the ACTIVE server.
+   * A switchover would stop a working external channel, but cannot harm a stopped one.
    */
   public List<Blocker> blockers(Predicate<StandbyReadiness> isTarget) {
+    return selectFindings(
+        isTarget,
+        finding ->
+            finding.check().equals(CheckId.CHANNEL)
+                ? finding.hasFailed()
+                : finding.isError() && !finding.check().equals(CheckId.CHANNEL_STOPPED));
+  }
+
+  private List<Blocker> selectFindings(
+      Predicate<StandbyReadiness> isTarget, Predicate<Finding> filter) {
     Stream<Blocker> onActive = active.stream().flatMap(a -> blockersOn(a.server(), activeFindings));
     Stream<Blocker> onTargets =
         standbys.stream()
             .filter(StandbyReadiness::isCandidate)
             .filter(isTarget)
             .flatMap(s -> blockersOn(s.server().address(), s.findings()));
-    return Stream.concat(onActive, onTargets).toList();
+    return Stream.concat(onActive, onTargets)
+        .filter(located -> filter.test(located.finding()))
+        .toList();
   }
 
   private static Stream<Blocker> blockersOn(ServerAddress server, List<Finding> findings) {
-    return findings.stream().filter(Finding::isError).map(finding -> new Blocker(server, finding));
+    return findings.stream().map(finding -> new Blocker(server, finding));
   }
 
   /** The sites to which a planned switchover is blocked, each with the reason. */

@@ -47,10 +47,12 @@ public record ServerProfile(
     /** Tables that are not transactional, with their engine. */
     ENGINE("ENGINE"),
     /**
-     * Replication channels from sources outside the service, by connection name, with the source's
-     * address.
+     * Named replication channels that are connected and applying, by connection name, with the
+     * source's address.
      */
     CHANNEL("CHANNEL"),
+    /** The other named channels, in the same form. */
+    STOPPED_CHANNEL("STOPPED_CHANNEL"),
     /** The {@link ChannelOptions} that the server would replicate with; empty without a channel. */
     CHANNEL_OPTIONS("CHANNEL_OPTIONS"),
     /** Measurements such as {@link #LAG} and {@link #DISK}. */

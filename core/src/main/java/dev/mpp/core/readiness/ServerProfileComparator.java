@@ -23,8 +23,7 @@ import java.util.stream.Stream;
  */
 public final class ServerProfileComparator {
   private static final CheckId ACCOUNT = new CheckId("ACCOUNT");
-  private static final CheckId CHANNEL = new CheckId("CHANNEL");
-  private static final CheckId COMPARISON = new CheckId("COMPARISON");
+
   private static final CheckId DISK = new CheckId("DISK");
   private static final CheckId ENGINE = new CheckId("ENGINE");
   private static final CheckId EVENT = new CheckId("EVENT");
@@ -65,7 +64,6 @@ public final class ServerProfileComparator {
     comparator.compareGrants();
     comparator.compareSchemas();
     comparator.compareEvents();
-    comparator.reportExternalChannels();
     comparator.reportNonTransactionalTables();
     comparator.comparePlugins();
     comparator.compareSettings();
@@ -408,24 +406,6 @@ public final class ServerProfileComparator {
     }
   }
 
-  /**
-   * Reports the ACTIVE server's channels from other databases, which a failover does not start on
-   * the new server.
-   */
-  private void reportExternalChannels() {
-    String description =
-        "the ACTIVE server also replicates from %s (connection '%s'), which would"
-            + " stop after a failover";
-    String remedy =
-        "configure that channel on the standby too, and start it when the standby"
-            + " becomes ACTIVE";
-    active
-        .section(Kind.CHANNEL)
-        .forEach(
-            (name, source) ->
-                add(Severity.ERROR, CHANNEL, description.formatted(source, name), remedy));
-  }
-
   private void compareSchemas() {
     String remedy =
         "compare SHOW TABLES, SHOW TRIGGERS and information_schema.ROUTINES on both"
@@ -531,7 +511,7 @@ public final class ServerProfileComparator {
               (description, remedy) ->
                   add(
                       Severity.NOT_CHECKED,
-                      COMPARISON,
+                      CheckId.COMPARISON,
                       prefix + description + " not compared",
                       remedy));
     }

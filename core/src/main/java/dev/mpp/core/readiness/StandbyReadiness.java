@@ -40,6 +40,11 @@ public record StandbyReadiness(
       return false;
     }
 
+    /** Returns a NOT_CHECKED finding for each check that the service's configuration turns off. */
+    default List<Finding> listDisabledChecks(ServiceName service) {
+      return List.of();
+    }
+
     /** A source without any profiles. */
     ProfileSource NONE = (site, service, server) -> Optional.empty();
   }

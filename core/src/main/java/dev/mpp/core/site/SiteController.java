@@ -742,7 +742,8 @@ public final class SiteController {
         new TrafficView(
             holds.update(pools, nowNanos),
             services.routers.siteReports(nowNanos),
-            addresses.reports()));
+            addresses.reports()),
+        List.of());
   }
 
   /** Gives the services' handlers read access to the state of the site. */

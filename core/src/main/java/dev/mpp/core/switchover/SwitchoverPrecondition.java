@@ -33,8 +33,14 @@ import java.util.TreeSet;
  *
  * @param name the short name of the condition
  * @param text the finding in one sentence
+ * @param warning whether the condition is accepted although it was overridden or not fully checked
  */
-public record SwitchoverPrecondition(String name, boolean ok, String text) {
+public record SwitchoverPrecondition(String name, boolean ok, String text, boolean warning) {
+
+  /** Creates the result of a condition that was fully checked. */
+  public SwitchoverPrecondition(String name, boolean ok, String text) {
+    this(name, ok, text, false);
+  }
 
   /**
    * The state on which the preconditions are evaluated.
@@ -169,7 +175,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text) {
                 + (ok
                     ? ", ignored as requested"
                     : participantUnreachable ? "" : " (use --ignore-unreachable to proceed)");
-    return new SwitchoverPrecondition("answers", ok, text);
+    return new SwitchoverPrecondition("answers", ok, text, ok && !unreachable.isEmpty());
   }
 
   private static SwitchoverPrecondition checkTargetReady(Context context, SiteId target) {

@@ -115,7 +115,8 @@ final class FailoverPlanTest {
         Optional.empty(),
         "",
         false,
-        TrafficView.NONE);
+        TrafficView.NONE,
+        List.of());
   }
 
   private SiteView.PoolView pool(SiteId site) {

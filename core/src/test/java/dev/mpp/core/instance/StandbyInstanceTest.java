@@ -252,7 +252,9 @@ final class StandbyInstanceTest {
     var empty = Optional.of(new SiteView.LeaseStoreReplicaView("", -1, -1, ""));
     var heartbeat =
         a.controller.instanceHeartbeat(
-            own.withPoolsAndStores(own.pools(), empty, Optional.empty()), fixture.nowNanos, 0);
+            own.withPoolsAndNodeState(own.pools(), empty, Optional.empty(), List.of()),
+            fixture.nowNanos,
+            0);
     b.dispatch(new SiteEvent.InstanceHeartbeatReceived(heartbeat.orElseThrow()));
     assertWithTrace(b.controller.instanceElection().orElseThrow().isSiteVoteMissing());
   }

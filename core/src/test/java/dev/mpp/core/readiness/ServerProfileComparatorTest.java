@@ -185,16 +185,6 @@ final class ServerProfileComparatorTest {
   }
 
   @Test
-  void reportsChannelThatOnlyActiveServerHas() {
-    assertEquals(
-        List.of(
-            "ERROR CHANNEL the ACTIVE server also replicates from old:3306 (connection"
-                + " 'shop'), which would stop after a failover"),
-        describe(compare(Kind.CHANNEL, Map.of("shop", "old:3306"), Map.of())));
-    assertEquals(List.of(), compare(Kind.CHANNEL, Map.of(), Map.of("shop", "old:3306")));
-  }
-
-  @Test
   void groupsManyFindingsOfOneKind() {
     Map<String, String> events = new HashMap<>();
     for (int i = 0; i < 100; i++) {

@@ -125,7 +125,8 @@ final class LeadershipTest extends ControllerFixture {
         dispatch(new SiteEvent.PeerLinkChanged(site, true, 1000));
         dispatch(
             new SiteEvent.PeerViewReceived(
-                view.withPoolsAndStores(List.of(), Optional.of(replica), view.journal())));
+                view.withPoolsAndNodeState(
+                    List.of(), Optional.of(replica), view.journal(), List.of())));
       }
       commandWhenLedBy(second < 20 || second > 40 ? A : W).ifPresent(requests::add);
     }

@@ -77,8 +77,8 @@ final class HostileNodeTest {
   @ValueSource(strings = {"status --wide", "list", "list --wide", "journal"})
   void preventsForgedOutputLines(String command) {
     CliResult result = CliRunner.forNodes("127.0.0.1:" + node.getPort()).run(command);
-    // status reports DOWN
-    String output = result.assertExit(command.startsWith("status") ? 2 : 0).combinedOutput();
+    // status reports OBSERVING
+    String output = result.assertExit(command.startsWith("status") ? 1 : 0).combinedOutput();
     assertContains(output, "FORGED");
     assertTrue(output.lines().noneMatch(l -> l.startsWith("FORGED")), output);
   }

@@ -1,15 +1,8 @@
 package dev.mpp.node;
 
-import java.math.BigInteger;
-import dev.mpp.tls.KeyMaterial;
-import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import dev.mpp.proto.v1.WatchRequest;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,18 +15,27 @@ import dev.mpp.cli.TestTerminals;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.ClusterReload;
+import dev.mpp.node.config.read.ConfigFile;
+import dev.mpp.proto.v1.WatchRequest;
+import dev.mpp.tls.CertificateIdentity;
+import dev.mpp.tls.KeyMaterial;
 import dev.mpp.tls.TestCertificates;
 import dev.mpp.tls.TlsFiles;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,12 +47,13 @@ final class OperatorAccessIT extends LoopbackSitesTestBase {
   private static final String SERVER_B = "127.0.2.1:13306";
 
   private final Map<String, NodeProcess> nodes = new LinkedHashMap<>();
+  private TestCertificates ca;
   private Path operatorFiles;
   private CliRunner operator;
 
   @BeforeEach
   void startNodes() throws Exception {
-    var ca = new TestCertificates(dir.resolve("ca"), "demo");
+    ca = new TestCertificates(dir.resolve("ca"), "demo");
     String shared =
         commonYaml("quorum")
             + "sites:\n"
@@ -211,34 +214,64 @@ final class OperatorAccessIT extends LoopbackSitesTestBase {
         () -> operator.run("journal --json --at " + site).out().contains(text));
   }
 
-@Test
-void revokesOperatorCertificateOnReloadAndClosesItsConnections() throws Exception {
-BigInteger serial = KeyMaterial.load(TlsFiles.inDirectory(operatorFiles, "operator-ann"), Instant.now()).chain().getFirst().getSerialNumber();
-Cli cli = new Cli(TestTerminals.of(new StringWriter(), new StringWriter()));
-new CommandLine(cli).parseArgs(operator.options().toArray(String[]::new));
-var updates = new AtomicInteger();
-var watch = CompletableFuture.runAsync(() -> cli.client().stream(stub -> {
- stub.watch(WatchRequest.getDefaultInstance()).forEachRemaining(_ -> updates.incrementAndGet());
- return true; }), Thread::startVirtualThread);
-awaitCondition(Duration.ofSeconds(60), "the watch has started", () -> updates.get() > 0);
+  @Test
+  void revokesOperatorCertificateOnReloadAndClosesItsConnections() throws Exception {
+    BigInteger serial =
+        KeyMaterial.load(TlsFiles.inDirectory(operatorFiles, "operator-ann"), Instant.now())
+            .chain()
+            .getFirst()
+            .getSerialNumber();
+    Cli cli = new Cli(TestTerminals.of(new StringWriter(), new StringWriter()));
+    new CommandLine(cli).parseArgs(operator.options().toArray(String[]::new));
+    var updates = new AtomicInteger();
+    var watch =
+        CompletableFuture.runAsync(
+            () ->
+                cli.client().stream(
+                    stub -> {
+                      stub.watch(WatchRequest.getDefaultInstance())
+                          .forEachRemaining(_ -> updates.incrementAndGet());
+                      return true;
+                    }),
+            Thread::startVirtualThread);
+    awaitCondition(Duration.ofSeconds(60), "the watch has started", () -> updates.get() > 0);
 
-denyAtWitness("{name: bob}, {name: w}, {name: ann, serial: %X}".formatted(serial.add(BigInteger.ONE)));
-operator.run("list").assertExit(0);
-assertFalse(watch.isDone());
+    denyAtWitness(
+        "{name: bob}, {name: w}, {name: ann, serial: %X}".formatted(serial.add(BigInteger.ONE)));
+    operator.run("list").assertExit(0);
+    assertFalse(watch.isDone());
 
-denyAtWitness("{name: ann, serial: 00%X}".formatted(serial));
-operator.run("list").assertExit(3);
-awaitCondition(Duration.ofSeconds(60), "the watch is closed", watch::isCompletedExceptionally);
+    denyAtWitness("{name: ann, serial: 00%X}".formatted(serial));
+    operator.run("list").assertExit(3);
+    awaitCondition(Duration.ofSeconds(60), "the watch is closed", watch::isCompletedExceptionally);
 
-denyAtWitness("");
-operator.run("list").assertExit(0);
-denyAtWitness("{name: ann}");
-operator.run("list").assertExit(3);
-}
+    denyAtWitness("");
+    operator.run("list").assertExit(0);
+    denyAtWitness("{name: ann}");
+    operator.run("list").assertExit(3);
+  }
 
-private void denyAtWitness(String entries) throws IOException {
-String text = Files.readString(file("w")).replaceAll("denied-operators: .*\n", "");
-Files.writeString(file("w"), text + "denied-operators: [" + entries + "]\n");
-nodes.get("w").reload("test");
-}
+  private void denyAtWitness(String entries) throws IOException {
+    String text = Files.readString(file("w")).replaceAll("denied-operators: .*\n", "");
+    Files.writeString(file("w"), text + "denied-operators: [" + entries + "]\n");
+    nodes.get("w").reload("test");
+  }
+
+  @Test
+  void otherSitesReportExpiringCertificateUntilItIsRenewed() throws Exception {
+    for (int days : new int[] {6, 90}) {
+      TlsFiles issued =
+          ca.issue(CertificateIdentity.site("demo", "b"), Duration.ofDays(days), Instant.now());
+      TlsFiles installed =
+          ConfigFile.load(file("b"), Optional.empty()).config().tls().orElseThrow();
+      Files.write(installed.key(), Files.readAllBytes(issued.key()));
+      Files.write(installed.certificate(), Files.readAllBytes(issued.certificate()));
+      awaitCondition(
+          Duration.ofSeconds(60),
+          "the witness knows the expiry",
+          () ->
+              operator.run("status --short").out().contains("b's certificate expires within 7 days")
+                  == (days == 6));
+    }
+  }
 }

@@ -71,7 +71,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
             poll: {interval: 500ms, timeout: 3s}
             hold-down: 2s
             switchover-pause: 20s
-            mysql: {user: mpp, password-file: secret}
+            mysql: {user: mpp, password-file: "secret-{site}"}
             replication-account: {user: repl, password-file: repl, tls-ca: %s, tls-cert: %s, tls-key: %s}
             sites:
               - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s"}
@@ -81,6 +81,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
                 certificate.ca(), certificate.certificate(), certificate.key(), active, standby);
     configFile = writeConfig("site: a\n" + pairYaml(100, 50) + service + checkpointsYaml("a", "b"));
     for (String site : List.of("a", "b")) {
+      Files.copy(dir.resolve("secret"), dir.resolve("secret-" + site));
       resources.addFirst(
           startInProcess(configFile, Optional.of(site), MySqlServers::open, violations::add));
     }
@@ -262,5 +263,64 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
         "-uroot",
         "-h127.0.0.1",
         "-P" + server.address().port());
+  }
+
+  private CliResult runAsAdmin(String command) throws IOException {
+    Path password = TestProcesses.writeSecret(dir.resolve("root"), "\n");
+    return cliAt("a")
+        .run(command + " --config %s --admin root --admin-password-file %s", configFile, password)
+        .unwrapped();
+  }
+
+  @Test
+  void rotationAndCheckTestThePasswordOfEachNode() throws Exception {
+    Path otherFile = dir.resolve("secret-b");
+    String oldPassword = Files.readString(otherFile);
+    runAsAdmin("mysql rotate-password").assertExit(0);
+    runAsAdmin("mysql rotate-password --finish --ignore-unreachable")
+        .assertExit(1)
+        .assertOutContains("the node of b has a different password");
+    active.connect("mpp", oldPassword).close();
+
+    String newPassword = Files.readString(dir.resolve("secret-a")).strip();
+    Files.writeString(otherFile, newPassword);
+    runAsAdmin("mysql rotate-password --finish").assertExit(0).assertNeverPrints(newPassword);
+    runAsAdmin("mysql check").assertOutOmits("MPP_LOGIN");
+
+    Files.writeString(otherFile, oldPassword);
+    runAsAdmin("mysql check " + standby)
+        .assertExit(1)
+        .assertOutContains("ERROR MPP_LOGIN the node of b cannot log in")
+        .assertOutOmits("the node of a");
+  }
+
+  @Test
+  @Tag("nightly")
+  void reportsExternalChannelThatRoleChangeHasStopped() throws Exception {
+    ServerProcess source = register(startServer(73));
+    boolean mariaDb = active instanceof MariaDbProcess;
+    String options =
+        "MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='repl', MASTER_PASSWORD='repl'"
+            .formatted(source.address().host(), source.address().port());
+    active.execute(
+        mariaDb
+            ? "CHANGE MASTER 'shop' TO "
+                + options
+                + ", MASTER_USE_GTID=no, MASTER_SSL=0; START SLAVE 'shop'"
+            : "CHANGE REPLICATION SOURCE TO "
+                + options.replace("MASTER", "SOURCE")
+                + ", GET_SOURCE_PUBLIC_KEY=1 FOR CHANNEL 'shop'; START REPLICA FOR CHANNEL 'shop'");
+    eventually(() -> mpp("ready").assertOutContains("WARNING CHANNEL"));
+    awaitOk();
+
+    eventually(() -> switchover(" --force").assertExit(0));
+    swapRoles();
+    eventually(
+        () ->
+            mpp("status --short")
+                .assertOutContains("DEGRADED", "is not running on the ACTIVE server"));
+
+    standby.execute(mariaDb ? "RESET SLAVE 'shop' ALL" : "RESET REPLICA ALL FOR CHANNEL 'shop'");
+    awaitOk();
   }
 }

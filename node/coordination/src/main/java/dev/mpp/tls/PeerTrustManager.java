@@ -1,7 +1,5 @@
 package dev.mpp.tls;
 
-import java.util.function.Predicate;
-
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertificateException;
@@ -10,6 +8,7 @@ import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -23,10 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class PeerTrustManager extends X509ExtendedTrustManager {
   private final Supplier<KeyMaterial> currentMaterial;
   private final Predicate<X509Certificate> isRevoked;
-private final PeerAuthorizer authorizer;
+  private final PeerAuthorizer authorizer;
 
-  PeerTrustManager(Supplier<KeyMaterial> currentMaterial, Predicate<X509Certificate> isRevoked, PeerAuthorizer authorizer) {
-this.isRevoked = isRevoked;
+  PeerTrustManager(
+      Supplier<KeyMaterial> currentMaterial,
+      Predicate<X509Certificate> isRevoked,
+      PeerAuthorizer authorizer) {
+    this.isRevoked = isRevoked;
     this.currentMaterial = currentMaterial;
     this.authorizer = authorizer;
   }
@@ -58,9 +60,10 @@ this.isRevoked = isRevoked;
               + ") identifies neither a site nor an operator");
     }
     if (isRevoked.test(chain[0])) {
-throw new CertificateException("the peer's certificate (" + presented.get() + ") is listed in denied-operators");
-}
-Optional<String> refusal = authorizer.rejectionReason(presented.get(), host, port);
+      throw new CertificateException(
+          "the peer's certificate (" + presented.get() + ") is listed in denied-operators");
+    }
+    Optional<String> refusal = authorizer.rejectionReason(presented.get(), host, port);
     if (refusal.isPresent()) {
       throw new CertificateException(refusal.get());
     }

@@ -1,14 +1,13 @@
 package dev.mpp.tls;
 
-import java.util.function.BiPredicate;
 import java.math.BigInteger;
-
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -47,7 +46,7 @@ public final class SiteTls {
   private final ReloadingKeyManager<KeyMaterial> keyManager;
 
   private KeyMaterial.@Nullable FileContents lastValidContents;
-private volatile BiPredicate<String, BigInteger> denyList = (_, _) -> false;
+  private volatile BiPredicate<String, BigInteger> denyList = (_, _) -> false;
 
   private SiteTls(TlsFiles files, CertificateIdentity expected, InstantSource clock)
       throws TlsConfigException {
@@ -119,22 +118,24 @@ private volatile BiPredicate<String, BigInteger> denyList = (_, _) -> false;
   /** Returns a trust manager that validates peers against the current CAs and the authorizer. */
   public X509ExtendedTrustManager trustManager(PeerAuthorizer authorizer) {
     return new PeerTrustManager(this::material, this::isRevoked, authorizer);
-}
+  }
 
-/**
- * Sets the deny list, which is consulted at every handshake and revalidation.
- *
- * @param isDenied tests an operator's name and certificate serial number; must not block
- */
-public void setOperatorDenyList(BiPredicate<String, BigInteger> isDenied) {
-denyList = isDenied;
-}
+  /**
+   * Sets the deny list, which is consulted at every handshake and revalidation.
+   *
+   * @param isDenied tests an operator's name and certificate serial number; must not block
+   */
+  public void setOperatorDenyList(BiPredicate<String, BigInteger> isDenied) {
+    denyList = isDenied;
+  }
 
-private boolean isRevoked(Certificate presented) {
-return presented instanceof X509Certificate leaf && CertificateIdentity.of(leaf)
-.filter(identity -> identity.role() == CertificateIdentity.Role.OPERATOR)
-.filter(identity -> denyList.test(identity.name(), leaf.getSerialNumber())).isPresent();
-}
+  private boolean isRevoked(Certificate presented) {
+    return presented instanceof X509Certificate leaf
+        && CertificateIdentity.of(leaf)
+            .filter(identity -> identity.role() == CertificateIdentity.Role.OPERATOR)
+            .filter(identity -> denyList.test(identity.name(), leaf.getSerialNumber()))
+            .isPresent();
+  }
 
   /**
    * Creates a JDK TLS 1.3 context with this key manager and trust manager. Sessions are not
@@ -156,8 +157,9 @@ return presented instanceof X509Certificate leaf && CertificateIdentity.of(leaf)
 
   /**
    * Returns whether an established session may continue. False if its CA was removed from the file
-   * or an operator certificate has expired or was revoked; true if the peer presented no certificate. An expired
-   * site certificate is rejected only on reconnect, because the service depends on that connection.
+   * or an operator certificate has expired or was revoked; true if the peer presented no
+   * certificate. An expired site certificate is rejected only on reconnect, because the service
+   * depends on that connection.
    */
   public boolean isStillTrusted(SSLSession session) {
     try {
@@ -167,7 +169,8 @@ return presented instanceof X509Certificate leaf && CertificateIdentity.of(leaf)
           peerIdentity(session).role() == CertificateIdentity.Role.OPERATOR
               && chain[0] instanceof X509Certificate presented
               && clock.instant().isAfter(presented.getNotAfter().toInstant());
-      return !operatorExpired && !isRevoked(chain[0])
+      return !operatorExpired
+          && !isRevoked(chain[0])
           && material().caCertificates().stream()
               .anyMatch(a -> a.equals(last) || hasSigned(a, last));
     } catch (SSLPeerUnverifiedException e) {

@@ -2,18 +2,18 @@ package dev.mpp.access;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
-import java.util.Optional;
-import java.util.Map;
-import java.util.List;
-import java.util.Deque;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Keeps root from running code that another user, such as the service account, can replace. Like

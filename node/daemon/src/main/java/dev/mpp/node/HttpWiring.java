@@ -120,7 +120,11 @@ final class HttpWiring implements AutoCloseable {
     Supplier<NodeSnapshot> snapshots = node::requireSnapshot;
     Duration lease = config.lease().duration();
     List<Object> sources = new ArrayList<>();
-    sources.add(new LoadBalancerCheckSource(new LoadBalancerCheck(lease), snapshots, time::nanos));
+    sources.add(
+        new LoadBalancerCheckSource(
+            new LoadBalancerCheck(lease, () -> node.config().readLagLimit()),
+            snapshots,
+            time::nanos));
     sources.add(
         new RoutingWatchers(node.routers(), time::nanos, () -> node.config().routingClients()));
     var health =

@@ -56,6 +56,8 @@ import dev.mpp.node.wiring.CertificateMonitor;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.ExternalReplicaMonitor;
 import dev.mpp.node.wiring.FailoverMetrics;
+import dev.mpp.node.wiring.NodeLoginTester;
+import dev.mpp.node.wiring.NodeProblemMonitor;
 import dev.mpp.node.wiring.PeerConfigTracker;
 import dev.mpp.node.wiring.PeerSiteProber;
 import dev.mpp.node.wiring.ReadinessRefresher;
@@ -229,7 +231,10 @@ final class NodeProcess implements AutoCloseable {
 
     RejectionRecorder rejected = new RejectionRecorder(node::journal, time::nanos);
     Optional<SiteTls> tls = CertificateMonitor.openSiteTls(config);
-tls.ifPresent(site -> site.setOperatorDenyList((name, serial) -> node.config().isOperatorDenied(name, serial)));
+    tls.ifPresent(
+        site ->
+            site.setOperatorDenyList(
+                (name, serial) -> node.config().isOperatorDenied(name, serial)));
     Optional<HttpsCertificate> httpsCertificate = CertificateMonitor.openHttpsCertificate(config);
     // With TLS configured, an operator certificate also authenticates HTTPS requests.
     Optional<TlsListener> https =
@@ -262,6 +267,8 @@ tls.ifPresent(site -> site.setOperatorDenyList((name, serial) -> node.config().i
     ServerProfileCollector profileMonitor =
         registerForClose(new ServerProfileCollector(node, serverProfiles, exchange::publish));
     exchange.onInspectionRequest(profileMonitor::inspect);
+    NodeLoginTester loginTester = new NodeLoginTester(node, exchange);
+    exchange.onLoginTestRequest(loginTester::testThisNode);
     // A witness serves no DNS and needs no keys.
     Optional<NodeDns> dns =
         config.dns().isEmpty() || witness ? Optional.empty() : Optional.of(new NodeDns(node));
@@ -365,7 +372,10 @@ tls.ifPresent(site -> site.setOperatorDenyList((name, serial) -> node.config().i
     AutoRejoinWorker rejoins = registerForClose(new AutoRejoinWorker(node));
     rejoins.start();
     registerForClose(
-            new ServiceAddressProber(node, new LoadBalancerCheck(config.lease().duration())))
+            new ServiceAddressProber(
+                node,
+                new LoadBalancerCheck(
+                    config.lease().duration(), () -> node.config().readLagLimit())))
         .start();
     if (dns.isPresent()) {
       registerForClose(dns.get()).start();
@@ -401,6 +411,7 @@ tls.ifPresent(site -> site.setOperatorDenyList((name, serial) -> node.config().i
           all.addAll(SnapshotWarnings.of(node.requireSnapshot(), time.nanos()));
           return all;
         };
+    registerForClose(new NodeProblemMonitor(node, tls, warnings)).start();
     LocalNodeControl control =
         new LocalNodeControl(
             node,
@@ -418,6 +429,7 @@ tls.ifPresent(site -> site.setOperatorDenyList((name, serial) -> node.config().i
             shutdown,
             serverProfiles,
             new ReadinessRefresher(node, serverProfiles, profileMonitor, exchange)::refresh,
+            loginTester::testAllNodes,
             () -> reloader,
             notifier,
             hooks);

@@ -129,7 +129,7 @@ record InstallGuideRunner(OnboardingFixture fixture) {
             .replaceAll(
                 "rsync .* (\\S+/hosts/(\\w+)/\\*) \\S+", "mkdir -p ../$2/etc; cp -a $1 ../$2/etc")
             .replace("chown mpp", "chown $(id -u)")
-.replace("/root/mpp-bundles", bundles().toString())
+            .replace("/root/mpp-bundles", bundles().toString())
             .replace("/root/.mysql-repl", fixture.folder.resolve("secrets/repl").toString())
             .replace("/etc/mysql/conf.d", includeDirectory.toString())
             .replace("/etc/mpp", file(host, "etc").toString())

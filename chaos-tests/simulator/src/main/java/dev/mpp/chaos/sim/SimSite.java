@@ -650,7 +650,8 @@ final class SimSite {
         v.journal(),
         v.instance(),
         v.passive(),
-        v.traffic());
+        v.traffic(),
+        List.of());
   }
 
   private void receiveView(SimSite from, SiteEvent view) {

@@ -234,7 +234,7 @@ final class FailoverForecastTest {
 
   private static SiteView withStaleLinksDown(SiteView view) {
     return SimSite.withLinks(
-        view.withPoolsAndStores(view.pools(), Optional.empty(), Optional.empty()),
+        view.withPoolsAndNodeState(view.pools(), Optional.empty(), Optional.empty(), List.of()),
         link ->
             new LinkView(
                 link.peer(),

@@ -153,7 +153,8 @@ final class FailingAddressTest extends ControllerFixture {
                 Optional.empty(),
                 "",
                 false,
-                new TrafficView(List.of(), List.of(), List.of(report)))));
+                new TrafficView(List.of(), List.of(), List.of(report)),
+                List.of())));
     receiveViewOfWitness();
   }
 

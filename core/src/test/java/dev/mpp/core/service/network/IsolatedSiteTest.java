@@ -139,7 +139,8 @@ final class IsolatedSiteTest extends ControllerFixture {
             Optional.empty(),
             "",
             false,
-            TrafficView.NONE);
+            TrafficView.NONE,
+            List.of());
     dispatch(new SiteEvent.PeerViewReceived(view));
     receiveViewOfWitness();
   }

@@ -378,8 +378,9 @@ public final class InitCommand extends Subcommand {
                 "     rsync -a --chown=root:mpp --chmod=D750 %s/* %s:/etc/mpp/",
                 shellQuote(outputDirectory.resolve(HostBundles.pathOf(site, "")).toString()),
                 shellQuote(HostName.bracketed(host))));
-    printLine("   On each host, give the passwords and keys to the user mpp:%n     find /etc/mpp -type f \\( -path '/etc/mpp/secrets/*' -o -name '*.key' \\) -exec chown mpp {} +");
-String remainingSteps =
+    printLine(
+        "   On each host, give the passwords and keys to the user mpp:%n     find /etc/mpp -type f \\( -path '/etc/mpp/secrets/*' -o -name '*.key' \\) -exec chown mpp {} +");
+    String remainingSteps =
         switch (kind) {
           case FAILOVER ->
               """

@@ -12,6 +12,7 @@ import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.yaml.AddressSyntax;
 import dev.mpp.node.mysql.check.ServerCheck;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Parameters;
           + " accounts, privileges and replication. No server is modified.",
       "Without --admin, the command uses MPP's account and reports the checks for"
           + " which it lacks privileges.",
+      "Every running node of the service also tests its own login.",
     },
     footer = {
       "",
@@ -94,7 +96,19 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
   int run() throws InvalidSelectionException {
     List<ServerResult> results =
         servers.select(serverAddresses).stream().map(this::checkServer).toList();
-    results.forEach(result -> addCrossServerFindings(result, results));
+    List<ServerResult> checked =
+        results.stream().filter(result -> result.problem().isEmpty()).toList();
+    List<ServerResult> compared = new ArrayList<>(results);
+    for (Server other : servers.loadAll().values()) {
+      if (results.stream().noneMatch(result -> result.server().address().equals(other.address()))
+          && checked.stream()
+              .anyMatch(
+                  result -> result.server().service().name().equals(other.service().name()))) {
+        compared.add(readIdentity(other));
+      }
+    }
+    checked.forEach(result -> addCrossServerFindings(result, compared));
+    addLoginFindings(checked);
     if (output.isMachineReadable()) {
       output.print(terminal(), () -> toJson(results), () -> "");
     } else {
@@ -125,19 +139,78 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
           findings,
           "");
     } catch (IOException | UncheckedIOException e) {
+      return failedResult(server, e);
+    }
+  }
+
+  private static ServerResult failedResult(Server server, Exception failure) {
+    return new ServerResult(
+        server,
+        "",
+        Identity.NONE,
+        GaleraStatus.DISABLED,
+        List.of(),
+        String.valueOf(failure.getMessage()));
+  }
+
+  /** Reads only what is needed to compare the selected servers with this server. */
+  private ServerResult readIdentity(Server server) {
+    try (ServerSession session =
+        open(server.address(), administrator.credentialsOrMppAccount(server, terminal()))) {
       return new ServerResult(
           server,
-          "",
-          Identity.NONE,
-          GaleraStatus.DISABLED,
-          new ArrayList<>(),
-          String.valueOf(e.getMessage()));
+          session.version(),
+          ServerCheck.readIdentity(session),
+          session.query(GaleraStatusReader::readStatus),
+          List.of(),
+          "");
+    } catch (IOException | UncheckedIOException e) {
+      return failedResult(server, e);
+    }
+  }
+
+  private void addLoginFindings(List<ServerResult> results) throws InvalidSelectionException {
+    MppConfig config = servers.loadConfig();
+    NodeLogins logins =
+        NodeLogins.test(cli(), config, results.stream().map(ServerResult::server).toList());
+    String localNode = config.site() + config.instance().map(name -> "/" + name).orElse("");
+    for (ServerResult result : results) {
+      result
+          .findings()
+          .addAll(logins.findings().getOrDefault(result.server().address(), List.of()));
+      if (logins.unanswered().contains(localNode)) {
+        result.findings().add(testLoginFromThisHost(result.server()));
+      }
+    }
+  }
+
+  private Finding testLoginFromThisHost(Server server) {
+    try {
+      open(server.address(), server.mppCredentials().withCurrentPasswordOnly()).close();
+      return Finding.passed(CheckId.MPP_LOGIN, "MPP's account can log in from this host");
+    } catch (IOException | UncheckedIOException e) {
+      return Finding.error(
+          CheckId.MPP_LOGIN,
+          "MPP's account cannot log in from this host to " + e.getMessage(),
+          "check the password in %s; if it is correct: mpp mysql prepare %s"
+              .formatted(server.service().mysql().password().describeOrigin(), server.address()));
     }
   }
 
   /** Adds findings from comparing the server with the other servers of its service. */
   private static void addCrossServerFindings(ServerResult result, List<ServerResult> results) {
     ServiceConfig service = result.server().service();
+    for (ServerResult other : results) {
+      if (!other.problem().isEmpty() && other.server().service().name().equals(service.name())) {
+        result
+            .findings()
+            .add(
+                Finding.notChecked(
+                    service.kind().usesBinlogReplication() ? CheckId.SERVER_ID : CheckId.GALERA,
+                    "not compared with " + other.problem(),
+                    "repeat the check when that server accepts the login"));
+      }
+    }
     if (!service.kind().usesBinlogReplication()) {
       for (ServerResult other : results) {
         if (service.servers().contains(other.server().address())

@@ -1,6 +1,8 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.terminal.FindingText;
+import dev.mpp.core.check.Finding;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.ServiceConfig;
@@ -65,8 +67,16 @@ public final class MySqlRotatePasswordCommand extends DirectSqlCommand {
 
   @Option(
       names = "--finish",
-      description = "Remove the old password. Use after every site has the new password.")
+      description =
+          "Remove the old password, after every node has confirmed that it has the new password.")
   private boolean finish;
+
+  @Option(
+      names = "--ignore-unreachable",
+      description =
+          "With --finish, proceed although a node cannot confirm that it has the new password."
+              + " Such a node is locked out until it gets the password.")
+  private boolean ignoreUnreachable;
 
   @Option(
       names = "--replication",
@@ -268,7 +278,8 @@ public final class MySqlRotatePasswordCommand extends DirectSqlCommand {
             + (replication ? " --replication" : ""));
   }
 
-  private void discardOldPassword(Account account, @Nullable PasswordFile file) throws IOException {
+  private void discardOldPassword(Account account, @Nullable PasswordFile file)
+      throws IOException, InvalidSelectionException {
     if (file != null && file.readPendingPassword().isPresent()) {
       throw new IOException(
           file.pendingPath()
@@ -282,10 +293,37 @@ public final class MySqlRotatePasswordCommand extends DirectSqlCommand {
     for (RotationTarget target : targets) {
       steps.put(target, target.rotation().planKeepOnly(password));
     }
+    requireNodesHavePassword(account, password);
     if (dryRun) {
       printSteps(steps);
     } else {
       applyAndVerify(account, steps, password, "accepts only the new password");
+    }
+  }
+
+  /** Throws if removing the old password could lock out a node. */
+  private void requireNodesHavePassword(Account account, String password)
+      throws IOException, InvalidSelectionException {
+    NodeLogins logins =
+        NodeLogins.testPassword(
+            cli(), servers.loadConfig(), account.servers(), password, replication);
+    List<Finding> findings =
+        logins.findings().values().stream()
+            .flatMap(List::stream)
+            .filter(finding -> !finding.hasPassed())
+            .distinct()
+            .toList();
+    findings.forEach(finding -> FindingText.toLines(finding).forEach(this::printAndFlush));
+    if (findings.stream().anyMatch(Finding::isError)) {
+      throw new IOException(
+          "nothing was changed, because a node cannot log in with the new password."
+              + " Fix the errors above and run the command again");
+    }
+    if (!logins.unanswered().isEmpty() && !ignoreUnreachable) {
+      throw new IOException(
+          ("nothing was changed, because these nodes did not confirm the new password: %s."
+                  + " Check them with mpp status, or add --ignore-unreachable")
+              .formatted(String.join(", ", logins.unanswered())));
     }
   }
 

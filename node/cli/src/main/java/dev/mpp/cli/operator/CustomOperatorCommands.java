@@ -164,7 +164,7 @@ public final class CustomOperatorCommands {
             case PRECONDITION ->
                 "%-4s %-9s %s"
                     .formatted(
-                        precondition.getOk() ? "ok" : "FAIL",
+                        precondition.getWarning() ? "WARN" : precondition.getOk() ? "ok" : "FAIL",
                         precondition.getName(),
                         precondition.getText());
             case PHASE ->

@@ -129,10 +129,10 @@ public final class ReadinessCommands {
                          The service is DEGRADED, and a switchover requires --force.
             WARNING      The server has less capacity, or failover would take longer.
             NOTICE       Review whether the difference matters.
-            NOT_CHECKED  Could not be checked; not counted as a difference.
+            NOT_CHECKED  Could not be checked, or is ignored. READY becomes READY, PARTLY CHECKED.
           Differences never block a failover. Blockers are listed under "could not take over".
 
-          Exit status: 0 ready; 4 a failover would work, but a server differs or was not \
+          Exit status: 0 ready, even if partly checked; 4 a failover would work, but the status is not OK, a server differs or was not \
           compared, or one of the sites could not take over; 1 a failover would not work, or \
           refused; 2 usage error; 3 \
           no node can be reached.""")
@@ -161,14 +161,22 @@ public final class ReadinessCommands {
     private static void print(TextPage page, ReadinessReply reply) {
       warnIfInsecure(page, reply.getInsecure());
       for (ServiceReadiness s : reply.getServicesList()) {
-        String notReadyLabel =
-            s.getFailoverPossible() ? "FAILOVER POSSIBLE, WITH WARNINGS" : "NOT READY";
-        page.title(s.getService() + ": " + (s.getReady() ? "READY" : notReadyLabel));
+        page.title(s.getService() + ": " + formatResult(s));
         page.paragraph(2, s.getSummary());
         s.getSitesList().stream()
             .filter(site -> site.getRole() != FailoverRole.FAILOVER_ROLE_WITNESS)
             .forEach(site -> printSite(page, s, site));
       }
+    }
+
+    private static String formatResult(ServiceReadiness s) {
+      if (s.getObserved()) {
+        return "OBSERVING";
+      }
+      if (s.getReady()) {
+        return s.getSkippedChecksCount() == 0 ? "READY" : "READY, PARTLY CHECKED";
+      }
+      return s.getFailoverPossible() ? "FAILOVER POSSIBLE, WITH WARNINGS" : "NOT READY";
     }
 
     private static void printSite(TextPage page, ServiceReadiness s, SiteReadiness site) {
@@ -181,7 +189,8 @@ public final class ReadinessCommands {
                     + (s.getFailoverPossible() ? "too" : "but see above")
                     + formatFindingCount(site);
             case FAILOVER_ROLE_INELIGIBLE -> "could not take over" + formatFindingCount(site);
-            case FAILOVER_ROLE_UNREACHABLE -> "is unreachable" + formatFindingCount(site);
+            case FAILOVER_ROLE_UNREACHABLE ->
+                "is unreachable; its last report follows" + formatFindingCount(site);
             case FAILOVER_ROLE_LOST,
                 FAILOVER_ROLE_WITNESS,
                 FAILOVER_ROLE_UNSPECIFIED,
@@ -246,7 +255,7 @@ public final class ReadinessCommands {
 
     private static String summarizeComparison(List<Finding> findings) {
       if (findings.isEmpty()) {
-        return ": matches the ACTIVE server";
+        return ": matches the ACTIVE server (rows are not compared)";
       }
       return findings.stream().anyMatch(Ready::isCountedFinding)
           ? ":"

@@ -26,21 +26,29 @@ public final class StatusSummary {
   private static final int MAX_FOOTER_SERVICES = 3;
 
   private static final int LABEL_WIDTH = 10;
+  private static final List<Level> WORST_FIRST =
+      List.of(Level.DOWN, Level.DEGRADED, Level.OBSERVING, Level.OK);
   private static final String NO_SERVICES = "OK  no service is configured";
 
   private StatusSummary() {}
 
-  /** Returns the worst level of all services: 0 for OK, 1 for DEGRADED, 2 for DOWN. */
+  /** Returns the worst level of all services: 0 for OK, 1 for OBSERVING or DEGRADED, 2 for DOWN. */
   public static int exitStatus(StatusReply reply) {
     return reply.getServicesList().stream()
-        .mapToInt(s -> s.getVerdict().getLevel().getNumber() - Level.OK_VALUE)
+        .mapToInt(
+            s ->
+                switch (s.getVerdict().getLevel()) {
+                  case OK -> 0;
+                  case DOWN -> 2;
+                  case OBSERVING, DEGRADED, LEVEL_UNSPECIFIED, UNRECOGNIZED -> 1;
+                })
         .max()
         .orElse(0);
   }
 
   public static List<ServiceStatus> worstFirst(StatusReply reply) {
     return reply.getServicesList().stream()
-        .sorted(Comparator.comparing((ServiceStatus s) -> s.getVerdict().getLevel()).reversed())
+        .sorted(Comparator.comparingInt(s -> WORST_FIRST.indexOf(s.getVerdict().getLevel())))
         .toList();
   }
 

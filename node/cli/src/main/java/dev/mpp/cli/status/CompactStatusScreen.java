@@ -41,7 +41,7 @@ public record CompactStatusScreen(StatusReply reply, Terminal terminal, AnsiColo
         .forEach(line -> output.add(StatusSummary.colorLevel(line, paint)));
     for (ServiceStatus service : StatusSummary.worstFirst(reply)) {
       if (reply.getServicesCount() <= MAX_HEALTHY_TABLES
-          || service.getVerdict().getLevel() != Verdict.Level.OK) {
+          || !service.getVerdict().getFaultCode().isEmpty()) {
         output.addAll(serverLines(service));
       }
     }

@@ -31,18 +31,19 @@ import picocli.CommandLine.Option;
     footer =
         """
 
-          OK        writable, and another site or server is ready to take over
-          DEGRADED  writable, but another failure may require manual intervention
-        DOWN      not writable, as far as the queried node knows
+          OK         writable, and another site or server is ready to take over
+          OBSERVING  MPP only observes the service and would not fail over
+          DEGRADED   writable, but another failure may require manual intervention
+          DOWN       not writable, as far as the queried node knows
 
-        A service that is not OK shows a fault code and the path of its runbook.
+        A service that is DEGRADED or DOWN shows a fault code and the path of its runbook.
         The codes of warnings, in brackets, are explained in docs/runbooks/node-warnings.md.
         SOURCE is the server's replication source, and LAG is its replication lag. \
         SEMI-SYNC shows which server waits for ACKs (source) and which sends them (replica). \
         Each site reports its own servers; ? marks unknown or outdated values. \
         With --all, REQ is the number of consecutive failed polls.
 
-        Exit status: 0 OK, 1 DEGRADED, 2 DOWN (the worst of all services), 3 no node is reachable. \
+        Exit status: 0 OK, 1 OBSERVING or DEGRADED, 2 DOWN (the worst of all services), 3 no node is reachable. \
         With -o json or -o yaml, the exit status is 0 whenever a node responds.""")
 public final class StatusCommand extends Subcommand.WithOutput {
 

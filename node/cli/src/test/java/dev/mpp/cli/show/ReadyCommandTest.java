@@ -12,13 +12,22 @@ import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.CliTestBase;
 import dev.mpp.cli.OperatorQueriesTest;
+import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -137,5 +146,102 @@ final class ReadyCommandTest extends CliTestBase {
         .unwrapped()
         .assertOutContains("NOT READY a failover would NOT work now");
     mpp("ready no.such.service").assertExit(1);
+  }
+
+  @Test
+  void statusReadyAndSwitchoverNameSkippedChecks() {
+    String switchover = "switchover --to site2 --dry-run";
+    mpp(switchover).unwrapped().assertOutContains("ok checks");
+    mpp(switchover + " --force").unwrapped().assertOutContains("WARN checks");
+
+    mapProfiles(profile -> profile.withSkippedCheck("accounts", ""));
+    mpp("ready").assertExit(0).assertOutContains(": READY, PARTLY CHECKED\n");
+    mpp("status --short").assertExit(0).assertOutContains("not checked: COMPARISON");
+    mpp(switchover)
+        .assertExit(0)
+        .unwrapped()
+        .assertOutContains("WARN checks", "not checked: COMPARISON");
+
+    setStandbySqlMode("ANSI");
+    mpp(switchover + " --force")
+        .assertExit(0)
+        .unwrapped()
+        .assertOutContains("WARN checks", "overridden by --force");
+  }
+
+  private void mapProfiles(UnaryOperator<ServerProfile> change) {
+    var before = control.profiles;
+    control.profiles =
+        (site, service, server) -> before.findProfile(site, service, server).map(change);
+  }
+
+  private void addChannel(ServerAddress server, ServerProfile.Kind state) {
+    mapProfiles(
+        profile ->
+            profile.address().equals(server)
+                ? profile.withSection(state, Map.of("shop", "old:3306"))
+                : profile);
+  }
+
+  @Test
+  void externalChannelDegradesOnlyWhileActiveServerDoesNotRunIt() {
+    // The last profile of a former ACTIVE server that crashed.
+    addChannel(SnapshotFixtures.SITE2_PRIMARY, ServerProfile.Kind.CHANNEL);
+    mpp("status --short")
+        .assertExit(1)
+        .assertOutContains("old:3306", "not running on the ACTIVE server");
+    mpp("switchover --to site2 --dry-run").assertExit(0);
+
+    addChannel(SnapshotFixtures.SITE1_PRIMARY, ServerProfile.Kind.CHANNEL);
+    mpp("status").assertExit(0);
+    mpp("ready").assertExit(4).unwrapped().assertOutContains("WARNING CHANNEL");
+    mpp("switchover --to site2 --dry-run").assertExit(1);
+  }
+
+  private void setOperatorSetting(String name, Object value) {
+    var entry = control.snapshot.services().getFirst().entry();
+    control.snapshot =
+        SnapshotFixtures.withServiceChanges(
+            control.snapshot,
+            "entry",
+            with(entry, "settings", with(entry.settings(), name, Optional.of(value))));
+  }
+
+  @Test
+  void observedServiceIsNeitherOkNorReady() {
+    setOperatorSetting(
+        "management",
+        new ManagementState(
+            ManagementState.Mode.OBSERVED, Optional.of(new SiteId("site1")), "ann", "trial"));
+    mpp("status --short").assertExit(1).assertOutContains("OBSERVING " + SERVICE);
+    mpp("ready")
+        .assertExit(1)
+        .assertOutContains(": OBSERVING\n")
+        .unwrapped()
+        .assertOutOmits("would work now");
+  }
+
+  @Test
+  void notReadyWhileActiveServerIsPinned() {
+    var pin = new SiteView.OverrideView(ServerOverride.parse("state", "ACTIVE"), 0, "ann", "");
+    var pinned =
+        with(
+            SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE),
+            "override",
+            Optional.of(pin));
+    control.snapshot =
+        OperatorQueriesTest.fullyConnected(SnapshotFixtures.snapshot(List.of(pinned), true));
+    mpp("ready").assertExit(1).unwrapped().assertOutContains("NOT READY", "is pinned ACTIVE");
+  }
+
+  @Test
+  void degradedServiceIsNotReady() {
+    var problem = new NodeProblem(NodeProblem.Kind.CERTIFICATE_EXPIRED, Optional.empty());
+    control.snapshot =
+        with(
+            control.snapshot,
+            "localView",
+            with(control.snapshot.localView(), "problems", List.of(problem)));
+    mpp("ready").assertExit(4).unwrapped().assertOutContains("certificate has expired");
   }
 }

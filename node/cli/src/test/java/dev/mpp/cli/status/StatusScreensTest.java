@@ -108,6 +108,7 @@ final class StatusScreensTest extends CliTestBase {
 
   @Test
   void okDegradedAndDownScreensFitTerminal() throws Exception {
+    control.setServerVersions(_ -> "11.4.5-MariaDB-log");
     CliResult ok = status(healthySnapshot());
     assertMatchesGolden("status-ok", 0, ok);
     GoldenScreens.assertFits(ok.out(), 80, 24);
@@ -133,6 +134,7 @@ final class StatusScreensTest extends CliTestBase {
 
   @Test
   void shortOptionPrintsOnlyVerdict() {
+    control.setServerVersions(_ -> "11.4.5-MariaDB-log");
     assertEquals(
         new CliResult(
             0, "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over\n", ""),

@@ -184,7 +184,7 @@ final class GaleraCluster implements AutoCloseable {
     }
   }
 
-  private Connection connect(String host) throws SQLException {
+  Connection connect(String host) throws SQLException {
     return DriverManager.getConnection(
         "jdbc:mysql://"
             + address(host)

@@ -1,12 +1,15 @@
 package dev.mpp.node.galera;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliRunner;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,7 +61,7 @@ class GaleraIT {
             "SELECT DISTINCT PRIVILEGE_TYPE FROM information_schema.USER_PRIVILEGES WHERE GRANTEE LIKE '_mpp%'"));
     assertEquals(List.of(), cluster.query(third, "SHOW DATABASES LIKE 'mpp'"));
     mpp.runAsAdmin("mysql rotate-password" + config).assertExit(0);
-    mpp.runAsAdmin("mysql rotate-password --finish" + config).assertExit(0);
+    mpp.runAsAdmin("mysql rotate-password --finish --ignore-unreachable" + config).assertExit(0);
     CliRunner.mpp("mysql check" + config).assertExit(0);
     for (String command : List.of("rejoin", "errant", "server add")) {
       mpp.runAsAdmin(command + " " + cluster.address(third) + config)
@@ -219,5 +222,33 @@ class GaleraIT {
     assertEquals(successor, mpp.awaitWriterOtherThan());
     assertEquals(List.of("0"), cluster.query(writer, "SELECT @@read_only"));
     return successor;
+  }
+
+  @Test
+  @Tag("nightly")
+  void reportsExhaustedConnectionsAndTestsNodeLogins() throws Exception {
+    deploy(1, "");
+    mpp.run(1, "mysql check --verbose --config " + mpp.config(1))
+        .assertExit(0)
+        .assertOutContains("the node of")
+        .assertOutOmits("was not tested");
+
+    cluster.execute(cluster.host(3), "SET GLOBAL max_connections = 10");
+    List<Connection> sessions = new ArrayList<>();
+    try {
+      assertThrows(
+          SQLException.class,
+          () -> {
+            for (int i = 0; i < 12; i++) {
+              sessions.add(cluster.connect(cluster.host(3)));
+            }
+          });
+      mpp.awaitStatus("DEGRADED", "connections-exhausted");
+    } finally {
+      for (Connection session : sessions) {
+        session.close();
+      }
+    }
+    mpp.awaitStatus(HEALTHY);
   }
 }

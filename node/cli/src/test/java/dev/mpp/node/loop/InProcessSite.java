@@ -44,6 +44,7 @@ import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.proto.v1.OperatorGrpc;
 import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.proto.v1.OperatorRequest;
+import dev.mpp.proto.v1.TestLoginsReply;
 import dev.mpp.tls.PeerAuthorizer;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -250,6 +251,7 @@ public final class InProcessSite implements AutoCloseable {
                 status -> {}),
             StandbyReadiness.ProfileSource.NONE,
             (_, _) -> true,
+            _ -> TestLoginsReply.getDefaultInstance(),
             () -> {
               throw new IllegalStateException("not started from a file");
             },

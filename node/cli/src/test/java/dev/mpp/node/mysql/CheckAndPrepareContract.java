@@ -178,7 +178,8 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     String[] check = {"mysql", "check", db.name(), "--admin", "dba"};
     CliResult unprivilegedCheck =
         cli.runWithInput("\n", check).assertNeverPrints("there is no event");
-    assertFindings(unprivilegedCheck, "NOT_CHECKED", "PROCEDURES");
+    assertFindings(unprivilegedCheck, "NOT_CHECKED", "PROCEDURES", "MANAGER");
+    unprivilegedCheck.assertOutOmits("manager account lacks");
     // Findings visible to the account are still reported.
     assertFindings(unprivilegedCheck, "WARNING", "SOURCES");
 
@@ -474,5 +475,17 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     mpp.prepare(db).assertExit(1).assertErrContains("Set the current password of chain in");
     db.connect("chain", REPLICATION_PASSWORD).close();
     assertUntouched(db, before);
+  }
+
+  @Test
+  void checkOfOneServerFindsDuplicateIdAndWrongPasswordFile() throws Exception {
+    MppCliFixture cli = new MppCliFixture(dir, prepared, unprepared);
+    Files.writeString(cli.file("password"), "outdated");
+    unprepared.execute("SET GLOBAL server_id = 21");
+    try {
+      assertFindings(cli.check(prepared).assertExit(1), "ERROR", "SERVER_ID", "MPP_LOGIN");
+    } finally {
+      unprepared.execute("SET GLOBAL server_id = 22");
+    }
   }
 }

@@ -13,7 +13,7 @@ class MariaDbCheckAndPrepareIT extends CheckAndPrepareContract {
   void assertOnlyUsualFindings(ServerProcess db, CliResult checked) throws SQLException {
     checked.assertOutContains(
         """
-        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 6 not checked, 20 passed
+        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 9 not checked, 21 passed
           WARNING      INNODB_FLUSH_LOG_AT_TRX_COMMIT  is 1: a crash loses the latest acknowledged commits once my.cnf has init-rpl-role=SLAVE
                        -> SET GLOBAL innodb_flush_log_at_trx_commit = 3, and innodb_flush_log_at_trx_commit=3 in my.cnf
         """
@@ -23,7 +23,10 @@ class MariaDbCheckAndPrepareIT extends CheckAndPrepareContract {
             "NOT_CHECKED BYPASS",
             "NOT_CHECKED FENCE_ACCOUNT",
             "NOT_CHECKED INIT_RPL_ROLE",
+            "NOT_CHECKED MPP_LOGIN",
+            "NOT_CHECKED MPP_LOGIN",
             "NOT_CHECKED PROCEDURES",
+            "NOT_CHECKED SERVER_ID",
             "NOT_CHECKED SKIP_SLAVE_START",
             "NOT_CHECKED TABLES",
             "WARNING INNODB_FLUSH_LOG_AT_TRX_COMMIT",

@@ -58,7 +58,7 @@ abstract class RotatePasswordContract extends RealServerTestBase {
   }
 
   private CliResult rotate(int expectedExitCode, String... extraArgs) {
-    String[] command = {"mysql", "rotate-password"};
+    String[] command = {"mysql", "rotate-password", "--ignore-unreachable"};
     return mpp.runAsRoot(MppCliFixture.appendArgs(command, extraArgs))
         .assertExit(expectedExitCode)
         .assertNeverPrints(OLD_PASSWORD);
@@ -87,6 +87,9 @@ abstract class RotatePasswordContract extends RealServerTestBase {
         file, OLD_PASSWORD); // Simulate a host that has not received the new file yet.
     rotate(1, "--finish").assertErrContains("copy it from the host where the rotation was started");
     Files.writeString(file, generated);
+    mpp.runAsRoot("mysql", "rotate-password", "--finish")
+        .assertExit(1)
+        .assertErrContains("did not confirm the new password: a, b");
 
     rotate(0, "--finish");
     for (ServerProcess s : servers()) {

@@ -10,6 +10,7 @@ import dev.mpp.dns.answer.DnsServerIdentity;
 import dev.mpp.dns.record.QuerySource;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.node.config.ConfigFixtures;
+import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.yaml.ConfigException;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,7 +61,7 @@ final class DnsSettingsTest {
             """
             stale: last-known
             contact: dba.example.org
-            read-only: {label: read, max-lag: 3s, near: [{site: a, networks: [10.0.0.0/8]}]}
+            read-only: {label: read, near: [{site: a, networks: [10.0.0.0/8]}]}
             listen: [{site: a, addresses: [127.0.0.1, "::1"]}]
             rate-limit: 0
             identify: true
@@ -78,7 +80,11 @@ final class DnsSettingsTest {
     var tables = DnsSettings.tableSettings(config);
     assertEquals(StalePolicy.LAST_KNOWN, tables.stale());
     assertEquals("read", tables.readOnlyLabel());
-    assertEquals(3, tables.maxLagSeconds());
+    assertEquals(
+        3,
+        DnsSettings.tableSettings(
+                ConfigKeys.with(config, Map.of("read-lag-limit", Duration.ofSeconds(3))))
+            .maxLagSeconds());
     assertEquals(List.of("10.0.0.0/8"), tables.near().get(config.site()));
     assertEquals(List.of("10.0.0.0/8"), tables.stateReaders());
     assertTrue(verified(config) != null);

@@ -20,6 +20,8 @@ import dev.mpp.proto.v1.InspectServersReply;
 import dev.mpp.proto.v1.InspectServersRequest;
 import dev.mpp.proto.v1.PeerExchangeGrpc;
 import dev.mpp.proto.v1.PeerMessage;
+import dev.mpp.proto.v1.TestLoginsReply;
+import dev.mpp.proto.v1.TestLoginsRequest;
 import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.HandshakeFailures;
 import dev.mpp.tls.PeerAuthorizer;
@@ -27,6 +29,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -150,6 +153,9 @@ public final class PeerExchange implements AutoCloseable {
 
   private volatile Function<List<ServiceName>, CompletableFuture<List<ServerProfile>>> inspector =
       _ -> CompletableFuture.completedFuture(List.of());
+
+  private volatile Function<TestLoginsRequest, CompletableFuture<TestLoginsReply>> loginTester =
+      _ -> CompletableFuture.completedFuture(TestLoginsReply.getDefaultInstance());
 
   private @Nullable Server server;
   // Exchange thread only.
@@ -330,17 +336,49 @@ public final class PeerExchange implements AutoCloseable {
 
   private List<ServerProfile> requestInspection(
       SiteId site, InetSocketAddress address, InspectServersRequest request, Duration timeout) {
+    return callPeer(site, address, timeout, stub -> stub.inspectServers(request))
+        .getServersList()
+        .stream()
+        .map(ViewCodec::decode)
+        .toList();
+  }
+
+  /** Sets the handler for a peer's {@link #testLogins}. It must not block. */
+  public void onLoginTestRequest(
+      Function<TestLoginsRequest, CompletableFuture<TestLoginsReply>> handler) {
+    loginTester = handler;
+  }
+
+  /**
+   * Asks one node to test its database logins, trying its addresses in turn. Blocks.
+   *
+   * @param timeout the limit for each address
+   * @return a reply without results if the node did not answer
+   */
+  public TestLoginsReply testLogins(
+      SiteId site, List<InetSocketAddress> addresses, TestLoginsRequest request, Duration timeout) {
+    for (InetSocketAddress address : addresses) {
+      try {
+        return callPeer(site, address, timeout, stub -> stub.testLogins(request));
+      } catch (StatusRuntimeException e) {
+        LOG.info("{} at {} did not test its logins: {}", site, address, e.getMessage());
+      }
+    }
+    return TestLoginsReply.getDefaultInstance();
+  }
+
+  private <T> T callPeer(
+      SiteId site,
+      InetSocketAddress address,
+      Duration timeout,
+      Function<PeerExchangeGrpc.PeerExchangeBlockingStub, T> call) {
     PeerAuthorizer rule = PeerAuthorizer.site(config.deployment(), site.name());
     ManagedChannel channel =
         transport.channelBuilder(address.getHostString(), address.getPort(), rule).build();
     try {
-      return PeerExchangeGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
-          .inspectServers(request)
-          .getServersList()
-          .stream()
-          .map(ViewCodec::decode)
-          .toList();
+      return call.apply(
+          PeerExchangeGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
     } finally {
       channel.shutdownNow();
     }
@@ -886,6 +924,18 @@ public final class PeerExchange implements AutoCloseable {
                     InspectServersReply.Builder reply = InspectServersReply.newBuilder();
                     servers.forEach(traits -> reply.addServers(ViewCodec.encode(traits)));
                     responses.onNext(reply.build());
+                    responses.onCompleted();
+                  });
+    }
+
+    @Override
+    public void testLogins(TestLoginsRequest request, StreamObserver<TestLoginsReply> responses) {
+      var _ =
+          loginTester
+              .apply(request)
+              .thenAccept(
+                  reply -> {
+                    responses.onNext(reply);
                     responses.onCompleted();
                   });
     }

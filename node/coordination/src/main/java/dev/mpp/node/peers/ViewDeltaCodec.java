@@ -72,8 +72,8 @@ final class ViewDeltaCodec {
     return pools.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            view.withPoolsAndStores(
-                List.copyOf(pools.values()), view.leaseStore(), view.journal()));
+            view.withPoolsAndNodeState(
+                List.copyOf(pools.values()), view.leaseStore(), view.journal(), view.problems()));
   }
 
   /** Discards the base, so that deltas are ignored until the next full view. */

@@ -63,7 +63,7 @@ public abstract class ConnectionAdmissionHandler extends ChannelInboundHandlerAd
           }
         };
     check.run(); // A resumed TLS session bypasses the trust manager.
-long intervalSeconds = SiteTls.RECHECK_SECONDS;
+    long intervalSeconds = SiteTls.RECHECK_SECONDS;
     var scheduledCheck =
         connection
             .eventLoop()

@@ -18,6 +18,7 @@ import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
@@ -175,6 +176,12 @@ public final class ViewCodec {
     }
     view.pools().forEach(pool -> builder.addPools(poolEncoder.apply(pool)));
     TrafficCodec.encode(view.traffic(), builder);
+    for (NodeProblem problem : view.problems()) {
+      builder
+          .addProblemsBuilder()
+          .setKind(ProtoEnums.NODE_PROBLEM.encode(problem.kind()))
+          .setService(problem.service().map(ServiceName::name).orElse(""));
+    }
     for (LinkView l : view.links()) {
       var link = builder.addLinksBuilder().setPeer(l.peer().name()).setUp(l.up());
       link.setRttMicros(l.rttMicros()).setAgeMillis(l.ageMillis());
@@ -233,7 +240,14 @@ public final class ViewCodec {
         view.hasJournalHead() ? decodeHeadIfValid(view.getJournalHead()) : Optional.empty(),
         view.getInstance(),
         view.getPassive(),
-        TrafficCodec.decode(view));
+        TrafficCodec.decode(view),
+        view.getProblemsList().stream().map(ViewCodec::decode).toList());
+  }
+
+  private static NodeProblem decode(dev.mpp.proto.v1.NodeProblem problem) {
+    return new NodeProblem(
+        ProtoEnums.NODE_PROBLEM.decode(problem.getKind()),
+        Optional.of(problem.getService()).filter(name -> !name.isEmpty()).map(ServiceName::new));
   }
 
   /** Returns empty for a malformed journal head, which is no reason to discard the whole view. */
@@ -715,7 +729,7 @@ public final class ViewCodec {
   }
 
   /** Decodes a finding. An unknown severity from a newer version neither blocks nor passes. */
-  private static Finding decode(dev.mpp.proto.v1.Finding finding) {
+  public static Finding decode(dev.mpp.proto.v1.Finding finding) {
     return new Finding(
         SEVERITY.decode(finding.getSeverity()),
         new CheckId(finding.getCheck()),

@@ -20,6 +20,7 @@ import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
@@ -86,7 +87,12 @@ final class RandomViews {
         text(),
         random.nextBoolean(),
         new TrafficView(
-            randomList(this::hold), randomList(this::routers), randomList(this::addresses)));
+            randomList(this::hold), randomList(this::routers), randomList(this::addresses)),
+        randomList(
+            () ->
+                new NodeProblem(
+                    randomElement(NodeProblem.Kind.values()),
+                    randomOptional(() -> new ServiceName("db.example.org")))));
   }
 
   private JournalHead head() {

@@ -29,6 +29,7 @@ public final class SiteViews {
         Optional.empty(),
         "",
         false,
-        TrafficView.NONE);
+        TrafficView.NONE,
+        List.of());
   }
 }

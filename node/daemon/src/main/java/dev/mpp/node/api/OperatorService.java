@@ -86,6 +86,7 @@ public final class OperatorService implements BindableService, InProcessOperator
         r -> reports().checkReadiness(r.getService()));
     registerUnary(
         OperatorGrpc.getPlanFailoverMethod(), "plan failover", r -> reports().planFailover(r));
+    registerUnary(OperatorGrpc.getTestNodeLoginsMethod(), "login test", control::testNodeLogins);
     registerUnary(OperatorGrpc.getListPoolsMethod(), "pools", r -> control.pools());
     registerUnary(
         OperatorGrpc.getListCheckpointsMethod(), "checkpoints", r -> reports().checkpoints());

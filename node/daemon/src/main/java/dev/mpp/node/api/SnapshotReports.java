@@ -1,5 +1,6 @@
 package dev.mpp.node.api;
 
+import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.diagnosis.Fault;
@@ -526,6 +527,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
   private static Verdict.Level encodeLevel(ServiceVerdict.Level level) {
     return switch (level) {
       case OK -> Verdict.Level.OK;
+      case OBSERVING -> Verdict.Level.OBSERVING;
       case DEGRADED -> Verdict.Level.DEGRADED;
       case DOWN -> Verdict.Level.DOWN;
     };
@@ -622,6 +624,22 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         failedPromotion
             .map(s -> "; the last promotion of " + s.server().address() + " failed")
             .orElse("");
+    Service service = snapshot.service(name);
+    ServiceVerdict status =
+        ServiceVerdict.of(snapshot, service, control.outageHistory(), readiness, nowNanos);
+    Optional<String> disabled = explainDisabledFailover(service);
+    if (snapshot.isObserveOnly(service)) {
+      failoverPossible = false;
+      explanation =
+          "MPP only observes the service; forecast for after mpp observe end: " + explanation;
+    } else if (failoverPossible && disabled.isPresent()) {
+      failoverPossible = false;
+      explanation = disabled.get();
+    } else if (failoverPossible && status.level() != ServiceVerdict.Level.OK) {
+      explanation +=
+          "; the service is %s: %s (see mpp status)"
+              .formatted(status.level(), status.text().headline());
+    }
     String verdict =
         failoverPossible ? "a failover would work now: " : "a failover would NOT work now: ";
     boolean allSitesEligible =
@@ -649,8 +667,11 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
                   case CLUSTER -> true;
                 })
             .setFailoverPossible(failoverPossible)
+            .setObserved(snapshot.isObserveOnly(service))
+            .addAllSkippedChecks(readiness.skippedChecks().stream().map(CheckId::name).toList())
             .setReady(
                 failoverPossible
+                    && status.level() == ServiceVerdict.Level.OK
                     && allSitesEligible
                     && standbysMatchActive
                     && failedPromotion.isEmpty()
@@ -675,6 +696,27 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           .forEach(s -> site.addServers(serverReadiness(s)));
     }
     return builder.build();
+  }
+
+  /** Returns why MPP would not replace a failed ACTIVE server even with a suitable standby. */
+  private Optional<String> explainDisabledFailover(Service service) {
+    if (nowNanos - snapshot.takenAtNanos() > NodeSnapshot.STALE_AFTER_NANOS) {
+      return Optional.of("the event loop of " + localSite() + " has stalled; query another node");
+    }
+    if (service.entry().paused().isPresent()) {
+      return Optional.of("the service is paused; run mpp resume " + service.name());
+    }
+    if (service.entry().settings().hasMode(ManagementState.Mode.RELEASING)) {
+      return Optional.of("the service is being released");
+    }
+    return service.activeSite(nowNanos).stream()
+        .flatMap(site -> snapshot.freshServers(site, service.name(), nowNanos))
+        .filter(
+            server ->
+                server.state() == ServerState.ACTIVE
+                    && server.override().filter(o -> o.settings().pinsActive()).isPresent())
+        .map(server -> "%s is pinned ACTIVE; run mpp server unset %1$s".formatted(server.address()))
+        .findFirst();
   }
 
   private static ServerReadiness serverReadiness(StandbyReadiness s) {

@@ -3,6 +3,7 @@ package dev.mpp.node.api;
 import static dev.mpp.node.api.TargetResolver.refuseIf;
 
 import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverEntry;
@@ -41,6 +42,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Starts or joins one switchover for one client and reports its phases from the lease store and the
@@ -332,9 +334,9 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
         control.snapshot().readiness(service, nanoClock.getAsLong(), control.serverProfiles());
     List<Readiness.Blocker> blockers = readiness.blockers(isTarget);
     if (!blockers.isEmpty()) {
-      String override = force ? "" : " (use --force to proceed anyway)";
+      String override = force ? " (overridden by --force)" : " (use --force to proceed anyway)";
       return new SwitchoverPrecondition(
-          "checks", force, Readiness.Blocker.describe(blockers) + override);
+          "checks", force, Readiness.Blocker.describe(blockers) + override, force);
     }
     String notes =
         readiness.standbys().stream()
@@ -346,9 +348,25 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
             .collect(Collectors.joining());
     String result =
         refreshed
-            ? "no readiness check fails"
-            : "no readiness check failed at the last periodic inspection";
-    return new SwitchoverPrecondition("checks", true, result + notes);
+            ? "no readiness check blocks the switchover"
+            : "the servers were not inspected again; earlier results do not block the switchover";
+    String skipped =
+        readiness.skippedChecks(isTarget).stream()
+            .map(CheckId::name)
+            .collect(Collectors.joining(", "));
+    String warnings =
+        Stream.concat(
+                readiness.activeFindings().stream(),
+                readiness.standbys().stream().filter(isTarget).flatMap(s -> s.findings().stream()))
+            .filter(Finding::hasFailed)
+            .map(finding -> finding.check().name())
+            .distinct()
+            .collect(Collectors.joining(", "));
+    String caveats =
+        (warnings.isEmpty() ? "" : "; findings in mpp ready: " + warnings)
+            + (skipped.isEmpty() ? "" : "; not checked: " + skipped);
+    return new SwitchoverPrecondition(
+        "checks", true, result + caveats + notes, !refreshed || !caveats.isEmpty());
   }
 
   /** Returns the previous switchover's write pause, or 0 if this node saw none. */
@@ -592,6 +610,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
         .getPreconditionBuilder()
         .setName(precondition.name())
         .setOk(precondition.ok())
+        .setWarning(precondition.warning())
         .setText(precondition.text());
     eventSink.accept(event.build());
   }

@@ -75,13 +75,10 @@ public record DnsConfig(
    * Settings for each service's read-only name.
    *
    * @param label prepended to the service name
-   * @param maxLag a site is omitted if all its servers lag by more than this
    * @param near the preferred site per client network
    */
   public record ReadOnlyName(
-      @ConfigKey("label") String label,
-      @ConfigKey("max-lag") Duration maxLag,
-      @ConfigKey("near") List<NearSite> near) {}
+      @ConfigKey("label") String label, @ConfigKey("near") List<NearSite> near) {}
 
   /**
    * The clients that prefer a site.

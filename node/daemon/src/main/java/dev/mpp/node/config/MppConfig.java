@@ -1,10 +1,9 @@
 package dev.mpp.node.config;
 
-import java.math.BigInteger;
-
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.tls.TlsFiles;
+import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,6 +33,7 @@ import java.util.Optional;
  * @param sites all voters including witnesses, in file order
  * @param checkpoints at most one entry per site
  * @param profiles probe profiles by name
+ * @param readLagLimit the replication lag above which a standby receives no reads
  * @param dns empty if the deployment serves no DNS
  * @param publish the proxies and key-value stores to keep up to date
  * @param messages notification targets and hooks
@@ -46,10 +46,9 @@ public record MppConfig(
     @ConfigKey("journal") Journal journal,
     @ConfigKey("insecure") boolean insecure,
     @ConfigKey("tls") Optional<TlsFiles> tls,
-@ConfigKey("denied-operators") List<DeniedOperator> deniedOperators,
+    @ConfigKey("denied-operators") List<DeniedOperator> deniedOperators,
     @ConfigKey("dashboard") boolean dashboard,
     @ConfigKey("routing-clients") List<String> routingClients,
-
     @ConfigKey("https") Optional<HttpsConfig> https,
     @ConfigKey("tokens") Path tokens,
     @ConfigKey("mode") Mode mode,
@@ -60,6 +59,7 @@ public record MppConfig(
     @ConfigKey("services") List<ServiceConfig> services,
     @ConfigKey("checkpoints") List<CheckpointsConfig> checkpoints,
     @ConfigKey("profiles") Map<String, CheckpointsConfig.Profile> profiles,
+    @ConfigKey("read-lag-limit") Duration readLagLimit,
     @ConfigKey("dns") Optional<DnsConfig> dns,
     @ConfigKey("publish") List<PublishConfig> publish,
     @ConfigKey(ConfigKey.INLINE) NotifyConfig messages) {
@@ -126,21 +126,28 @@ public record MppConfig(
    */
   public record Journal(@ConfigKey("keep") Duration keep, @ConfigKey("size") long size) {}
 
-  /** Returns whether {@code denied-operators} revokes the operator's certificate with this serial number. */
-public boolean isOperatorDenied(String name, BigInteger serial) {
-return deniedOperators.stream().filter(denied -> denied.name().equals(name))
-.anyMatch(denied -> denied.serial().map(hex -> new BigInteger(hex, 16).equals(serial)).orElse(true));
-}
+  /**
+   * Returns whether {@code denied-operators} revokes the operator's certificate with this serial
+   * number.
+   */
+  public boolean isOperatorDenied(String name, BigInteger serial) {
+    return deniedOperators.stream()
+        .filter(denied -> denied.name().equals(name))
+        .anyMatch(
+            denied ->
+                denied.serial().map(hex -> new BigInteger(hex, 16).equals(serial)).orElse(true));
+  }
 
-/**
- * Revokes certificates of one operator. A fingerprint would not do, because the holder can alter an
- * ECDSA signature, and thus the fingerprint, without invalidating the certificate.
- *
- * @param serial a serial number in hexadecimal; empty for all certificates with this name
- */
-public record DeniedOperator(@ConfigKey("name") String name, @ConfigKey("serial") Optional<String> serial) {}
+  /**
+   * Revokes certificates of one operator. A fingerprint would not do, because the holder can alter
+   * an ECDSA signature, and thus the fingerprint, without invalidating the certificate.
+   *
+   * @param serial a serial number in hexadecimal; empty for all certificates with this name
+   */
+  public record DeniedOperator(
+      @ConfigKey("name") String name, @ConfigKey("serial") Optional<String> serial) {}
 
-/** How the sites agree on the ACTIVE site. */
+  /** How the sites agree on the ACTIVE site. */
   public enum Mode {
     /** Three or more voters decide by majority. */
     QUORUM,

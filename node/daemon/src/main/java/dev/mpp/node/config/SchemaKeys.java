@@ -87,6 +87,13 @@ final class SchemaKeys {
             "the coordination mode; setting `pair` accepts the weaker guarantees of two"
                 + " sites without a witness (docs/concepts/topologies.md)"),
         key(
+            "read-lag-limit",
+            new Range(Unit.DURATION, "1s", "24h"),
+            new Literal("10s"),
+            Restart.NO,
+            "the replication lag above which a standby receives no reads, from either"
+                + " the read-only DNS name or `/check/ro`"),
+        key(
             "insecure",
             Format.FLAG,
             new Literal("false"),
@@ -119,10 +126,26 @@ final class SchemaKeys {
             Restart.YES,
             "the PEM certificate of the CA that signs site and operator certificates;"
                 + " include both CAs during a CA rotation"),
-        key("denied-operators", Structure.BLOCK_LIST, NoDefault.OPTIONAL, Restart.NO, "the revoked operator certificates (docs/how-to/certificates.md)"),
-key("denied-operators[].name", Format.OPERATOR_NAME, NoDefault.REQUIRED, Restart.NO, "the operator's name, exactly as given to `mpp certs issue --operator`"),
-key("denied-operators[].serial", Format.SERIAL_NUMBER, NoDefault.OPTIONAL, Restart.NO, "revokes only the certificate with this serial number, instead of all" + " certificates with that name"),
-key(
+        key(
+            "denied-operators",
+            Structure.BLOCK_LIST,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the revoked operator certificates (docs/how-to/certificates.md)"),
+        key(
+            "denied-operators[].name",
+            Format.OPERATOR_NAME,
+            NoDefault.REQUIRED,
+            Restart.NO,
+            "the operator's name, exactly as given to `mpp certs issue --operator`"),
+        key(
+            "denied-operators[].serial",
+            Format.SERIAL_NUMBER,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "revokes only the certificate with this serial number, instead of all"
+                + " certificates with that name"),
+        key(
             "dashboard",
             Format.FLAG,
             new Derived("true without tls, false with tls"),
@@ -1127,12 +1150,6 @@ key(
             new Literal("ro"),
             Restart.NO,
             "the prefix of the read-only name, as in `ro.db.example.com`"),
-        key(
-            "dns.read-only.max-lag",
-            new Range(Unit.DURATION, "1s", "24h"),
-            new Literal("10s"),
-            Restart.NO,
-            "omits a site from read-only answers when all of its servers lag by more than this"),
         key(
             "dns.read-only.near",
             Structure.BLOCK_LIST,

@@ -194,6 +194,24 @@ public final class Secret implements PasswordSource {
     }
   }
 
+  /**
+   * Reads the source now, as a restarted process would. May block for up to 5 seconds on a command.
+   *
+   * @throws IOException if the source is unreadable; the message never contains the value
+   */
+  public String reread() throws IOException {
+    readLock.lock();
+    try {
+      var _ = tryRefresh();
+      if (!problem.isEmpty()) {
+        throw new IOException(problem);
+      }
+      return reveal();
+    } finally {
+      readLock.unlock();
+    }
+  }
+
   /** Returns the source file, or empty for other sources. */
   public Optional<Path> file() {
     return source instanceof SecretSource.FileSource in ? Optional.of(in.path()) : Optional.empty();

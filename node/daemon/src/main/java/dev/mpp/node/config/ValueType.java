@@ -42,8 +42,8 @@ public sealed interface ValueType {
     EXPECTED_RESPONSE("response"),
     DNS_NAME("DNS name"),
     FINGERPRINT("fingerprint"),
-OPERATOR_NAME("operator name"),
-SERIAL_NUMBER("hexadecimal number"),
+    OPERATOR_NAME("operator name"),
+    SERIAL_NUMBER("hexadecimal number"),
     VERSION("version");
 
     private final String label;

@@ -415,7 +415,8 @@ public final class DnsTables {
             Optional.empty(),
             "",
             false,
-            TrafficView.NONE);
+            TrafficView.NONE,
+            List.of());
     LeaseStore.Health storeHealth =
         new LeaseStore.Health("", "", 0, 0, "", LeaseStore.Participation.RAFT_VOTER);
     NodeSnapshot trial = new NodeSnapshot(0, view, List.of(), services, storeHealth, 0, false, 0);

@@ -49,13 +49,19 @@ public record HealthSource(
           .withLabel("service", v.name().name())
           .gauge(
               "mpp_readiness_blockers",
-              "Findings of mpp ready that block a planned switchover",
+              "Findings of mpp ready with the severity ERROR",
               readiness.blockers().size());
       int level =
-          ServiceVerdict.of(current, v, outageHistory, readiness, nowNanos).level().ordinal();
+          switch (ServiceVerdict.of(current, v, outageHistory, readiness, nowNanos).level()) {
+            case OK -> 0;
+            case DEGRADED -> 1;
+            case DOWN -> 2;
+            case OBSERVING -> 3;
+          };
       samples
           .withLabel("service", v.name().name())
-          .gauge("mpp_service_status", "Service status: 0 OK, 1 DEGRADED, 2 DOWN", level);
+          .gauge(
+              "mpp_service_status", "Service status: 0 OK, 1 DEGRADED, 2 DOWN, 3 OBSERVING", level);
     }
   }
 
@@ -122,7 +128,7 @@ public record HealthSource(
       Readiness readiness = current.readiness(v.name(), nowNanos, serverProfiles).redacted();
       ServiceVerdict verdict = ServiceVerdict.of(current, v, outageHistory, readiness, nowNanos);
       services.add(serviceEntry(v, verdict, nowNanos));
-      if (verdict.level() != Level.OK || current.isObserveOnly(v)) {
+      if (verdict.level() != Level.OK) {
         (verdict.level() == Level.DOWN ? problems : warnings)
             .add(v.name() + ": " + verdict.toSingleLine());
       }

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Decides whether a load balancer may route clients to a server. Every node answers for all sites,
@@ -45,8 +46,10 @@ import java.util.Optional;
  * restart, a lost quorum or an expired lease, is no such evidence (ADR 51).
  *
  * @param lease the maximum usable age of the snapshot and the lease state
+ * @param readLagLimit the current {@code read-lag-limit}; a STANDBY that lags by more does not
+ *     count as OK
  */
-public record LoadBalancerCheck(Duration lease) {
+public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit) {
 
   /** How long an unreachable site keeps its reads. Long enough for a restart of its node. */
   private static final Duration UNREACHABLE_READER_GRACE = Duration.ofSeconds(30);
@@ -470,9 +473,11 @@ public record LoadBalancerCheck(Duration lease) {
       return up(member.describe());
     }
     if (!isUsableActive(server)) {
-      return down(member.describe());
+      return down(
+          member.describe()
+              + (exceedsReadLagLimit(server) ? ", but it lags by more than read-lag-limit" : ""));
     }
-    return pool.servers().stream().anyMatch(LoadBalancerCheck::isHealthyStandby)
+    return pool.servers().stream().anyMatch(this::isHealthyStandby)
         ? down(member.describe() + ", a STANDBY takes the reads")
         : up(member.describe() + ", no STANDBY is OK");
   }
@@ -482,8 +487,18 @@ public record LoadBalancerCheck(Duration lease) {
         && !server.status().isAtLeastAsBadAs(HealthLevel.FAIL);
   }
 
-  private static boolean isHealthyStandby(ServerView server) {
+  /** The lag is unknown while the source is down, and reads must continue then. */
+  private boolean exceedsReadLagLimit(ServerView server) {
+    return server
+        .facts()
+        .flatMap(ServerFacts::replication)
+        .filter(status -> status.lagSeconds().orElse(0) > readLagLimit.get().toSeconds())
+        .isPresent();
+  }
+
+  private boolean isHealthyStandby(ServerView server) {
     return server.state() == ServerState.STANDBY
+        && !exceedsReadLagLimit(server)
         && server.status() == HealthLevel.OK
         && server.consecutiveFailures() >= 0;
   }

@@ -5,6 +5,7 @@ import dev.mpp.core.event.JournalThrottle;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
@@ -286,6 +287,11 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
   @Override
   public LeaseStore.Health leaseStoreHealth() {
     return executor.leaseStoreHealth();
+  }
+
+  @Override
+  public List<NodeProblem> nodeProblems() {
+    return node.problems();
   }
 
   @Override

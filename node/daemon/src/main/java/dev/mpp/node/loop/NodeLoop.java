@@ -9,6 +9,7 @@ import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.QuorumConnectivity;
 import dev.mpp.core.model.ServerAddress;
@@ -105,6 +106,9 @@ public final class NodeLoop implements AutoCloseable {
 
     /** Returns the end of the journal on disk. Must not block. */
     JournalHead journalHead();
+
+    /** Returns the problems to report in this node's view. Must not block. */
+    List<NodeProblem> nodeProblems();
   }
 
   private final SiteController controller;
@@ -468,10 +472,11 @@ public final class NodeLoop implements AutoCloseable {
     skippedPolls = output.skippedPolls();
     SiteView localView = controller.view(nowNanos, skippedPolls);
     SiteView view =
-        localView.withPoolsAndStores(
+        localView.withPoolsAndNodeState(
             localView.pools(),
             Optional.of(leaseStoreReplicaView(leaseStoreHealth, nowNanos)),
-            Optional.of(output.journalHead()));
+            Optional.of(output.journalHead()),
+            output.nodeProblems());
     reportLeader(leaseStoreHealth, nowNanos);
     boolean changed =
         publishedView == null

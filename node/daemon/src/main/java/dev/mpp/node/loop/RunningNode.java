@@ -2,6 +2,7 @@ package dev.mpp.node.loop;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -99,6 +100,7 @@ public final class RunningNode {
   private final SystemTime time = new SystemTime();
   private final RouterRegistry routers;
   private volatile Settings settings;
+  private volatile List<NodeProblem> problems = List.of();
   private volatile @Nullable NodeSnapshot snapshot;
   private volatile @Nullable LoopOutputDispatcher output;
   private volatile @Nullable NodeLoop loop;
@@ -119,6 +121,15 @@ public final class RunningNode {
   /** Called at startup and by reloads, which must not run concurrently. */
   public void replaceSettings(Settings next) {
     settings = next;
+  }
+
+  List<NodeProblem> problems() {
+    return problems;
+  }
+
+  /** Sets the problems that the following views of this node report. */
+  public void replaceProblems(List<NodeProblem> next) {
+    problems = List.copyOf(next);
   }
 
   /** Returns the registry of the proxies and applications that get their routing from this node. */

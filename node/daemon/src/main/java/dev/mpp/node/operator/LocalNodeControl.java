@@ -37,6 +37,8 @@ import dev.mpp.proto.v1.OperatorNode;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.RaftVoter;
 import dev.mpp.proto.v1.StoredServer;
+import dev.mpp.proto.v1.TestLoginsReply;
+import dev.mpp.proto.v1.TestLoginsRequest;
 import dev.mpp.proto.v1.VerifyJournalReply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -67,6 +70,7 @@ public record LocalNodeControl(
     ShutdownCoordinator shutdown,
     StandbyReadiness.ProfileSource serverProfiles,
     BiPredicate<List<ServiceName>, Duration> readinessRefresher,
+    Function<TestLoginsRequest, TestLoginsReply> loginTester,
     Supplier<ConfigControl> configControl,
     Notifier notifier,
     RoleHooks hooks)
@@ -321,6 +325,11 @@ public record LocalNodeControl(
   @Override
   public OperatorResult changeMember(MemberChange change) {
     return membership.change(change);
+  }
+
+  @Override
+  public TestLoginsReply testNodeLogins(TestLoginsRequest request) {
+    return loginTester.apply(request);
   }
 
   @Override

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  *   observe mode, servers can be polled, and no primary is found      DOWN
  *   observe mode, and a server or a site has failed                   DEGRADED
  *   apparently observe mode, but no quorum since the start            DEGRADED
- *   observe mode                                                      OK
+ *   observe mode                                                      OBSERVING
  *   a server is writable, but MPP has not adopted it yet              DEGRADED
  *   no site is ACTIVE, or its server is not writable yet              DOWN
  *   the ACTIVE site cannot fence a server                             DOWN
@@ -57,9 +57,10 @@ import java.util.stream.Stream;
  *   none of these                                                     OK
  * </pre>
  *
- * <p>A split brain or an isolated site is stated first and makes the level at least DEGRADED.
+ * <p>A split brain or an isolated site is stated first and makes the level at least DEGRADED. A
+ * problem of a node also makes it DEGRADED. docs/concepts/status.md lists what each level promises.
  *
- * @param code identifies the problem and its runbook; empty if the level is OK
+ * @param code identifies the problem and its runbook; empty if the level is OK or OBSERVING
  * @param text the fault, if any, the writable server and the failover targets
  * @param durationMillis how long the condition has lasted, or empty if unknown
  * @param dataImpact what was lost or is at risk; may be an empty string
@@ -77,6 +78,8 @@ public record ServiceVerdict(
   public enum Level {
     /** Writable, and another site or server is ready to take over. */
     OK,
+    /** No fault is known, but MPP only observes the service and would not fail over. */
+    OBSERVING,
     /** Writable, but the next failure may need an operator. */
     DEGRADED,
     /** Not writable according to the queried node. */
@@ -120,8 +123,11 @@ public record ServiceVerdict(
       Readiness readiness,
       long nowNanos) {
     Evaluator evaluator = new Evaluator(snapshot, service, outageHistory, readiness, nowNanos);
-    return evaluator.withUntestedSeries(
-        evaluator.withHeadlines(evaluator.withAddressProbes(evaluator.evaluate())));
+    ServiceVerdict verdict =
+        evaluator.withUntestedSeries(
+            evaluator.withHeadlines(evaluator.withAddressProbes(evaluator.evaluate())));
+    return VerdictCaveats.withSkippedChecks(
+        VerdictCaveats.withNodeProblems(verdict, snapshot, service.name(), nowNanos), readiness);
   }
 
   /** Applies the decision table to one service at one instant. */
@@ -417,7 +423,7 @@ public record ServiceVerdict(
       }
       if (faults.isEmpty() && leaseStoreLoaded) {
         return new ServiceVerdict(
-            Level.OK, Optional.empty(), subject.get(), OptionalLong.empty(), "", "");
+            Level.OBSERVING, Optional.empty(), subject.get(), OptionalLong.empty(), "", "");
       }
       VerdictText text =
           faults.isEmpty()

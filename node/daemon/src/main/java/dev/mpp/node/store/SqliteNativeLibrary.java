@@ -1,8 +1,6 @@
 package dev.mpp.node.store;
 
 import dev.mpp.access.RootFileGuard;
-import java.util.Optional;
-
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -11,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Chooses where the SQLite driver extracts its native library. The default temporary directory is
@@ -45,10 +44,13 @@ final class SqliteNativeLibrary {
               .formatted(tempDirectory, dataDirectory, TMPDIR_PROPERTY));
     }
     Optional<String> unsafe = RootFileGuard.findUnsafePath(dataDirectory);
-if (unsafe.isPresent()) {
-throw new StoreException(("cannot load SQLite's native library as root, because %s is mounted noexec and %s:" + " choose another directory with MPP_JAVA_OPTS=-D%s=FOLDER").formatted(tempDirectory, unsafe.get(), TMPDIR_PROPERTY));
-}
-System.setProperty(TMPDIR_PROPERTY, dataDirectory.toString());
+    if (unsafe.isPresent()) {
+      throw new StoreException(
+          ("cannot load SQLite's native library as root, because %s is mounted noexec and %s:"
+                  + " choose another directory with MPP_JAVA_OPTS=-D%s=FOLDER")
+              .formatted(tempDirectory, unsafe.get(), TMPDIR_PROPERTY));
+    }
+    System.setProperty(TMPDIR_PROPERTY, dataDirectory.toString());
   }
 
   /**

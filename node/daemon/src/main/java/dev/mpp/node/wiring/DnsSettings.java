@@ -114,7 +114,7 @@ public final class DnsSettings {
         dns.stale(),
         dns.contact(),
         dns.readOnly().label(),
-        dns.readOnly().maxLag().toSeconds(),
+        config.readLagLimit().toSeconds(),
         networksBySite,
         dns.stateReaders(),
         parseExtraRecords(dns),

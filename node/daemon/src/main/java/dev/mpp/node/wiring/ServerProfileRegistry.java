@@ -154,15 +154,28 @@ public final class ServerProfileRegistry implements StandbyReadiness.ProfileSour
         || !last.active().equals(active)
         || !last.standby().equals(standby)
         || !last.omitted().equals(omitted)) {
-      last =
-          new Comparison(
-              active,
-              standby,
-              omitted,
-              ServerProfileComparator.compare(omit(active, omitted), omit(standby, omitted)));
+      last = new Comparison(active, standby, omitted, compareExcept(active, standby, omitted));
       comparisons.put(standby.address(), last);
     }
     return last.result();
+  }
+
+  private static List<Finding> compareExcept(
+      ServerProfile active, ServerProfile standby, Set<ReplicatedObject> omitted) {
+    boolean differs =
+        omitted.stream()
+            .anyMatch(
+                object ->
+                    !Objects.equals(
+                        active.section(object.kind()).get(object.name()),
+                        standby.section(object.kind()).get(object.name())));
+    ServerProfile settled = omit(standby, omitted);
+    return ServerProfileComparator.compare(
+        omit(active, omitted),
+        differs
+            ? settled.withSkippedCheck(
+                "recently changed objects", "wait for the changes to replicate")
+            : settled);
   }
 
   /** Returns the profile without the given replicated objects. */
@@ -182,6 +195,20 @@ public final class ServerProfileRegistry implements StandbyReadiness.ProfileSour
     ServiceConfig config = node.settings().services().get(service);
     return config != null
         && config.readiness().ignore().stream().map(CheckId::new).anyMatch(check::equals);
+  }
+
+  @Override
+  public List<Finding> listDisabledChecks(ServiceName service) {
+    ServiceConfig config = node.settings().services().get(service);
+    return config != null
+            && config.kind().usesBinlogReplication()
+            && config.heartbeat().interval().isZero()
+        ? List.of(
+            Finding.notChecked(
+                CheckId.COMMIT,
+                "MPP does not test whether commits complete, because the heartbeat is off",
+                "set heartbeat.interval in mpp.yml"))
+        : List.of();
   }
 
   /** Drops the data of servers and services that a reload has removed. */

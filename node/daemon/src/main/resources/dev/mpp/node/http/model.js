@@ -1,6 +1,6 @@
 // Pure functions that convert a StatusReply into the models that views.js renders.
 
-const LEVELS_WORST_FIRST = ["UNKNOWN", "DOWN", "DEGRADED", "OK"];
+const LEVELS_WORST_FIRST = ["UNKNOWN", "DOWN", "DEGRADED", "OBSERVING", "OK"];
 const DISPLAY_LEVELS = {OK: "OK", OK_INFO: "OK", OK_WARN: "DEGRADED", OK_CRITICAL: "DOWN", FAIL: "DOWN"};
 const MAX_SERVER_BOXES = 4;
 const MIN_CHART_STEPS = 4;

@@ -34,6 +34,8 @@ import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.RaftVoter;
 import dev.mpp.proto.v1.StoredServer;
 import dev.mpp.proto.v1.TestCheckpointReply;
+import dev.mpp.proto.v1.TestLoginsReply;
+import dev.mpp.proto.v1.TestLoginsRequest;
 import dev.mpp.proto.v1.VerifyJournalReply;
 import dev.mpp.tls.PeerAuthorizer;
 import java.net.InetAddress;
@@ -93,6 +95,11 @@ public final class FakeNodeControl implements NodeControl {
   @Override
   public StandbyReadiness.ProfileSource serverProfiles() {
     return profiles;
+  }
+
+  @Override
+  public TestLoginsReply testNodeLogins(TestLoginsRequest request) {
+    return TestLoginsReply.getDefaultInstance();
   }
 
   @Override

@@ -163,7 +163,8 @@ public final class SnapshotFixtures {
         Optional.empty(),
         "",
         false,
-        TrafficView.NONE);
+        TrafficView.NONE,
+        List.of());
   }
 
   public static SiteView.PoolView eligiblePool(

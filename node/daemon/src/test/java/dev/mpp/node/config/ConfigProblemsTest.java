@@ -198,7 +198,7 @@ class ConfigProblemsTest {
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], stale: own-site}|dns.stale is "own-site"; choose one of servfail, refused, last-known
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], state-readers: [10.0.0.1/8]}|address bits set beyond its prefix length
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], read-only: {near: [{site: zz, networks: [10.0.0.0/8]}]}}|which is not one of the sites
-          dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], read-only: {max-lag: 10ms}}|max-lag is 10ms
+          read-lag-limit: 10ms|read-lag-limit is 10ms
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], records: missing.zone}|which cannot be read; specify a readable
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], records: mpp.yml}|dns.records cannot be served:
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], rate-limit: many}|dns.rate-limit is "many"

@@ -1,20 +1,20 @@
 package dev.mpp.node.config;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.List;
-import java.util.Optional;
+import static dev.mpp.TextAssertions.assertContains;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.mpp.TestProcesses;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
-import dev.mpp.TestProcesses;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static dev.mpp.core.Asserts.assertContains;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -47,12 +47,16 @@ final class RootCommandsTest {
   }
 
   private void configure(String command) throws Exception {
-    file = TestProcesses.writeSecret(dir.resolve("etc/mpp.yml"), CONFIG.replace("COMMAND", "[" + command + "]"));
+    file =
+        TestProcesses.writeSecret(
+            dir.resolve("etc/mpp.yml"), CONFIG.replace("COMMAND", "[" + command + "]"));
     assertEquals("demo", ConfigFile.load(file, Optional.empty()).config().deployment());
   }
 
   private void assertEveryCommandIsRefused(String reason) {
-    var problems = assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty())).problems();
+    var problems =
+        assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty()))
+            .problems();
     assertEquals(4, problems.size(), problems::toString);
     problems.forEach(problem -> assertContains(problem.message(), "refused for root", reason));
   }
@@ -73,7 +77,8 @@ final class RootCommandsTest {
   void refusesLinkThatAnotherUserCanRedirect() throws Exception {
     Path links = Files.createDirectory(dir.resolve("links"));
     Files.createSymbolicLink(links.resolve("inner"), script);
-    configure(Files.createSymbolicLink(dir.resolve("bin/outer"), Path.of("../links/inner")).toString());
+    configure(
+        Files.createSymbolicLink(dir.resolve("bin/outer"), Path.of("../links/inner")).toString());
     Files.setAttribute(links, "unix:uid", OTHER_UID);
     assertEveryCommandIsRefused(links + " belongs to the user");
   }

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests load balancer check results for every combination of server state and health level. */
@@ -40,7 +41,8 @@ final class LoadBalancerCheckTest {
   private static final int SECOND_SERVER_NOT_POLLED = 4;
 
   private static final Duration LEASE = Duration.ofSeconds(6);
-  private static final LoadBalancerCheck CHECK = new LoadBalancerCheck(LEASE);
+  private static final LoadBalancerCheck CHECK =
+      new LoadBalancerCheck(LEASE, () -> Duration.ofSeconds(10));
 
   /** Rows: state; columns: OK OK_INFO OK_WARN OK_CRITICAL FAIL; U up, - down. */
   private static final String RW =
@@ -198,7 +200,8 @@ final class LoadBalancerCheckTest {
     NodeSnapshot holding = withoutHealthyStandby(primary(ServerState.ACTIVE, HealthLevel.OK));
     long leaseEndNanos = holding.services().getFirst().validUntilNanos();
     // The loop is alive but the lease ended before its next snapshot.
-    var longLeaseCheck = new LoadBalancerCheck(Duration.ofSeconds(60));
+    var longLeaseCheck =
+        new LoadBalancerCheck(Duration.ofSeconds(60), () -> Duration.ofSeconds(10));
     assertEquals(
         Answer.UP,
         longLeaseCheck
@@ -649,5 +652,37 @@ final class LoadBalancerCheckTest {
             withoutHealthyStandby(primary(ServerState.ACTIVE, HealthLevel.OK)).localView());
     assertEquals(Answer.UNKNOWN, evaluate(CHECK, Kind.RW, active));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, active));
+  }
+
+  @Test
+  void activeServerTakesReadsOnlyWhileStandbyIsKnownToExceedTheLagLimit() {
+    ServerView standby = secondary(ServerState.STANDBY, HealthLevel.OK);
+    var facts = standby.facts().orElseThrow();
+    for (OptionalLong lag :
+        List.of(OptionalLong.of(10), OptionalLong.of(11), OptionalLong.empty())) {
+      var lagging =
+          with(
+              facts,
+              "replication",
+              facts.replication().map(status -> with(status, "lagSeconds", lag)));
+      NodeSnapshot snapshot =
+          SnapshotFixtures.snapshot(
+              List.of(
+                  primary(ServerState.ACTIVE, HealthLevel.OK),
+                  with(standby, "facts", Optional.of(lagging))),
+              true);
+      boolean exceeded = lag.equals(OptionalLong.of(11));
+      assertEquals(exceeded ? Answer.UP : Answer.DOWN, evaluate(CHECK, Kind.RO, snapshot));
+      assertEquals(
+          exceeded ? Answer.DOWN : Answer.UP,
+          CHECK
+              .evaluate(
+                  Kind.RO,
+                  standby.address(),
+                  Optional.empty(),
+                  snapshot,
+                  SnapshotFixtures.NOW_NANOS)
+              .answer());
+    }
   }
 }

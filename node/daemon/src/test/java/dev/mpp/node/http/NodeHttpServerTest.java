@@ -76,7 +76,9 @@ final class NodeHttpServerTest {
             RawHttp.anyPort(),
             Optional.empty(),
             new LoadBalancerCheckSource(
-                new LoadBalancerCheck(LEASE), CONTROL::snapshot, NOW_NANOS::get),
+                new LoadBalancerCheck(LEASE, () -> Duration.ofSeconds(10)),
+                CONTROL::snapshot,
+                NOW_NANOS::get),
             HEALTH,
             new NodeMetrics(
                 CONTROL::snapshot,

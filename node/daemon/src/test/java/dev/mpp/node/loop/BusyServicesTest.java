@@ -8,6 +8,7 @@ import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -202,6 +203,11 @@ class BusyServicesTest {
     @Override
     public LeaseStore.Health leaseStoreHealth() {
       return new LeaseStore.Health("", "FOLLOWER", 1, 1, "", LeaseStore.Participation.RAFT_VOTER);
+    }
+
+    @Override
+    public List<NodeProblem> nodeProblems() {
+      return List.of();
     }
 
     @Override

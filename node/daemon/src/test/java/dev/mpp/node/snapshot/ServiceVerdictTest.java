@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -21,6 +23,7 @@ import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -160,7 +163,7 @@ public class ServiceVerdictTest {
             snapshot.services().getFirst(),
             new OutageHistory(entry -> {}),
             SnapshotFixtures.NOW_NANOS);
-    assertEquals(v.level() == ServiceVerdict.Level.OK, v.code().isEmpty());
+    assertEquals(v.level().compareTo(ServiceVerdict.Level.DEGRADED) < 0, v.code().isEmpty());
     String code = v.code().map(c -> " [" + c.externalName() + "]").orElse("");
     assertEquals(
         line,
@@ -172,6 +175,57 @@ public class ServiceVerdictTest {
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
         healthySnapshot());
+  }
+
+  private static NodeSnapshot withWitnessProblem(
+      NodeProblem.Kind kind, Optional<ServiceName> service) {
+    Peer witness = healthySnapshot().peers().getLast();
+    SiteView view =
+        with(witness.view().orElseThrow(), "problems", List.of(new NodeProblem(kind, service)));
+    return withWitness(healthySnapshot(), with(witness, "view", Optional.of(view)));
+  }
+
+  @Test
+  void degradedByProblemOfAnotherNodeOnlyIfItAffectsTheService() {
+    assertVerdict(
+        "DEGRADED mysql.eraser.com site3's certificate has expired; writable at site1 (10.1.0.1);"
+            + " site2 ready to take over -> renew the certificate with mpp certs issue; a node with"
+            + " an expired certificate can neither reconnect nor restart [certificate-problem]",
+        withWitnessProblem(NodeProblem.Kind.CERTIFICATE_EXPIRED, Optional.empty()));
+    assertVerdict(
+        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
+        withWitnessProblem(
+            NodeProblem.Kind.TARGET_OUT_OF_DATE,
+            Optional.of(new ServiceName("other.example.org"))));
+  }
+
+  private static Optional<FaultCode> faultWithActiveFacts(Object... changes) {
+    NodeSnapshot snapshot =
+        healthySnapshot(
+            with(ACTIVE, "facts", ACTIVE.facts().map(facts -> with(facts, changes))), STANDBY);
+    return ServiceVerdict.of(
+            snapshot,
+            snapshot.services().getFirst(),
+            new OutageHistory(_ -> {}),
+            SnapshotFixtures.NOW_NANOS)
+        .code();
+  }
+
+  @Test
+  void degradedWhenPollsSucceedButClientsAreRejectedOrWritesAreNotLogged() {
+    ServerFacts facts = ACTIVE.facts().orElseThrow();
+    assertEquals(
+        Optional.of(FaultCode.CONNECTIONS_EXHAUSTED),
+        faultWithActiveFacts(
+            "vitals", with(facts.vitals(), "connections", 151, "connectionLimit", 151)));
+    assertEquals(
+        Optional.of(FaultCode.BINLOG_UNUSABLE),
+        faultWithActiveFacts(
+            "integrity",
+            with(
+                facts.integrity(),
+                "binlogProblem",
+                Optional.of(BinlogProblem.filtered("binlog_ignore_db=app")))));
   }
 
   @Test
@@ -341,7 +395,7 @@ public class ServiceVerdictTest {
     SiteId site = new SiteId("site1");
     NodeSnapshot refused = withPollFailures(PollFailure.AUTHENTICATION, PollFailure.AUTHENTICATION);
     assertVerdict(
-        "OK  mysql.eraser.com not managed by MPP since ann released it; at that time the "
+        "OBSERVING mysql.eraser.com not managed by MPP since ann released it; at that time the "
             + "primary was at site1 (10.1.0.1); servers are shown as FAILED because they refuse "
             + "MPP's login",
         observed("its configuration", refused));
@@ -370,10 +424,12 @@ public class ServiceVerdictTest {
   @Test
   void reportsPrimaryAndFailuresOfObservedService() {
     assertVerdict(
-        "OK  mysql.eraser.com primary at site1 (10.1.0.1); observe mode: MPP makes no " + "changes",
+        "OBSERVING mysql.eraser.com primary at site1 (10.1.0.1); observe mode: MPP makes no "
+            + "changes",
         observed("", healthySnapshot()));
     assertVerdict(
-        "OK  mysql.eraser.com primary at site1 (10.1.0.1); observe mode: MPP makes no " + "changes",
+        "OBSERVING mysql.eraser.com primary at site1 (10.1.0.1); observe mode: MPP makes no "
+            + "changes",
         observed("", healthySnapshot(withoutDeadMan(), STANDBY)));
     assertVerdict(
         "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "

@@ -98,6 +98,7 @@ final class ServerProfileRegistryTest {
                 .standbys()
                 .stream()
                 .flatMap(standby -> standby.findings().stream())
+                .filter(Finding::hasFailed)
                 .map(Finding::description)
                 .toList();
     report.accept(SnapshotFixtures.SITE1_SECONDARY, Map.of());
@@ -105,6 +106,19 @@ final class ServerProfileRegistryTest {
     report.accept(SnapshotFixtures.SITE1_PRIMARY, Map.of("old", "tables=1", "new", "tables=0"));
     assertEquals(List.of("schema old is missing on the standby"), findings.get());
 
+    assertEquals(
+        "[COMPARISON, ENGINE]",
+        SnapshotFixtures.standard()
+            .readiness(SnapshotFixtures.SERVICE, SnapshotFixtures.NOW_NANOS, registry)
+            .standbys()
+            .getFirst()
+            .findings()
+            .stream()
+            .filter(finding -> !finding.hasFailed())
+            .map(finding -> finding.check().name())
+            .sorted()
+            .toList()
+            .toString());
     registry.markInspectedTogether(SnapshotFixtures.SERVICE);
     assertEquals(2, findings.get().size());
   }

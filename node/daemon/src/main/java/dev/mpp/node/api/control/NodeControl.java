@@ -17,6 +17,8 @@ import dev.mpp.proto.v1.OperatorNode;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.RaftVoter;
 import dev.mpp.proto.v1.StoredServer;
+import dev.mpp.proto.v1.TestLoginsReply;
+import dev.mpp.proto.v1.TestLoginsRequest;
 import dev.mpp.proto.v1.VerifyJournalReply;
 import java.time.Duration;
 import java.util.List;
@@ -83,6 +85,12 @@ public interface NodeControl {
    * @return false if a site did not answer in time; its previous results then remain in use
    */
   boolean refreshReadiness(List<ServiceName> services, Duration timeout);
+
+  /**
+   * Has every node of a service test its own database login. Blocks until all have answered or
+   * timed out.
+   */
+  TestLoginsReply testNodeLogins(TestLoginsRequest request);
 
   /** Returns the outages observed by this node without blocking. */
   OutageHistory outageHistory();

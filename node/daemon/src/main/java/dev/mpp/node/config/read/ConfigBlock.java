@@ -1,7 +1,6 @@
 package dev.mpp.node.config.read;
 
 import dev.mpp.access.RootFileGuard;
-
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.ConfigSchema;
 import dev.mpp.node.config.ConfigSchema.Key;
@@ -84,10 +83,11 @@ final class ConfigBlock {
     private final Map<Key, Object> parsedDefaults = new IdentityHashMap<>();
 
     /** Why root must not run the commands in this file; empty for other users. */
-private final Optional<String> unsafeForRoot;
+    private final Optional<String> unsafeForRoot;
 
-FileContext(ConfigProblemCollector findings, Path baseDirectory, Optional<String> unsafeForRoot) {
-this.unsafeForRoot = unsafeForRoot;
+    FileContext(
+        ConfigProblemCollector findings, Path baseDirectory, Optional<String> unsafeForRoot) {
+      this.unsafeForRoot = unsafeForRoot;
       this.findings = findings;
       this.baseDirectory = baseDirectory;
     }
@@ -294,22 +294,29 @@ this.unsafeForRoot = unsafeForRoot;
   }
 
   /**
- * Reads a program and its arguments; the key needs no schema row. Every command in the file is read
- * here, so that root refuses any command that another user can change.
- */
-List<String> readCommandLine(String key) {
-List<String> commandLine = parseList(key, Format.TEXT).stream().map(Object::toString).toList();
-if (commandLine.stream().anyMatch(word -> word.indexOf(0) >= 0)) {
-reportError(key, "@ contains a NUL character", "remove the character");
-return List.of();
-}
-if (!commandLine.isEmpty()) {
-context.unsafeForRoot.or(() -> RootFileGuard.findUnsafeProgram(commandLine, context.baseDirectory))
-.ifPresent(reason -> reportError(key, "@ is refused for root, because " + reason,
-"review the contents of that path, then run chown root and chmod go-w on it;" + " or run MPP as an unprivileged user"));
-}
-return commandLine;
-}
+   * Reads a program and its arguments; the key needs no schema row. Every command in the file is
+   * read here, so that root refuses any command that another user can change.
+   */
+  List<String> readCommandLine(String key) {
+    List<String> commandLine = parseList(key, Format.TEXT).stream().map(Object::toString).toList();
+    if (commandLine.stream().anyMatch(word -> word.indexOf(0) >= 0)) {
+      reportError(key, "@ contains a NUL character", "remove the character");
+      return List.of();
+    }
+    if (!commandLine.isEmpty()) {
+      context
+          .unsafeForRoot
+          .or(() -> RootFileGuard.findUnsafeProgram(commandLine, context.baseDirectory))
+          .ifPresent(
+              reason ->
+                  reportError(
+                      key,
+                      "@ is refused for root, because " + reason,
+                      "review the contents of that path, then run chown root and chmod go-w on it;"
+                          + " or run MPP as an unprivileged user"));
+    }
+    return commandLine;
+  }
 
   /**
    * Parses and caches the key's value, recording any errors. A missing or invalid value yields the

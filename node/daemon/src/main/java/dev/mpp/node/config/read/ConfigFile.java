@@ -1,7 +1,6 @@
 package dev.mpp.node.config.read;
 
 import dev.mpp.access.RootFileGuard;
-
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.yaml.ConfigException;
@@ -75,14 +74,15 @@ public final class ConfigFile {
       throws ConfigException {
     ConfigProblemCollector findings = new ConfigProblemCollector(file.toString());
     // Check before reading: only root can change a file that has passed.
-Optional<String> unsafeForRoot = RootFileGuard.findUnsafePath(file);
-Optional<YamlNode.Mapping> tree =
+    Optional<String> unsafeForRoot = RootFileGuard.findUnsafePath(file);
+    Optional<YamlNode.Mapping> tree =
         readText(file, findings).flatMap(t -> YamlTreeParser.parse(t, findings));
     if (tree.isEmpty()) {
       throw new ConfigException(findings.problems(), findings.warnings());
     }
     Path base = Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a parent");
-    ConfigBlock root = ConfigBlock.root(tree.get(), new ConfigBlock.FileContext(findings, base, unsafeForRoot));
+    ConfigBlock root =
+        ConfigBlock.root(tree.get(), new ConfigBlock.FileContext(findings, base, unsafeForRoot));
     MppConfig config =
         new ConfigReader(root).read(siteOverride, instanceOverride, findProbeProblem);
     return new Loaded(config, findings.warnings());

@@ -1,7 +1,5 @@
 package dev.mpp.node.config.read;
 
-import dev.mpp.tls.CertificateIdentity;
-
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
@@ -28,6 +26,7 @@ import dev.mpp.node.config.yaml.AddressSyntax;
 import dev.mpp.node.config.yaml.Durations;
 import dev.mpp.node.config.yaml.InvalidValueException;
 import dev.mpp.node.config.yaml.SpellingSuggestions;
+import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.Pem;
 import dev.mpp.tls.TlsConfigException;
 import java.io.IOException;
@@ -206,11 +205,24 @@ final class ValueParsers {
           "not a SHA-256 fingerprint",
           "use the value printed by openssl x509 -noout -fingerprint -sha256, in quotes");
 
-  private static final Syntax OPERATOR_NAME = new Syntax(".*", validateOnly(value -> new CertificateIdentity("mpp", CertificateIdentity.Role.OPERATOR, value)), ErrorDetail.VALUE, "not an operator's name", "use the name that mpp certs check prints, for example ann");
+  private static final Syntax OPERATOR_NAME =
+      new Syntax(
+          ".*",
+          validateOnly(
+              value -> new CertificateIdentity("mpp", CertificateIdentity.Role.OPERATOR, value)),
+          ErrorDetail.VALUE,
+          "not an operator's name",
+          "use the name that mpp certs check prints, for example ann");
 
-private static final Syntax SERIAL_NUMBER = new Syntax("([0-9A-Fa-f]:?){1,42}", value -> value.replace(":", ""), ErrorDetail.VALUE, "not a serial number", "use the hexadecimal number printed by openssl x509 -noout -serial");
+  private static final Syntax SERIAL_NUMBER =
+      new Syntax(
+          "([0-9A-Fa-f]:?){1,42}",
+          value -> value.replace(":", ""),
+          ErrorDetail.VALUE,
+          "not a serial number",
+          "use the hexadecimal number printed by openssl x509 -noout -serial");
 
-private static final Syntax VERSION =
+  private static final Syntax VERSION =
       new Syntax(
           ".*",
           validateOnly(value -> new DnsServerIdentity(Optional.empty(), Optional.of(value))),
@@ -312,8 +324,8 @@ private static final Syntax VERSION =
       case DNS_NAME -> DNS_NAME.parse(text);
       case FINGERPRINT -> FINGERPRINT.parse(text);
       case OPERATOR_NAME -> OPERATOR_NAME.parse(text);
-case SERIAL_NUMBER -> SERIAL_NUMBER.parse(text);
-case VERSION -> VERSION.parse(text);
+      case SERIAL_NUMBER -> SERIAL_NUMBER.parse(text);
+      case VERSION -> VERSION.parse(text);
     };
   }
 

@@ -48,14 +48,14 @@ final class AccountCheck implements Check {
       context.add(
           Finding.notChecked(
               CheckId.FENCE_ACCOUNT,
-              "the account that runs the dead-man switch is not visible to the manager account",
+              "the account that runs the dead-man switch is not visible to this account",
               CheckContext.ADMIN_REMEDY));
       replicationUser.ifPresent(
           user ->
               context.add(
                   Finding.notChecked(
                       REPLICATION_ACCOUNT,
-                      "the account '" + user + "' is not visible to the manager account",
+                      "the account '" + user + "' is not visible to this account",
                       CheckContext.ADMIN_REMEDY)));
     }
   }
@@ -119,8 +119,8 @@ final class AccountCheck implements Check {
       throws SQLException {
     Privileges granted = Privileges.readGranted(context.connection(), account);
     String missing = ServerAccounts.missingPrivileges(granted, sql, accounts.managerUser);
-    // Sufficient privileges of another account prove nothing about the manager account.
-    if (missing.isEmpty() && account.isEmpty() && !context.isLoggedInAs(accounts.managerUser)) {
+    // The privileges of another account prove nothing about the manager account.
+    if (account.isEmpty() && !context.isLoggedInAs(accounts.managerUser)) {
       context.addNotVisible(CheckId.MANAGER, "the manager account");
       return;
     }

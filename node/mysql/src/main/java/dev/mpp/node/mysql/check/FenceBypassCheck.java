@@ -66,8 +66,8 @@ final class FenceBypassCheck implements Check {
       context.add(
           Finding.notChecked(
               BYPASS,
-              ("the list of accounts that have %s, and therefore %s, is not visible to the"
-                      + " manager account")
+              ("the list of accounts that have %s, and therefore %s, is not visible to this"
+                      + " account")
                   .formatted(String.join(" or ", bypassPrivileges), consequence),
               CheckContext.ADMIN_REMEDY));
       return;

@@ -132,6 +132,15 @@ public final class ServerCheck {
     }
   }
 
+  /**
+   * Reads a server's identifiers, which needs no privileges.
+   *
+   * @throws IOException if the server fails; the message names it
+   */
+  public static Identity readIdentity(ServerSession session) throws IOException {
+    return session.query(_ -> new CheckContext(session).readIdentity());
+  }
+
   private static void runChecks(CheckContext context, Requirements requirements)
       throws SQLException, IOException {
     CheckRegistry.Scope scope = CheckRegistry.Scope.of(requirements);

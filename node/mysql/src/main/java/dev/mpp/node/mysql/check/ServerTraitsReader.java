@@ -173,10 +173,11 @@ public final class ServerTraitsReader {
   }
 
   private void readNamedChannels() throws SQLException {
-    Map<String, String> named = traitsOf(Kind.CHANNEL);
     for (ReplicationChannel channel : ReplicationChannel.readAll(connection, Dialect.of(mariaDb))) {
-      if (channel.isNamed() && (channel.isIoThreadStarted() || channel.isSqlThreadRunning())) {
-        named.put(channel.name(), channel.sourceHostAndPort());
+      if (channel.isNamed() && !channel.name().startsWith("group_replication_")) {
+        boolean working = channel.isConnected() && channel.isSqlThreadRunning();
+        traitsOf(working ? Kind.CHANNEL : Kind.STOPPED_CHANNEL)
+            .put(channel.name(), channel.sourceHostAndPort());
       }
     }
   }

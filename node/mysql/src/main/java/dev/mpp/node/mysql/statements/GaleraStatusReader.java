@@ -26,8 +26,9 @@ public final class GaleraStatusReader {
   private static final String VARIABLES_QUERY = "SHOW GLOBAL VARIABLES LIKE 'wsrep%'";
   private static final String POLL_QUERY =
       VARIABLES_QUERY
-          + ";SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'pxc_maint_mode')"
-          + ";SHOW GLOBAL STATUS LIKE 'wsrep%';SHOW GLOBAL STATUS LIKE 'Slaves_running'";
+          + ";SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'pxc_maint_mode', 'max_connections')"
+          + ";SHOW GLOBAL STATUS LIKE 'wsrep%';SHOW GLOBAL STATUS LIKE 'Slaves_running'"
+          + ";SHOW GLOBAL STATUS LIKE 'Threads_connected'";
   private static final String UNDEFINED_UUID = "00000000-0000-0000-0000-000000000000";
   private static final Pattern WEIGHT = Pattern.compile("pc\\.weight = (\\d{1,3})");
 
@@ -55,6 +56,12 @@ public final class GaleraStatusReader {
             Optional.empty(),
             ServerFacts.SemiSyncStatus.OFF,
             false)
+        .withVitals(
+            new ServerFacts.Vitals(
+                (int) Rows.number(values, "Threads_connected"),
+                (int) Rows.number(values, "max_connections"),
+                0,
+                ServerFacts.CommitProbe.NONE))
         .withGalera(isEnabled(values) ? parseStatus(values) : GaleraStatus.DISABLED);
   }
 

@@ -1,0 +1,119 @@
+package dev.mpp.node.snapshot;
+
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.readiness.Readiness;
+import dev.mpp.node.snapshot.ServiceVerdict.Level;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Adds to a verdict what polls do not show: the problems of nodes, and checks that did not run. */
+final class VerdictCaveats {
+  private record Report(SiteView node, NodeProblem.Kind kind) {
+    String describe() {
+      String problem =
+          switch (kind) {
+            case TARGET_OUT_OF_DATE -> " cannot update a proxy, key-value store or name server";
+            case CERTIFICATE_EXPIRED -> "'s certificate has expired";
+            case DISK_FAILING -> "'s node cannot write to its disk";
+            case DNSSEC_FAILING -> " cannot sign its DNS zone";
+            case DUPLICATE_SERVER -> " has a server that is also configured at another site";
+            case CERTIFICATE_EXPIRING -> "'s certificate expires within 7 days";
+            case OTHER -> "'s node needs attention";
+          };
+      return nodeName() + problem;
+    }
+
+    String nodeName() {
+      return node.site() + (node.instance().isEmpty() ? "" : "/" + node.instance());
+    }
+
+    FaultCode code() {
+      return switch (kind) {
+        case TARGET_OUT_OF_DATE -> FaultCode.TARGET_OUT_OF_DATE;
+        case CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRING -> FaultCode.CERTIFICATE_PROBLEM;
+        case DISK_FAILING -> FaultCode.NODE_DISK_PROBLEM;
+        case DNSSEC_FAILING, DUPLICATE_SERVER, OTHER -> FaultCode.NEEDS_ATTENTION;
+      };
+    }
+
+    String remedy() {
+      return code() == FaultCode.CERTIFICATE_PROBLEM
+          ? "renew the certificate with mpp certs issue; a node with an expired certificate can neither reconnect nor restart"
+          : "follow the warning in mpp status on the MPP host of " + nodeName();
+    }
+  }
+
+  private VerdictCaveats() {}
+
+  /**
+   * Makes a verdict without a fault DEGRADED if a node has a problem. Any other verdict keeps its
+   * headline.
+   */
+  static ServiceVerdict withNodeProblems(
+      ServiceVerdict base, NodeSnapshot snapshot, ServiceName service, long nowNanos) {
+    Stream<SiteView> localNodes =
+        Stream.concat(
+            Stream.of(snapshot.localView()),
+            snapshot
+                .otherInstance()
+                .filter(NodeSnapshot.OtherInstance::up)
+                .flatMap(NodeSnapshot.OtherInstance::view)
+                .stream());
+    Stream<SiteView> peers =
+        snapshot.peers().stream()
+            .filter(peer -> peer.isFresh(nowNanos))
+            .flatMap(peer -> peer.view().stream());
+    List<Report> reports =
+        Stream.concat(localNodes, peers)
+            .flatMap(
+                view ->
+                    view.problems().stream()
+                        .filter(problem -> problem.affects(service))
+                        .map(problem -> new Report(view, problem.kind())))
+            .sorted(Comparator.comparing(Report::kind))
+            .toList();
+    List<String> descriptions = reports.stream().map(Report::describe).distinct().toList();
+    if (reports.isEmpty() || base.code().isPresent()) {
+      return withDetail(base, String.join("; ", descriptions));
+    }
+    Report worst = reports.getFirst();
+    VerdictText text =
+        VerdictText.of(worst.describe())
+            .withDetail(String.join("; ", descriptions.subList(1, descriptions.size())))
+            .withDetail(base.text().description());
+    return new ServiceVerdict(
+        Level.DEGRADED,
+        Optional.of(worst.code()),
+        text,
+        OptionalLong.empty(),
+        base.dataImpact(),
+        worst.remedy());
+  }
+
+  /** Names the checks that the status OK does not cover. */
+  static ServiceVerdict withSkippedChecks(ServiceVerdict base, Readiness readiness) {
+    String skipped =
+        readiness.skippedChecks().stream().map(CheckId::name).collect(Collectors.joining(", "));
+    return base.level() != Level.OK || skipped.isEmpty()
+        ? base
+        : withDetail(base, "not checked: " + skipped + " (see mpp ready)");
+  }
+
+  private static ServiceVerdict withDetail(ServiceVerdict base, String detail) {
+    return new ServiceVerdict(
+        base.level(),
+        base.code(),
+        base.text().withDetail(detail),
+        base.durationMillis(),
+        base.dataImpact(),
+        base.remedy());
+  }
+}

@@ -153,6 +153,7 @@ nav:
           - runbooks/cluster-outdated.md
           - runbooks/cluster-stalled.md
           - runbooks/commits-failing.md
+          - runbooks/commits-slow.md
           - runbooks/login-refused.md
           - runbooks/connections-exhausted.md
           - runbooks/cannot-promote.md

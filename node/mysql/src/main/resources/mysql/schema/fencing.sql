@@ -25,7 +25,8 @@ END;;
 -- the other members report success to their clients. Later groups queue behind the leader. The leader is
 -- therefore killed last, and only while a SET GLOBAL read_only is pending, which keeps new writes from
 -- joining a group. The pending statement must be the same throughout, because the dead-man event's
--- attempts time out after one second.
+-- attempts time out after one second. A leader that waits for the disk looks like the other members, so
+-- the oldest commit is killed last.
 --
 -- Killing the leader increments Rpl_semi_sync_master_no_tx. @mpp_commits_without_ack receives the previous
 -- value, which tells MPP whether any client saw a commit succeed without an ACK.
@@ -42,7 +43,7 @@ BEGIN
     WHERE fence_query_id IS NOT NULL AND ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler')
       AND COMMAND NOT IN ('Binlog Dump', 'Daemon', 'Killed')
       AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
-    ORDER BY awaits_ack, STATE = 'Commit') DO
+    ORDER BY awaits_ack, STATE = 'Commit', TIME_MS) DO
     IF client.awaits_ack THEN
       BEGIN
         DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;

@@ -21,6 +21,7 @@ END */;;
 --   'dead man': whether the dead-man event is enabled, and the last applier error. That error is the only
 --      evidence if an operator skips a transaction between two polls.
 --   'disk': the age in seconds of each disk-full error.
+--   'binlog bytes': the bytes written to the binary log, which also increase during a large commit.
 --   'text': the definition and schedule of the dead-man event.
 --   'events': the application events that have not expired and are not marked mpp:leave.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.show_status*/;;
@@ -44,6 +45,9 @@ BEGIN
     WHEN 'disk' THEN
       SELECT TIMESTAMPDIFF(SECOND, LOGGED, NOW()) AS age FROM performance_schema.error_log
       WHERE DATA LIKE 'Disk is full writing%' AND LOGGED <= NOW(6);
+    WHEN 'binlog bytes' THEN
+      SELECT SUM_NUMBER_OF_BYTES_WRITE AS written FROM performance_schema.file_summary_by_event_name
+        WHERE EVENT_NAME = 'wait/io/file/sql/binlog';
     WHEN 'text' THEN
       SELECT DEFINER AS definer, STATUS AS status, EVENT_DEFINITION AS body, TIME_ZONE AS zone,
         LAST_EXECUTED IS NOT NULL AS executed,

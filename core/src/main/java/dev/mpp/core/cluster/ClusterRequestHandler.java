@@ -88,6 +88,10 @@ final class ClusterRequestHandler {
                   request.service()
                       + " is a Galera cluster, and MPP cannot override Galera's quorum",
                   "use mpp switchover, or see " + FaultCode.CLUSTER_NO_WRITER.runbook()));
+      case SiteEvent.OperatorFailover _ ->
+          List.of(
+              OperatorResult.refused(
+                  request.service() + " is a Galera cluster", "use mpp switchover"));
       case SiteEvent.OperatorAllowAsync _ ->
           List.of(
               OperatorResult.refused(

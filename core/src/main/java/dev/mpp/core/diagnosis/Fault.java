@@ -2,6 +2,7 @@ package dev.mpp.core.diagnosis;
 
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.BinlogProblem;
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
@@ -85,6 +86,7 @@ public record Fault(
     UNREACHABLE_BUT_SERVING(
         "is serving clients but failing MPP's polls",
         "has been serving clients but failing MPP's polls"),
+    COMMITS_SLOW("commits slowly", "has been committing slowly"),
     WAITING_FOR_ACK("is waiting for a semi-sync ACK", "has been waiting for a semi-sync ACK"),
     NO_DEAD_MAN("has no working dead-man switch", "has had no working dead-man switch"),
     ISOLATION_HOLD_DOWN("is recovering from isolation", "has been recovering from isolation"),
@@ -119,6 +121,7 @@ public record Fault(
         case FLOW_CONTROL, MEMBER_STALLED -> FaultCode.CLUSTER_STALLED;
         case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
         case NOT_SYNCED -> FaultCode.CLUSTER_NOT_SYNCED;
+        case COMMITS_SLOW -> FaultCode.COMMITS_SLOW;
         case COMMITS_FAILING -> FaultCode.COMMITS_FAILING;
         case LOGIN_REFUSED -> FaultCode.LOGIN_REFUSED;
         case BINLOG_UNUSABLE -> FaultCode.BINLOG_UNUSABLE;
@@ -728,7 +731,7 @@ public record Fault(
                 FaultType.NOT_REPLICATING,
                 detail,
                 "make sure that {} can connect and log in to its source, then run mpp recover {}");
-        case OTHER, UNREACHABLE_BUT_SERVING, UNEXPECTED_ACK ->
+        case OTHER, UNREACHABLE_BUT_SERVING, UNEXPECTED_ACK, COMMITS_STALLED ->
             faultNeedingLocalCommand(
                 FaultType.NOT_REPLICATING,
                 detail,
@@ -739,12 +742,24 @@ public record Fault(
 
     private Optional<Fault> diagnoseActive(ServerFacts facts) {
       CommitProbe probe = facts.commitProbe();
+      if (probe.outcome() == CommitProbe.Outcome.DONE && probe.delay() == CommitDelay.SLOW) {
+        return serverFault(
+            FaultType.COMMITS_SLOW,
+            probe.detail(),
+            "check the disk and load of {}, and the link to its semi-sync replica");
+      }
       return switch (probe.outcome()) {
         case STALLED, FAILED ->
             serverFault(
                 FaultType.COMMITS_FAILING,
                 probe.detail(),
-                "check {} for a full or stalled disk and for blocking locks");
+                switch (probe.delay()) {
+                  case LOCK -> "end the session that holds the lock on {}";
+                  case LARGE_TRANSACTION -> "wait for the large transaction on {}";
+                  case SLOW -> "wait, and check the disk and load of {}";
+                  case DATA_VOLUME_HUNG, BINLOG_VOLUME_HUNG -> "repair the storage of {}";
+                  case UNKNOWN -> "check {} for a full or stalled disk and for blocking locks";
+                });
         case WAITS_FOR_REPLICA ->
             serverFault(
                 FaultType.WAITING_FOR_ACK,

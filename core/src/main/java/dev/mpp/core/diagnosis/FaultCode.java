@@ -19,6 +19,7 @@ public enum FaultCode {
   CLUSTER_OUTDATED("cluster-outdated"),
   CLUSTER_STALLED("cluster-stalled"),
   COMMITS_FAILING("commits-failing"),
+  COMMITS_SLOW("commits-slow"),
   CONNECTIONS_EXHAUSTED("connections-exhausted"),
   DATA_INCONSISTENT("data-inconsistent"),
   DATA_LOSS("data-loss"),

@@ -451,6 +451,10 @@ public sealed interface SiteEvent {
   record OperatorAllowAsync(ServiceName service, String requestedBy, String reason)
       implements ServiceRequest {}
 
+  /** An operator moves the role away from a failed or stalled server, if that loses nothing. */
+  record OperatorFailover(ServiceName service, String requestedBy, String reason)
+      implements ServiceRequest {}
+
   /**
    * An operator requests a planned switchover. It is refused with all reasons if a precondition
    * fails. Otherwise it is proposed and then tracked in the lease entry.

@@ -191,8 +191,7 @@ public record SiteSettings(
    * @param maxSwitchoverPauseNanos how long this site stays fenced for a switchover before it takes
    *     the role back
    * @param switchoverDrainNanos how long a switchover waits for routers; 0 disables the drain phase
-   * @param failOnCommitStall whether blocked or rejected commits on the ACTIVE server count as a
-   *     failure instead of a warning
+   * @param stallPolicy the effect of blocked or rejected commits on the ACTIVE server
    * @param rpoBound the most that a failover may lose without an operator's approval; never set
    *     with {@code rpoZero}
    * @param hooks when the operator's fence hooks run
@@ -216,7 +215,7 @@ public record SiteSettings(
       boolean siteFailback,
       long maxSwitchoverPauseNanos,
       long switchoverDrainNanos,
-      boolean failOnCommitStall,
+      StallPolicy stallPolicy,
       Optional<RpoBound> rpoBound,
       FenceHookPolicy hooks,
       boolean managedReplication) {
@@ -280,7 +279,7 @@ public record SiteSettings(
           options.siteFailback,
           options.maxSwitchoverPauseNanos,
           options.switchoverDrainNanos,
-          options.failOnCommitStall,
+          options.stallPolicy,
           options.rpoBound,
           options.hooks,
           options.managedReplication);
@@ -304,7 +303,7 @@ public record SiteSettings(
     public boolean siteFailback;
     public long maxSwitchoverPauseNanos = 3_000_000_000L;
     public long switchoverDrainNanos = 3_000_000_000L;
-    public boolean failOnCommitStall;
+    public StallPolicy stallPolicy = StallPolicy.AUTO;
     public Optional<RpoBound> rpoBound = Optional.empty();
     public FenceHookPolicy hooks = FenceHookPolicy.NONE;
     public boolean managedReplication;

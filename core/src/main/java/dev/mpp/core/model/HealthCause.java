@@ -26,7 +26,9 @@ public record HealthCause(Kind kind, String detail) {
     /** The server's source is unreachable or rejects its login. */
     SOURCE_UNREACHABLE,
     /** The ACTIVE server receives semi-sync ACKs from a replica that MPP did not select. */
-    UNEXPECTED_ACK;
+    UNEXPECTED_ACK,
+    /** The ACTIVE server cannot commit. The detail says why MPP has not failed over. */
+    COMMITS_STALLED;
 
     public HealthCause withDetail(String detail) {
       return new HealthCause(this, detail);

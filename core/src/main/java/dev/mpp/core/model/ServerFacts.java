@@ -633,6 +633,14 @@ public record ServerFacts(
           replicaEnabled,
           0);
     }
+
+    /**
+     * Returns whether commits reliably wait for an ACK from a single replica. With a second
+     * semi-sync client, an ACK may come from a replica that is never promoted.
+     */
+    public boolean isInForce() {
+      return sourceEnabled && operational && unsafeSettings.isEmpty() && clients <= 1;
+    }
   }
 
   /**
@@ -761,14 +769,26 @@ public record ServerFacts(
    *
    * @param millis how long the commit took, or has been blocked so far
    * @param detail the server's message for a blocked or failed commit, or the missing prerequisite
-   *     of a commit that was not attempted; otherwise empty
+   *     of a commit that was not attempted; for a completed commit, a note on slow commits;
+   *     otherwise empty
    * @param diskFull whether the server reports a full disk as the cause
+   * @param delay why this commit is blocked, or whether the recent commits were slow
    */
-  public record CommitProbe(Outcome outcome, long millis, String detail, boolean diskFull) {
+  public record CommitProbe(
+      Outcome outcome, long millis, String detail, boolean diskFull, CommitDelay delay) {
     public static final CommitProbe NONE = new CommitProbe(Outcome.UNKNOWN, 0, "");
 
     public CommitProbe(Outcome outcome, long millis, String detail) {
       this(outcome, millis, detail, false);
+    }
+
+    public CommitProbe(Outcome outcome, long millis, String detail, boolean diskFull) {
+      this(outcome, millis, detail, diskFull, CommitDelay.UNKNOWN);
+    }
+
+    /** Returns whether the stall also delays a fence. A fence ends a lock by killing its holder. */
+    public boolean blocksFence() {
+      return outcome == Outcome.STALLED && delay != CommitDelay.LOCK;
     }
 
     public boolean isStalledOrFailed() {

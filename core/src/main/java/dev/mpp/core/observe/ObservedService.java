@@ -12,6 +12,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteRanking;
 import dev.mpp.core.event.SiteRanking.Candidate;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -500,7 +501,7 @@ public final class ObservedService implements RunningService {
 
   private PollResult evaluateFacts(LocalServerState local, ServerFacts facts, long nowNanos) {
     if (isCurrentWriter(local)) {
-      return new ServerWarnings(service.failOnCommitStall()).evaluateActive(facts);
+      return new ServerWarnings(service.stallPolicy() == StallPolicy.FAIL).evaluateActive(facts);
     }
     PollResult replicaHealth =
         new ReplicaHealthEvaluator(service.lagLimitSeconds())

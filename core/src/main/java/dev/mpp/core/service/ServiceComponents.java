@@ -23,6 +23,7 @@ import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.health.CrashDetector;
 import dev.mpp.core.service.health.HoldDownController;
 import dev.mpp.core.service.health.PollResultHandler;
+import dev.mpp.core.service.health.StallFailoverController;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.lifecycle.ProcessHandover;
 import dev.mpp.core.service.lifecycle.UnmanageController;
@@ -88,6 +89,7 @@ final class ServiceComponents {
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
   final CrashDetector crashDetector;
+  final StallFailoverController stallFailover;
   final RoleDecider roleDecider;
   final TrafficDrain trafficDrain;
   final LocalSwitchoverController localSwitchover;
@@ -218,6 +220,7 @@ final class ServiceComponents {
             poolDriver,
             promotionCoordinator);
     holdDown = new HoldDownController(context, writeEvidence, lossEstimator, poolDriver);
+    stallFailover = new StallFailoverController(context, inSyncController, candidates, poolDriver);
     pollHandler =
         new PollResultHandler(
             context,
@@ -228,7 +231,8 @@ final class ServiceComponents {
             continuity,
             candidates,
             poolDriver,
-            fencing);
+            fencing,
+            stallFailover);
     crashDetector = new CrashDetector(context, inSyncController);
     roleDecider =
         new RoleDecider(
@@ -287,6 +291,7 @@ final class ServiceComponents {
             continuity,
             poolDriver,
             holdDown,
+            stallFailover,
             forcedTakeover);
 
     unmanageController = new UnmanageController(context, promotionState);

@@ -474,6 +474,8 @@ public final class ServiceController implements RunningService {
 
     components.continuity.renewPermit(step);
     components.inSyncController.update(components.promotionQueue.awaitsSemiSyncReplicaStop(), step);
+    // After the in-sync set has been checked against the poll that shows the stall.
+    components.stallFailover.update(step);
     LocalServerState activeServer = context.localPool().activeServer();
     components.strictMode.update(
         activeServer != null

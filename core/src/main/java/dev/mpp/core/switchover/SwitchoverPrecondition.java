@@ -4,6 +4,8 @@ import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.ArrayList;
@@ -27,6 +29,7 @@ import java.util.TreeSet;
  *       semi-sync replica.
  *   <li>{@code reach}: the target's checkpoints show the required reach, and its service address
  *       has not failed. Listed only on failure.
+ *   <li>{@code commits}: no stall would block the fence. Listed only on failure.
  *   <li>{@code waits}: never fails; names a large write that the holder waits for before it pauses
  *       writes.
  * </ul>
@@ -83,7 +86,28 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
         .flatMap(server -> server.facts().map(facts -> facts.vitals().largeWrite()).stream())
         .filter(reason -> !reason.isEmpty())
         .forEach(reason -> preconditions.add(new SwitchoverPrecondition("waits", true, reason)));
+    context
+        .entry()
+        .holder()
+        .map(context.pools()::get)
+        .filter(pool -> pool.cluster().isEmpty())
+        .stream()
+        .flatMap(pool -> pool.servers().stream())
+        .filter(server -> server.state() == ServerState.ACTIVE)
+        .filter(
+            server -> server.facts().filter(facts -> facts.commitProbe().blocksFence()).isPresent())
+        .forEach(
+            server ->
+                preconditions.add(
+                    new SwitchoverPrecondition("commits", false, describeStall(server.address()))));
     return preconditions;
+  }
+
+  /** Explains why no switchover can leave an ACTIVE server whose commits are stalled. */
+  public static String describeStall(ServerAddress active) {
+    return "commits on "
+        + active
+        + " are stalled, so it cannot be made read-only: wait, or run mpp failover";
   }
 
   /** Joins the failed preconditions into one sentence, or returns empty if all passed. */

@@ -18,6 +18,7 @@ import dev.mpp.core.event.SiteEvent.SettingsChanged;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.SiteSettings.Member;
 import dev.mpp.core.event.SiteSettings.Service;
+import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.LeaseCommand;
@@ -54,7 +55,7 @@ final class SettingsChangedTest extends ControllerFixture {
           draft.classicPolicy = true;
           draft.lagLimitSeconds = 5;
           draft.holdDownNanos = 7000 * MS;
-          draft.failOnCommitStall = true;
+          draft.stallPolicy = StallPolicy.FAIL;
           draft.pollIntervalNanos = pollInterval;
           draft.retryIntervalNanos = pollInterval / 4;
         };

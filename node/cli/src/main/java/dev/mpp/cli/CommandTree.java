@@ -71,6 +71,7 @@ public final class CommandTree {
         why-not           Explain why a site is not ACTIVE and how to fix it
         journal           Show MPP's decisions and their reasons
         recover           Clear a server's FAILED state and re-run its health checks
+        failover          Leave a failed or stalled server without data loss
         takeover          Force a failover, accepting possible data loss
 
       Planned work:

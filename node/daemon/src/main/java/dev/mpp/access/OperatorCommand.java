@@ -169,6 +169,23 @@ public enum OperatorCommand {
       Example: mpp site return site1
       """,
       Argument.SITE),
+  FAILOVER(
+      "failover",
+      null,
+      true,
+      """
+      Move the ACTIVE role away from a failed or stalled server, without data loss.
+
+      Use this command when mpp status reports that the ACTIVE server cannot commit and MPP \
+      does not fail over by itself. Transactions that are still committing fail.
+      The command requires rpo: zero and a replica that has every acknowledged commit. It is \
+      refused during a pause. To leave a working server, use mpp switchover. To accept data \
+      loss, use mpp takeover --force.
+
+      Example:
+        mpp failover db.example.com --reason "the binary log volume hangs"
+      """,
+      Argument.SERVICE),
   TAKEOVER(AccessRole.ADMIN, true, "Force the contacted site to take over a service."),
   SET_SERVER(null, true, "Override a server's state, status, type or weight."),
   UNSET_SERVER(
@@ -419,6 +436,7 @@ public enum OperatorCommand {
       case DRAIN -> OperatorRequest.CommandCase.DRAIN;
       case MAINTENANCE -> OperatorRequest.CommandCase.MAINTENANCE;
       case RETURN -> OperatorRequest.CommandCase.RETURN;
+      case FAILOVER -> OperatorRequest.CommandCase.FAILOVER;
       case TAKEOVER -> OperatorRequest.CommandCase.TAKEOVER;
       case SET_SERVER -> OperatorRequest.CommandCase.SET_SERVER;
       case UNSET_SERVER -> OperatorRequest.CommandCase.UNSET_SERVER;
@@ -451,6 +469,7 @@ public enum OperatorCommand {
       case DRAIN -> "drain";
       case MAINTENANCE -> "maintenance";
       case RETURN -> "return";
+      case FAILOVER -> "failover";
       case TAKEOVER -> "takeover";
       case SET_SERVER -> "set-server";
       case UNSET_SERVER -> "unset-server";

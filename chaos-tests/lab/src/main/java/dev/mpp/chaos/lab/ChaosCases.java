@@ -20,12 +20,10 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -189,12 +187,11 @@ public final class ChaosCases {
               .with(Trait.SERVER_FROZEN)
               .expectTakeover(0),
           new ChaosCase(
-                  "hang-server-disk",
-                  "only mysqld's disk hangs; an operator follows the action in mpp status")
-              .injecting(ChaosCases::hangUntilAnOperatorActs)
+                  "hang-server-disk", "only mysqld's disk hangs; MPP must fail over by itself")
+              .injecting(s -> s.hangDisk(s.active()))
               .onDisks(Disks.PER_SERVER)
               .with(Trait.SERVER_FROZEN)
-              .expectTakeover(0),
+              .expectTakeover(25_000),
           new ChaosCase("hang-standby-disk", "the standby site's disk hangs for 15 s")
               .injecting(s -> s.hangDisk(s.standby()))
               .onDisks(Disks.PER_SITE)
@@ -827,43 +824,6 @@ public final class ChaosCases {
           Connection session = s.localLab().server(site).runInOpenSession(lock);
           return () -> ClientLogin.abort(session);
         });
-  }
-
-  /**
-   * Hangs the server's disk and then follows the advice in the status. A process blocked on disk
-   * I/O survives SIGKILL and keeps its port open.
-   */
-  private static InjectedFault hangUntilAnOperatorActs(RunContext s) {
-    Lab lab = s.localLab();
-    FaultyDisk disk = lab.disk(s.active());
-    // On a busy machine a request for the status may get no answer in time.
-    Supplier<Optional<String>> verdictIfAny =
-        () -> Optional.of(lab.statusSummary(s.standby())).filter(v -> !v.isEmpty());
-    Supplier<String> verdict =
-        () ->
-            Waits.awaitValue(Duration.ofSeconds(10), Duration.ofMillis(200), verdictIfAny)
-                .orElse("");
-    String off = " --state FAILED_OFFLINE --reason off";
-    String server = s.activeServer().address() + ":" + lab.topology().ports().mysql();
-    Runnable hang =
-        () -> {
-          disk.hang();
-          Waits.pause(Duration.ofSeconds(15)); // The operator's reaction time.
-          String advice = verdict.get();
-          if (!advice.endsWith("stop that server")) {
-            throw new LabException("mpp status does not advise stopping the server", advice);
-          }
-          UncheckedIo.tryRun(() -> lab.control(Action.KILL, MYSQL, s.active()));
-          if (verdict.get().endsWith(server + off)) {
-            lab.node(s.active()).runCli(("server set " + server + off).split(" "));
-          }
-        };
-    Runnable heal =
-        () -> {
-          disk.thaw();
-          lab.node(s.active()).runCli("server", "unset", server);
-        };
-    return new InjectedFault("database disk at " + s.active() + " hangs", hang, heal);
   }
 
   /**

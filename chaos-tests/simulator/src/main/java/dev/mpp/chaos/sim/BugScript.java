@@ -41,6 +41,8 @@ final class BugScript {
           case COUNT_FROM_APPLY -> BugScript::isolateLeaderThatAppliesLate;
           case UNDATED_VIEWS -> script -> script.world.faults.delayViewsAtFrozenSite();
           case IO_THREAD_CONTINUES -> BugScript::resumeActiveDuringLocalFailover;
+          case STALL_DISABLES_SEMI_SYNC ->
+              script -> script.active.hangDisk(28_000 * MS, SimServer.Stall.HUNG_WITH_FENCE);
           case REUSED_GTIDS ->
               script ->
                   new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);

@@ -496,7 +496,11 @@ final class SimCommandExecutor {
     boolean refused =
         (!server.up || server.rejectsMpp) && !world.bugs.isEnabled(InjectedBug.REFUSAL_IS_FENCE);
     FenceOutcome outcome =
-        !safe ? FenceOutcome.FAILED : refused ? FenceOutcome.DOWN : FenceOutcome.FENCED;
+        !safe
+            ? (server.site == site.index && server.isQuiesced()
+                ? FenceOutcome.QUIESCED
+                : FenceOutcome.FAILED)
+            : refused ? FenceOutcome.DOWN : FenceOutcome.FENCED;
     site.dispatch(
         new SiteEvent.FenceDone(service(address), address, commandId, outcome, 1000, "sim"));
   }

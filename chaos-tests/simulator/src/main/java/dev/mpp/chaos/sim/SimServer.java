@@ -8,6 +8,7 @@ import dev.mpp.chaos.sim.base.WritePeriod;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.BinlogProblem;
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLogId;
@@ -190,6 +191,20 @@ final class SimServer {
   private long diskHangEndNanos;
 
   private long diskHangStartNanos;
+
+  /** How a stall of the commits appears to MPP. */
+  enum Stall {
+    /** The server reports a full disk. */
+    DISK_FULL,
+    /** The disk provably hangs. A fence disconnects the clients, and takes effect with the thaw. */
+    HUNG,
+    /** The fence's own statements hang too, so clients continue to write briefly after the thaw. */
+    HUNG_WITH_FENCE,
+    /** SQL cannot tell the stall from a large commit. */
+    AMBIGUOUS
+  }
+
+  private Stall stall = Stall.AMBIGUOUS;
 
   /**
    * Whether the source's binary log was reset, so that equal GTIDs may denote different
@@ -391,6 +406,22 @@ final class SimServer {
   }
 
   void hangDisk(long durationNanos) {
+    hangDisk(durationNanos, random.pick(List.of(Stall.values())));
+  }
+
+  /** Returns whether a fence has disconnected the clients and waits only for the disk. */
+  boolean isQuiesced() {
+    return isWritable()
+        && isDiskHung()
+        && stall == Stall.HUNG
+        && fencePending
+        && resumedWritable
+        && semiSync;
+  }
+
+  void hangDisk(long durationNanos, Stall appearance) {
+    // A pending fence keeps its effect if the hang is extended.
+    stall = isDiskHung() ? stall : appearance;
     service.catchUp();
     diskHangStartNanos = world.time.now();
     diskHangEndNanos = diskHangStartNanos + durationNanos;
@@ -740,8 +771,11 @@ final class SimServer {
       // No new transaction can start, and running ones wait for the disk.
       resumedWritable = !readOnly;
       long boot = bootCount;
+      if (world.bugs.isEnabled(InjectedBug.STALL_DISABLES_SEMI_SYNC)) {
+        world.time.at(diskHangEndNanos, () -> waitForReplicas(false));
+      }
       world.time.at(
-          diskHangEndNanos,
+          diskHangEndNanos + (stall == Stall.HUNG_WITH_FENCE && semiSync ? 500 * MS : 0),
           () -> {
             if (boot == bootCount && fencePending) {
               fence();
@@ -822,6 +856,12 @@ final class SimServer {
     world.log("COMMAND an operator chooses " + address);
     world.sites[site].dispatch(
         new SiteEvent.OperatorTakeover(service.name, "ann", "the data to keep"));
+  }
+
+  /** Sends {@code mpp failover} to this server's site. */
+  void requestFailover() {
+    world.log("COMMAND mpp failover at the site of " + address);
+    world.sites[site].dispatch(new SiteEvent.OperatorFailover(service.name, "ann", "stalled"));
   }
 
   /** Simulates a replica that was never made read-only and whose clients only read. */
@@ -1289,7 +1329,7 @@ final class SimServer {
             executed(),
             replication,
             semiSyncStatus(),
-            true)
+            stalledMillis() < 5_000)
         .withApplicationsRefused(readOnly)
         .withIntegrity(integrity())
         .withVitals(vitals());
@@ -1342,14 +1382,25 @@ final class SimServer {
             damage == null ? ConsistencyRisk.OTHER : damage, visible ? "an injected fault" : "");
   }
 
+  /**
+   * Returns how long commits, and with them the dead-man switch, have been waiting for the disk.
+   */
+  private long stalledMillis() {
+    return isDiskHung() && isWritable() ? (world.time.now() - diskHangStartNanos) / MS : 0;
+  }
+
   private Vitals vitals() {
     if (!isDiskHung() || !isWritable()) {
       return Vitals.NONE;
     }
-    long millis = (world.time.now() - diskHangStartNanos) / MS;
-    // Half of the hung disks are reported as full.
-    boolean full = diskHangEndNanos / MS % 2 == 0;
+    boolean proven =
+        (stall == Stall.HUNG || stall == Stall.HUNG_WITH_FENCE) && stalledMillis() >= 15_000;
     return Vitals.NONE.withCommitProbe(
-        new CommitProbe(CommitProbe.Outcome.STALLED, millis, "disk writes are stalled", full));
+        new CommitProbe(
+            CommitProbe.Outcome.STALLED,
+            stalledMillis(),
+            "disk writes are stalled",
+            stall == Stall.DISK_FULL,
+            proven ? CommitDelay.DATA_VOLUME_HUNG : CommitDelay.UNKNOWN));
   }
 }

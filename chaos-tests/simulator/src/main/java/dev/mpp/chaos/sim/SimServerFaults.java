@@ -102,7 +102,10 @@ final class SimServerFaults {
     if (world.allowsServerHangs() && server.isResponsive()) {
       world.exercised.add(Feature.HUNG_DISKS);
       logFault("the disk hangs at", server);
-      server.hangDisk(random.nanosBetweenMillis(500, world.faultsEnded ? 60_000 : 20_000));
+      server.hangDisk(random.nanosBetweenMillis(500, world.faultsEnded ? 60_000 : 35_000));
+      if (!world.faultsEnded && random.oneIn(3)) {
+        world.time.after(random.nanosBetweenMillis(0, 10_000), server::requestFailover);
+      }
     }
   }
 

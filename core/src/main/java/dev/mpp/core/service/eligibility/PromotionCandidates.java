@@ -93,7 +93,7 @@ public final class PromotionCandidates {
   public boolean isReadyForFailback(LocalServerState primary) {
     return primary.health.isCaughtUp()
         && !failbackBlocked.contains(primary.address)
-        && localPool.blockingLargeWrite().isEmpty()
+        && localPool.describeFenceObstacle().isEmpty()
         && primary.unwritableReason().isEmpty()
         && riskTracker.consistencyRisks(primary).isEmpty();
   }

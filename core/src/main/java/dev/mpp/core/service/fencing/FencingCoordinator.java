@@ -221,7 +221,7 @@ public final class FencingCoordinator {
     }
     server.auditor.onFenceResult(result);
     runHooksIfDue(result, server, step);
-    if (result.safe() && !server.writability.isMakeWritableInFlight()) {
+    if (server.fence.isVerifiedBy(result) && !server.writability.isMakeWritableInFlight()) {
       server.writability.markFenced(refused, step.nowNanos());
       completeFence(
           server,
@@ -304,6 +304,7 @@ public final class FencingCoordinator {
    */
   public void advancePendingFences(StepContext step) {
     for (LocalServerState server : localPool.localServers()) {
+      trackStall(server);
       persistentStates.setFencePending(
           server.address, canHandOverFence(server, step.nowNanos()), step);
       if (!server.fence.isPending() || isActiveAtHolderSite(server, step)) {
@@ -313,7 +314,9 @@ public final class FencingCoordinator {
         server.deadMan.markConfirmedDown();
       }
       if (server.fence.hasDeadManTimeoutPassed(step.nowNanos())
-          && (server.deadMan.isReliable() || isDeclaredDownByOperator(server))
+          && (server.deadMan.isReliable()
+              || server.fence.isStalledBehindSemiSync()
+              || isDeclaredDownByOperator(server))
           && !server.deadMan.isWritableDespiteFence()
           && !server.writability.isMakeWritableInFlight()
           && localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
@@ -323,13 +326,29 @@ public final class FencingCoordinator {
             step,
             JournalKind.FENCE,
             server.address,
-            "DEAD-MAN",
+            server.fence.isStalledBehindSemiSync() ? "STALLED" : "DEAD-MAN",
             reason + describeUnverifiedFence(server));
         promotionCoordinator.endPromotionAfterFence(server, step);
         poolDriver.applyPoolEvent(
             new PoolEvent.Fenced(server.address, "by its dead-man switch"), step);
       }
       server.fence.attemptIfDue(step, commandIds);
+    }
+  }
+
+  /** Decides from the last poll whether only the missing ACKs can stop the server (R27). */
+  private void trackStall(LocalServerState server) {
+    boolean stalled =
+        server.fence.isPending()
+            && topology.service().rpoZero()
+            && server.deadMan.hasUsablePoll()
+            && !server.polls.requireFacts().isReadOnly()
+            && server.polls.requireFacts().vitals().commitProbe().blocksFence()
+            && server.polls.requireFacts().semiSync().isInForce();
+    server.fence.recordStalledBehindSemiSync(stalled);
+    if (stalled) {
+      // An earlier attempt may have counted as verified before the stall was known.
+      server.writability.markPossiblyWritable();
     }
   }
 
@@ -384,6 +403,10 @@ public final class FencingCoordinator {
     if (server.polls.pollFailure() == PollFailure.REFUSED) {
       return "the server is not listening; after a restart it either boots read-only or"
           + " is fenced by its dead-man switch";
+    }
+    if (server.fence.isStalledBehindSemiSync()) {
+      return "its commits are stalled and need a semi-sync ACK; the semi-sync replica stops"
+          + " its I/O thread before another server is promoted";
     }
     return "if the server is running, its dead-man switch has already made it"
         + " read-only; if it is frozen, it may acknowledge commits for about a second"

@@ -2,6 +2,7 @@ package dev.mpp.core.service.health;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -15,7 +16,6 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
@@ -88,6 +88,7 @@ public final class PollResultHandler {
   private final PromotionCandidates candidates;
   private final PoolDriver poolDriver;
   private final FencingCoordinator fencing;
+  private final StallFailoverController stallFailover;
 
   private final HeartbeatLagEstimator lagEstimator = new HeartbeatLagEstimator();
 
@@ -116,7 +117,8 @@ public final class PollResultHandler {
       SingleSiteContinuity continuity,
       PromotionCandidates candidates,
       PoolDriver poolDriver,
-      FencingCoordinator fencing) {
+      FencingCoordinator fencing,
+      StallFailoverController stallFailover) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.persistentStates = context.persistentStates();
@@ -132,6 +134,7 @@ public final class PollResultHandler {
     this.candidates = candidates;
     this.poolDriver = poolDriver;
     this.fencing = fencing;
+    this.stallFailover = stallFailover;
   }
 
   /**
@@ -341,14 +344,7 @@ public final class PollResultHandler {
         || step.nowNanos() - diskFullSinceNanos < DISK_FULL_GRACE_NANOS) {
       return false;
     }
-    LocalServerState candidate = candidates.bestCandidate();
-    return (candidate != null
-            && candidate != server
-            && candidate.polls.requireFacts().vitals().unwritableReason().isEmpty())
-        || topology
-            .otherSites()
-            .flatMap(site -> directory.peerPool(site, step).stream())
-            .anyMatch(PoolView::eligible);
+    return stallFailover.hasSuccessor(server, step);
   }
 
   /**
@@ -366,9 +362,14 @@ public final class PollResultHandler {
     long nowNanos = step.nowNanos();
     if (mayBeWritable) {
       boolean failOnStall =
-          topology.service().failOnCommitStall() || shouldFailForFullDisk(server, step);
+          topology.service().stallPolicy() == StallPolicy.FAIL
+              || shouldFailForFullDisk(server, step);
       return new ServerWarnings(failOnStall, topology.service().rpoZero())
           .evaluateActive(facts, server.unknownReplicas.confirmedCount(nowNanos));
+    }
+    if (server.fence.isStalledBehindSemiSync() && facts.commitProbe().isStalledOrFailed()) {
+      return new PollResult.ConnectFailure(
+          "the server cannot commit: " + facts.commitProbe().detail());
     }
     PollResult replicaHealth =
         new ReplicaHealthEvaluator(

@@ -37,8 +37,7 @@ public record ServerWarnings(boolean failOnCommitStall, boolean rpoZero) {
     CommitProbe probe = facts.commitProbe();
     String problem =
         switch (probe.outcome()) {
-          case UNKNOWN -> probe.detail();
-          case DONE -> "";
+          case UNKNOWN, DONE -> probe.detail();
           case WAITS_FOR_REPLICA ->
               "commits have been waiting %s for a semi-sync ACK".formatted(formatDuration(probe));
           case STALLED ->

@@ -18,6 +18,7 @@ import dev.mpp.core.pool.PoolStep;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.health.HoldDownController;
+import dev.mpp.core.service.health.StallFailoverController;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.replication.StrictSemiSync;
@@ -57,6 +58,7 @@ public final class ServiceRequestHandler {
   private final SingleSiteContinuity continuity;
   private final PoolDriver poolDriver;
   private final HoldDownController holdDown;
+  private final StallFailoverController stallFailover;
   private final ForcedTakeoverHandler forcedTakeover;
 
   public ServiceRequestHandler(
@@ -69,6 +71,7 @@ public final class ServiceRequestHandler {
       SingleSiteContinuity continuity,
       PoolDriver poolDriver,
       HoldDownController holdDown,
+      StallFailoverController stallFailover,
       ForcedTakeoverHandler forcedTakeover) {
     this.topology = context.topology();
     this.persistentStates = context.persistentStates();
@@ -84,6 +87,7 @@ public final class ServiceRequestHandler {
     this.continuity = continuity;
     this.poolDriver = poolDriver;
     this.holdDown = holdDown;
+    this.stallFailover = stallFailover;
     this.forcedTakeover = forcedTakeover;
   }
 
@@ -180,6 +184,15 @@ public final class ServiceRequestHandler {
       }
       case SiteEvent.OperatorTakeover command ->
           List.of(forcedTakeover.handleForcedTakeover(command, dryRun, step));
+      case SiteEvent.OperatorFailover command ->
+          journal.journalCommand(
+              "failover",
+              topology.name(),
+              command.requestedBy(),
+              command.reason(),
+              List.of(stallFailover.requestFailover(dryRun, step)),
+              dryRun,
+              step);
       case SiteEvent.OperatorAllowAsync command ->
           journal.journalCommand(
               "allow-async",

@@ -73,10 +73,14 @@ public final class DeadManEvidence {
 
   /**
    * Returns whether the server was seen writable after its dead-man timeout. Only a poll that shows
-   * it read-only or its port closed clears this; being unreachable does not.
+   * it read-only or its port closed clears this; being unreachable does not. A stalled server that
+   * needs ACKs does not count (R27).
    */
   public boolean isWritableDespiteFence() {
-    return writableAfterDeadMan && fence.isPending() && polls.pollFailure() != PollFailure.REFUSED;
+    return writableAfterDeadMan
+        && !fence.isStalledBehindSemiSync()
+        && fence.isPending()
+        && polls.pollFailure() != PollFailure.REFUSED;
   }
 
   /**
@@ -86,10 +90,12 @@ public final class DeadManEvidence {
   public boolean needsOperatorToConfirmFence(long nowNanos) {
     return fence.hasDeadManTimeoutPassed(nowNanos)
         && !isWritableDespiteFence()
+        && !fence.isStalledBehindSemiSync()
         && !(hasUsablePoll() ? isWorking() : deadManInherited);
   }
 
-  private boolean hasUsablePoll() {
+  /** Returns whether a poll has succeeded, and MPP has not lost its privileges since. */
+  public boolean hasUsablePoll() {
     return polls.facts().isPresent() && !deadManHidden;
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.core.service.server;
 
 import dev.mpp.core.event.CommandIds;
+import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -54,6 +55,11 @@ public final class PendingFence {
   /** Whether the server may have been writable, which justifies running fence hooks. */
   private boolean possiblyWritable;
 
+  private boolean stalledBehindSemiSync;
+
+  /** Whether an attempt has disconnected all clients and left {@code read_only} pending. */
+  private boolean quiesced;
+
   private long hookCommandId;
   private long hookFenceStartNanos = LeaseClock.NEVER;
   private long nextHookAtNanos = LeaseClock.NEVER;
@@ -78,6 +84,29 @@ public final class PendingFence {
 
   public boolean isPending() {
     return pending;
+  }
+
+  /** Records the value of {@link #isStalledBehindSemiSync} from the server's last poll. */
+  public void recordStalledBehindSemiSync(boolean stalled) {
+    stalledBehindSemiSync = stalled;
+  }
+
+  /**
+   * Returns whether stalled commits block this fence while every commit needs a semi-sync ACK. Such
+   * a server is treated like a frozen server: the fence stays pending, and a successor first stops
+   * the ACKs (R27).
+   */
+  public boolean isStalledBehindSemiSync() {
+    return pending && stalledBehindSemiSync;
+  }
+
+  /**
+   * Returns whether the result completes the fence. A stalled server's position can still grow
+   * after its clients are disconnected.
+   */
+  public boolean isVerifiedBy(SiteEvent.FenceDone result) {
+    return result.safe()
+        && !(isStalledBehindSemiSync() && result.outcome() == FenceOutcome.QUIESCED);
   }
 
   public String reason() {
@@ -126,6 +155,8 @@ public final class PendingFence {
       return;
     }
     pending = true;
+    stalledBehindSemiSync = false;
+    quiesced = false;
     possiblyWritable = mayBeWritable;
     nextHookAtNanos = LeaseClock.NEVER;
     reason = fenceReason;
@@ -180,7 +211,8 @@ public final class PendingFence {
     }
     inFlightCommandId = 0;
     nextAttemptAtNanos = step.nowNanos() + RETRY_NANOS;
-    lastFailure = result.safe() ? "" : result.outcome().code() + ": " + result.detail();
+    quiesced |= result.outcome() == FenceOutcome.QUIESCED;
+    lastFailure = isVerifiedBy(result) ? "" : result.outcome().code() + ": " + result.detail();
     return true;
   }
 
@@ -247,9 +279,13 @@ public final class PendingFence {
 
   /**
    * Returns whether the fence is pending and the dead-man switch of a running server must have
-   * acted by now.
+   * acted by now. On a stalled server, the wait ends once MPP has done all that the switch could
+   * do.
    */
   public boolean hasDeadManTimeoutPassed(long nowNanos) {
+    if (isStalledBehindSemiSync() && quiesced) {
+      return true;
+    }
     return pending
         && startedAtNanos != LeaseClock.NEVER
         && nowNanos - startedAtNanos >= deadManWorstCaseNanos

@@ -75,7 +75,7 @@ public final class ServerHealthState {
     cause = diagnosis;
   }
 
-  HealthCause diagnosis() {
+  public HealthCause diagnosis() {
     return cause;
   }
 

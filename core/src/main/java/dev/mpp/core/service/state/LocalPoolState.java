@@ -11,6 +11,7 @@ import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
+import dev.mpp.core.switchover.SwitchoverPrecondition;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -84,12 +85,22 @@ public final class LocalPoolState {
   }
 
   /**
-   * Describes a large write on the ACTIVE server that delays any switchover, or returns an empty
-   * string.
+   * Describes a large write or a stall on the ACTIVE server that would block the fence of a
+   * switchover, or returns an empty string.
    */
-  public String blockingLargeWrite() {
+  public String describeFenceObstacle() {
     LocalServerState server = activeServer();
-    return server == null ? "" : server.polls.facts().map(f -> f.vitals().largeWrite()).orElse("");
+    return server == null
+        ? ""
+        : server
+            .polls
+            .facts()
+            .map(
+                facts ->
+                    facts.commitProbe().blocksFence()
+                        ? SwitchoverPrecondition.describeStall(server.address)
+                        : facts.vitals().largeWrite())
+            .orElse("");
   }
 
   public boolean isActive(ServerAddress address) {

@@ -233,8 +233,8 @@ public final class LocalSwitchoverController {
       return "it would be unable to accept writes: " + server.unwritableReason();
     } else if (!risks.isEmpty()) {
       return "it " + risks;
-    } else if (!localPool.blockingLargeWrite().isEmpty()) {
-      return localPool.blockingLargeWrite();
+    } else if (!localPool.describeFenceObstacle().isEmpty()) {
+      return localPool.describeFenceObstacle();
     }
     return server.health.isCaughtUp()
         ? ""

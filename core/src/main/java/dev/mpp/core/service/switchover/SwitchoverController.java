@@ -483,8 +483,8 @@ public final class SwitchoverController {
     if (fencing.isRemoteHookRunning()) {
       return Optional.of("a fence hook is still running for a server at another site");
     }
-    if (!localPool.blockingLargeWrite().isEmpty()) {
-      return Optional.of(localPool.blockingLargeWrite());
+    if (!localPool.describeFenceObstacle().isEmpty()) {
+      return Optional.of(localPool.describeFenceObstacle());
     }
     LocalServerState active = localPool.activeServer();
     GtidSet sourceExecuted =

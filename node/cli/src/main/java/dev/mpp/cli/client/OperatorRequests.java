@@ -116,6 +116,8 @@ public final class OperatorRequests {
         yield client.routeTo(
             sites -> sites.findPoolSite(name).or(() -> sites.findLeaseHolder(name)));
       }
+      case FAILOVER ->
+          client.routeTo(sites -> sites.findLeaseHolder(request.getFailover().getService()));
       case ALLOW_ASYNC ->
           client.routeTo(sites -> sites.findLeaseHolder(request.getAllowAsync().getService()));
       case PAUSE, RESUME, PREFER, DRAIN, MAINTENANCE, RETURN -> client.anyActingNode();
@@ -155,6 +157,8 @@ public final class OperatorRequests {
           stub.withDeadlineAfter(30, TimeUnit.SECONDS);
       // Slightly more than the maximum timeout of a notification target.
       case TEST_NOTIFY -> stub.withDeadlineAfter(65, TimeUnit.SECONDS);
+      // The node waits for the successor.
+      case FAILOVER -> stub.withDeadlineAfter(35, TimeUnit.SECONDS);
       default -> stub;
     };
   }

@@ -15,8 +15,10 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -195,6 +197,48 @@ final class SwitchoverCommandTest extends CliTestBase {
     mpp("switchover --to site2 --ignore-unreachable --reason x")
         .assertExit(1)
         .assertErrContains(result + ": too late; " + holder + " holds the lease in epoch 7");
+  }
+
+  @Test
+  void reportsNoRollbackWhileFenceHangs() {
+    control.nextResults = FakeNodeControl.done("moving");
+    onRequestAsync(
+        request -> {
+          var failed =
+              Optional.of(new SwitchoverEntry.Outcome(request.id(), SITE2, false, "too late"));
+          NodeSnapshot cancelled = snapshot(entry(SITE1, 7, Optional.empty(), failed), "", 0);
+          SiteView fencing =
+              SnapshotFixtures.withPoolChanges(
+                  cancelled.localView(), "failoverPhase", Optional.of(FailoverPhase.FENCE));
+          for (NodeSnapshot next :
+              List.of(
+                  with(cancelled, "localView", fencing),
+                  snapshot(entry(SITE2, 8, Optional.empty(), failed), "", 0))) {
+            control.watchers.forEach(w -> w.onSnapshot(next));
+          }
+        });
+    mpp("switchover --to site2 --ignore-unreachable --reason x")
+        .assertExit(1)
+        .assertErrContains("failed over: too late");
+  }
+
+  @Test
+  void refusesToLeaveStalledServerEvenWithForce() {
+    var active = SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE);
+    var stalled = new CommitProbe(CommitProbe.Outcome.STALLED, 9_000, "Commit");
+    control.snapshot =
+        SnapshotFixtures.snapshot(
+            List.of(
+                with(
+                    active,
+                    "facts",
+                    active.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(stalled))))),
+            true);
+    mpp("switchover --to site2 --ignore-unreachable --force --reason x")
+        .assertExit(1)
+        .unwrapped()
+        .assertErrContains("run mpp failover");
+    assertTrue(control.submittedEvents.isEmpty());
   }
 
   /** Snapshots taken before the request can still be queued after the request has been executed. */

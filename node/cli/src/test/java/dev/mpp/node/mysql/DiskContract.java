@@ -2,11 +2,14 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ServerFacts.CommitProbe.Outcome;
 import dev.mpp.core.model.ServerFacts.Vitals;
+import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -146,6 +149,36 @@ abstract class DiskContract extends RealServerTestBase {
       case PollResult.Answered a -> extractMessage.apply(a.facts().vitals());
       case PollResult.ConnectFailed f -> f.error();
     };
+  }
+
+  @Test
+  @Tag("nightly")
+  void reportsFrozenDiskUntilItThaws() throws Exception {
+    String image = dir.resolve("image").toString();
+    assumeTrue(
+        run("truncate", "-s", "600M", image) && run("mkfs.ext4", "-q", "-F", image),
+        "it takes mkfs.ext4");
+    Path disk = mount("-o", "loop", image);
+    ServerProcess db = startIn(disk);
+    ManagedServerFixture server = wrap(db.manage(seconds(3), millis(500)));
+    server.awaitSessions(db);
+    closeLater(new DeadManLockRenewer(server));
+    server.assertSucceeds(promoteCommand(1), seconds(30));
+    server.awaitCommits(Outcome.DONE);
+    assertTrue(run("fsfreeze", "-f", disk.toString()));
+    try {
+      server.awaitFacts(
+          "the hung disk is proven",
+          facts -> facts.commitProbe().delay() == CommitDelay.DATA_VOLUME_HUNG);
+      server.releaseDeadManLock();
+      CommandResult fence = server.perform(new ServerCommand.Fence("stalled", false), seconds(3));
+      assertNotEquals(CommandResult.Outcome.FENCED, fence.outcome(), fence.detail());
+      assertEquals(Outcome.STALLED, server.vitals().commitProbe().outcome());
+    } finally {
+      assertTrue(run("fsfreeze", "-u", disk.toString()));
+    }
+    server.fence(seconds(30));
+    server.awaitFacts("the stall has ended", facts -> !facts.commitProbe().isStalledOrFailed());
   }
 
   Path mountTmpfs() throws Exception {

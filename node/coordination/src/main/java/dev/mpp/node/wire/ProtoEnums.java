@@ -4,6 +4,7 @@ import dev.mpp.core.check.CheckResult;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -159,6 +160,7 @@ final class ProtoEnums {
       case REPLICATION_LAG -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_REPLICATION_LAG;
       case PROMOTION_FAILED -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_PROMOTION_FAILED;
       case SOURCE_UNREACHABLE -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_SOURCE_UNREACHABLE;
+      case COMMITS_STALLED -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_COMMITS_STALLED;
       case UNEXPECTED_ACK -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_UNEXPECTED_ACK;
     };
   }
@@ -188,6 +190,17 @@ final class ProtoEnums {
       case WAITS_FOR_REPLICA -> CommitOutcome.COMMIT_OUTCOME_WAITS_FOR_REPLICA;
       case STALLED -> CommitOutcome.COMMIT_OUTCOME_STALLED;
       case FAILED -> CommitOutcome.COMMIT_OUTCOME_FAILED;
+    };
+  }
+
+  static dev.mpp.proto.v1.CommitDelay encodeCommitDelay(CommitDelay value) {
+    return switch (value) {
+      case UNKNOWN -> dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_UNSPECIFIED;
+      case SLOW -> dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_SLOW;
+      case LOCK -> dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_LOCK;
+      case LARGE_TRANSACTION -> dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_LARGE_TRANSACTION;
+      case DATA_VOLUME_HUNG -> dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_DATA_VOLUME_HUNG;
+      case BINLOG_VOLUME_HUNG -> dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_BINLOG_VOLUME_HUNG;
     };
   }
 

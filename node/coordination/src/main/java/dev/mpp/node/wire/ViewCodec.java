@@ -7,6 +7,7 @@ import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GtidGap;
@@ -115,6 +116,11 @@ public final class ViewCodec {
           CommitProbe.Outcome.UNKNOWN,
           CommitOutcome.COMMIT_OUTCOME_UNSPECIFIED,
           ProtoEnums::encodeCommitOutcome);
+  private static final WireEnum<CommitDelay, dev.mpp.proto.v1.CommitDelay> COMMIT_DELAYS =
+      new WireEnum<>(
+          CommitDelay.UNKNOWN,
+          dev.mpp.proto.v1.CommitDelay.COMMIT_DELAY_UNSPECIFIED,
+          ProtoEnums::encodeCommitDelay);
 
   private static final WireEnum<LossReport.Verdict, LossVerdict> LOSS =
       new WireEnum<>(
@@ -526,6 +532,7 @@ public final class ViewCodec {
           .setCommitMillis(vitals.commitProbe().millis())
           .setCommitDetail(vitals.commitProbe().detail())
           .setDiskFull(vitals.commitProbe().diskFull())
+          .setCommitDelay(COMMIT_DELAYS.encode(vitals.commitProbe().delay()))
           .setWriteBlocker(vitals.unwritableReason())
           .setOfflineMode(vitals.offlineMode())
           .setLargeWrite(vitals.largeWrite())
@@ -632,7 +639,8 @@ public final class ViewCodec {
             COMMITS.decode(vitals.getCommitOutcome()),
             vitals.getCommitMillis(),
             vitals.getCommitDetail(),
-            vitals.getDiskFull());
+            vitals.getDiskFull(),
+            COMMIT_DELAYS.decode(vitals.getCommitDelay()));
     var login =
         new ServerFacts.LoginProbeResult(vitals.getLoginRefused(), vitals.getLoginProblem());
     return new Vitals(

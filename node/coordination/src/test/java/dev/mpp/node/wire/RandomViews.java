@@ -8,6 +8,7 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.CommitAudit;
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GaleraStatus;
@@ -285,7 +286,8 @@ final class RandomViews {
             randomElement(ServerFacts.CommitProbe.Outcome.values()),
             random.nextLong(),
             text(),
-            random.nextBoolean()),
+            random.nextBoolean(),
+            randomElement(CommitDelay.values())),
         new ServerFacts.LoginProbeResult(random.nextBoolean(), text()),
         text(),
         random.nextBoolean(),

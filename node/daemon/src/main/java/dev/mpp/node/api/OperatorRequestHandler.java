@@ -4,17 +4,20 @@ import static dev.mpp.node.api.TargetResolver.refuseIf;
 
 import dev.mpp.access.OperatorCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.text.ElapsedTime;
@@ -164,6 +167,7 @@ final class OperatorRequestHandler {
               operatorRequest.getMaintenance().getSite(),
               Optional.of(SiteMaintenance.Mode.MAINTENANCE));
       case RETURN -> setSiteMaintenance(operatorRequest.getReturn().getSite(), Optional.empty());
+      case FAILOVER -> failOver(targets.resolveService(operatorRequest.getFailover().getService()));
       case TAKEOVER -> forceTakeover(operatorRequest.getTakeover());
       case SET_SERVER -> setOverride(operatorRequest.getSetServer());
       case UNSET_SERVER -> {
@@ -681,6 +685,44 @@ final class OperatorRequestHandler {
               + " rolls the switchover back";
       results.add(1, OperatorResult.started(cost));
     }
+    return results;
+  }
+
+  /** Fails the ACTIVE server, and waits until another server is ACTIVE. */
+  private List<OperatorResult> failOver(ServiceName service) {
+    List<OperatorResult> results =
+        new ArrayList<>(submitToController(new SiteEvent.OperatorFailover(service, user, reason)));
+    if (dryRun || OperatorResult.noneAccepted(results)) {
+      return results;
+    }
+    Optional<ServerAddress> failed = snapshot.service(service).entry().writer();
+    Function<NodeSnapshot, Optional<ServerAddress>> findSuccessor =
+        next ->
+            next
+                .findService(service)
+                .map(NodeSnapshot.Service::entry)
+                .filter(LeaseEntry::serving)
+                .flatMap(LeaseEntry::holder)
+                .stream()
+                .flatMap(site -> next.freshServers(site, service, next.takenAtNanos()))
+                .filter(server -> server.state() == ServerState.ACTIVE)
+                .map(ServerView::address)
+                .filter(server -> !failed.equals(Optional.of(server)))
+                .findFirst();
+    CompletableFuture<Void> moved = new CompletableFuture<>();
+    try (var _ =
+        control.subscribe(completeWhen(next -> findSuccessor.apply(next).isPresent(), moved))) {
+      moved.completeOnTimeout(null, SWITCHOVER_WAIT_NANOS, TimeUnit.NANOSECONDS).join();
+    }
+    results.add(
+        findSuccessor
+            .apply(control.snapshot())
+            .<OperatorResult>map(server -> OperatorResult.done(server + " is ACTIVE"))
+            .orElseGet(
+                () ->
+                    OperatorResult.refused(
+                        "no other server has become ACTIVE yet",
+                        "follow the failover with mpp status")));
     return results;
   }
 

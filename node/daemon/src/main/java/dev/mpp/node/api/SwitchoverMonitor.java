@@ -23,6 +23,7 @@ import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.OutageHistory;
 import dev.mpp.proto.v1.SwitchoverEnd;
 import dev.mpp.proto.v1.SwitchoverEnd.Result;
 import dev.mpp.proto.v1.SwitchoverEvent;
@@ -491,15 +492,28 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     if (ended.get().succeeded()) {
       return checkAllSitesAcknowledged(snapshot, lease);
     }
-    if (!lease.serving() && nanoClock.getAsLong() - endedAtNanos < ACKNOWLEDGE_TIMEOUT_NANOS) {
+    boolean atSource = source.isPresent() && source.equals(lease.holder());
+    // The lease store still shows a source as serving while its fence hangs.
+    boolean writable =
+        lease.serving()
+            && (!atSource
+                || source
+                    .flatMap(site -> snapshot.freshPool(site, service, snapshot.takenAtNanos()))
+                    .flatMap(OutageHistory::findWritableServer)
+                    .isPresent());
+    if (!writable && nanoClock.getAsLong() - endedAtNanos < ACKNOWLEDGE_TIMEOUT_NANOS) {
       return Optional.empty(); // The outcome depends on which site serves next.
     }
     Optional<String> role =
         lease.holder().map(h -> h + " holds the lease in epoch " + lease.epoch());
+    if (atSource && !writable) {
+      return endWith(
+          Result.UNKNOWN,
+          ended.get().reason()
+              + "; the switchover was cancelled, but writes have not resumed; see mpp status");
+    }
     return endWith(
-        source.isPresent() && source.equals(lease.holder())
-            ? Result.ROLLED_BACK
-            : Result.FAILED_OVER,
+        atSource ? Result.ROLLED_BACK : Result.FAILED_OVER,
         ended.get().reason() + "; " + role.orElse("no site holds the lease") + "; see mpp status");
   }
 

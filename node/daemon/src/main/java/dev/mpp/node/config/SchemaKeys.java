@@ -624,13 +624,13 @@ final class SchemaKeys {
                 + " 500ms, or 0ms to disable them (docs/concepts/guarantees.md)"),
         key(
             "services[].heartbeat.on-stall",
-            oneOf("warn", "fail"),
-            new Literal("warn"),
+            oneOf("auto", "warn", "fail"),
+            new Literal("auto"),
             Restart.NO,
-            "the effect of stalled or rejected commits on the ACTIVE server: `warn` sets"
-                + " OK_WARN and `fail` treats them as failed polls, which leads to a"
-                + " failover. A full disk always fails the"
-                + " server if another server can take over"),
+            "the effect of stalled or rejected commits on the ACTIVE server: `warn` only reports"
+                + " them, `auto` also fails over from a hung disk under `rpo: zero`"
+                + " (docs/concepts/failover.md), and `fail` treats every stall as a failed poll."
+                + " A full disk always fails the server if another server can take over"),
         key(
             "services[].require-reachability",
             oneOf("global", "wan", "lan", "none"),

@@ -1,6 +1,7 @@
 package dev.mpp.node.config;
 
 import dev.mpp.core.event.RpoBound;
+import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.Reach;
@@ -198,15 +199,7 @@ public record ServiceConfig(
    * @param interval the time between commits; zero disables them
    */
   public record Heartbeat(
-      @ConfigKey("interval") Duration interval, @ConfigKey("on-stall") OnStall onStall) {}
-
-  /** How stalled or rejected heartbeat commits affect the ACTIVE server. */
-  public enum OnStall {
-    /** The server becomes OK_WARN and keeps serving. */
-    WARN,
-    /** Its polls count as failures until the failure threshold is reached. */
-    FAIL
-  }
+      @ConfigKey("interval") Duration interval, @ConfigKey("on-stall") StallPolicy onStall) {}
 
   /**
    * A service's settings at one site.

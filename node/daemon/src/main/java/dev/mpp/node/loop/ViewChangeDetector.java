@@ -104,6 +104,7 @@ final class ViewChangeDetector {
             && equivalent(
                 a.galera(), b.galera(), (x, y) -> x.with(y.progress(), x.assessment()).equals(y))
             && a.commitProbe().outcome() == b.commitProbe().outcome()
+            && a.commitProbe().delay() == b.commitProbe().delay()
             && a.vitals().login().equals(b.vitals().login())
             && a.vitals().unwritableReason().equals(b.vitals().unwritableReason())
             && a.vitals().offlineMode() == b.vitals().offlineMode()

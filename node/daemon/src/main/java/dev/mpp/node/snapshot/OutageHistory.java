@@ -6,11 +6,13 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -644,7 +646,9 @@ public final class OutageHistory {
     Optional<SiteId> active =
         service.entry().serving() ? service.activeSite(nowNanos) : Optional.empty();
     Optional<PoolView> pool = active.flatMap(a -> snapshot.freshPool(a, service.name(), nowNanos));
-    Optional<ServerView> server = pool.flatMap(OutageHistory::findWritableServer);
+    Optional<ServerView> server =
+        pool.flatMap(OutageHistory::findWritableServer)
+            .filter(writer -> !(history.outageObserved && isWaitingForAck(writer)));
     boolean activeSiteUnreachable = active.isPresent() && pool.isEmpty();
     ActiveLocation before = history.activeLocation;
     boolean siteChanged =
@@ -665,7 +669,8 @@ public final class OutageHistory {
       history.renewedAtNanos = nowNanos;
     }
     if (server.isEmpty() && (!activeSiteUnreachable || siteChanged)) {
-      history.outageObserved |= !activeSiteUnreachable;
+      history.outageObserved |=
+          !activeSiteUnreachable && pool.filter(OutageHistory::hasOnlyLatePolls).isEmpty();
       recordOutageCause(snapshot, service, history, nowNanos);
       collectEarlyEvidence(snapshot, service, history, nowNanos);
     }
@@ -951,7 +956,10 @@ public final class OutageHistory {
   }
 
   /** Returns the pool's ACTIVE server if it is known to accept commits. */
-  private static Optional<ServerView> findWritableServer(PoolView pool) {
+  public static Optional<ServerView> findWritableServer(PoolView pool) {
+    if (pool.failoverPhase().equals(Optional.of(FailoverPhase.FENCE))) {
+      return Optional.empty(); // A server stays ACTIVE until its fence completes.
+    }
     return pool.servers().stream()
         .filter(serverView -> serverView.state() == ServerState.ACTIVE && !pool.isWriteSuspended())
         .filter(
@@ -972,6 +980,29 @@ public final class OutageHistory {
     return serverView.measured().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL)
         || serverView.galeraAssessment().stalled()
         || serverView.facts().filter(facts -> facts.commitProbe().isStalledOrFailed()).isPresent();
+  }
+
+  /**
+   * Returns whether the ACTIVE server has failed too few polls to show that clients cannot write.
+   */
+  private static boolean hasOnlyLatePolls(PoolView pool) {
+    return !pool.isWriteSuspended()
+        && pool.servers().stream()
+            .anyMatch(
+                server ->
+                    server.state() == ServerState.ACTIVE
+                        && server
+                            .pollFailure()
+                            .filter(failure -> !failure.indicatesServerDown())
+                            .isPresent()
+                        && !isFailing(server));
+  }
+
+  private static boolean isWaitingForAck(ServerView server) {
+    return server
+        .facts()
+        .filter(facts -> facts.commitProbe().outcome() == CommitProbe.Outcome.WAITS_FOR_REPLICA)
+        .isPresent();
   }
 
   private static OptionalLong toMillisIfKnown(boolean known, long durationNanos) {

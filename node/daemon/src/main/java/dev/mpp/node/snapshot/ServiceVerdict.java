@@ -5,6 +5,8 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.CommitDelay;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
@@ -800,34 +802,40 @@ public record ServiceVerdict(
         return evaluateWithoutFailoverTarget(
             code, problem.withDetail(NO_TARGET), nonHeadlineFaults());
       }
-      return servers(active).anyMatch(Evaluator::isKeptActiveDespiteStall)
-          ? downVerdict(
-              code,
-              problem.withDetail("MPP does not fail over while the server responds"),
-              stallRemedy(active, fault))
-          : downVerdict(code, problem.withDetail(describeTakeover(targets)), "");
+      return servers(active)
+          .filter(Evaluator::isKeptActiveDespiteStall)
+          .findFirst()
+          .map(
+              server ->
+                  downVerdict(
+                      code,
+                      problem.withDetail(describeWithheldFailover(server)),
+                      stallRemedy(server, fault)))
+          .orElseGet(() -> downVerdict(code, problem.withDetail(describeTakeover(targets)), ""));
+    }
+
+    private static String describeWithheldFailover(ServerView stalled) {
+      HealthCause cause = stalled.cause();
+      return "MPP has not failed over"
+          + (cause.kind() == HealthCause.Kind.COMMITS_STALLED ? ": " + cause.detail() : "");
     }
 
     /**
-     * SQL does not show whether a commit is large or the disk hangs, but the binary log file does.
+     * Where SQL does not show whether a commit is large or the disk hangs, the binary log file
+     * does.
      */
-    private String stallRemedy(SiteId active, Optional<Fault> fault) {
-      boolean commitsWait =
-          servers(active)
-              .filter(Evaluator::isKeptActiveDespiteStall)
-              .flatMap(serverView -> serverView.facts().stream())
-              .anyMatch(f -> f.commitProbe().outcome() == ServerFacts.CommitProbe.Outcome.STALLED);
-      return commitsWait
-          ? "wait if its binary log file is growing, because a large transaction blocks other commits until it is written; otherwise "
-              + fault.map(f -> remedyFor(f) + ", and ").orElse("")
-              + "as a last resort stop that server"
-          : fault.map(f -> remedyFor(f) + ", or ").orElse("") + "stop that server";
+    private String stallRemedy(ServerView stalled, Optional<Fault> fault) {
+      ServerFacts.CommitProbe probe = stalled.facts().orElseThrow().commitProbe();
+      boolean ambiguous =
+          probe.outcome() == ServerFacts.CommitProbe.Outcome.STALLED
+              && probe.delay() == CommitDelay.UNKNOWN;
+      return (ambiguous ? "wait if its binary log file is growing; otherwise " : "")
+          + fault.map(f -> remedyFor(f) + ", or ").orElse("")
+          + "run mpp failover "
+          + service.name();
     }
 
-    /**
-     * Returns whether commits have stalled while polls count as healthy, which {@code
-     * heartbeat.on-stall: warn} allows.
-     */
+    /** Returns whether commits have stalled while polls count as healthy. */
     private static boolean isKeptActiveDespiteStall(ServerView serverView) {
       return serverView.state() == ServerState.ACTIVE
           && serverView.consecutiveFailures() <= 0

@@ -183,7 +183,7 @@ public final class ServiceWiring {
           draft.siteFailback = s.siteFailback() == ServiceConfig.SiteFailback.AUTO;
           draft.maxSwitchoverPauseNanos = s.switchoverPause().toNanos();
           draft.switchoverDrainNanos = s.switchoverDrain().toNanos();
-          draft.failOnCommitStall = s.heartbeat().onStall() == ServiceConfig.OnStall.FAIL;
+          draft.stallPolicy = s.heartbeat().onStall();
           draft.rpoBound = s.bound();
           draft.hooks = s.fence().policy();
           draft.managedReplication = s.replication().isPresent();

@@ -11,6 +11,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PollFailure;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -46,6 +48,8 @@ class OutageHistoryTest {
   private long epoch = 7;
   private ServerAddress site2Server = SnapshotFixtures.SITE2_PRIMARY;
   private boolean site2ServerDown;
+  private UnaryOperator<ServerView> site2ServerChange = UnaryOperator.identity();
+  private Optional<FailoverPhase> site2Phase = Optional.empty();
   private HealthCause cause = HealthCause.NONE;
   private boolean site2Reachable = true;
   private boolean renews = true;
@@ -83,7 +87,12 @@ class OutageHistoryTest {
     NodeSnapshot s = SnapshotFixtures.snapshot(List.of(serverView(true)), true);
     var view =
         SnapshotFixtures.site(
-            "site2", List.of(serverView(false)), HealthLevel.OK, !site2ServerDown, "");
+            "site2",
+            List.of(site2ServerChange.apply(serverView(false))),
+            HealthLevel.OK,
+            !site2ServerDown,
+            "");
+    view = SnapshotFixtures.withPoolChanges(view, "failoverPhase", site2Phase);
     boolean holdsLease = active.equals(SITE1);
     Service service = s.services().getFirst();
     var entry =
@@ -392,5 +401,33 @@ class OutageHistoryTest {
         history.faultDurationMillis(SnapshotFixtures.SERVICE, fault, nowNanos));
     assertEquals(
         OptionalLong.empty(), history.outageDurationMillis(SnapshotFixtures.SERVICE, nowNanos));
+  }
+
+  @Test
+  void oneSlowPollIsNotOutage() {
+    advanceMillis(2_000);
+    site2ServerChange =
+        server ->
+            with(
+                server,
+                "consecutiveFailures",
+                1,
+                "pollFailure",
+                Optional.of(PollFailure.NO_ANSWER));
+    advanceMillis(1_500);
+    site2ServerChange = UnaryOperator.identity();
+    advanceMillis(1_000);
+    assertEquals(List.of(), journal);
+  }
+
+  @Test
+  void serverWhoseFenceHangsIsNotWritableAgain() {
+    advanceMillis(2_000);
+    site2ServerDown = true;
+    advanceMillis(2_000);
+    site2ServerDown = false;
+    site2Phase = Optional.of(FailoverPhase.FENCE);
+    advanceMillis(5_000);
+    assertEquals(Optional.empty(), history.lastOutage(SnapshotFixtures.SERVICE));
   }
 }

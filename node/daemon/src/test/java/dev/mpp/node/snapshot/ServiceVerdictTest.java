@@ -8,6 +8,7 @@ import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.BinlogProblem;
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
@@ -662,24 +663,41 @@ public class ServiceVerdictTest {
     ServerView hangs = activeWithCommitOutcome(CommitProbe.Outcome.STALLED, "a lock");
     assertVerdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 cannot commit (a lock);"
-            + " MPP does not fail over while the server responds -> wait if its binary log file "
-            + "is growing, because a large transaction blocks other commits until it is written; "
-            + "otherwise check 10.1.0.1:3306 for a full or stalled disk and for blocking locks, "
-            + "and as a last resort stop that server [commits-failing]",
-        healthySnapshot(hangs, STANDBY));
+            + " MPP has not failed over: no proof -> wait if its binary log file is growing;"
+            + " otherwise check 10.1.0.1:3306 for a full or stalled disk and for blocking locks,"
+            + " or run mpp failover mysql.eraser.com [commits-failing]",
+        healthySnapshot(
+            with(hangs, "cause", HealthCause.Kind.COMMITS_STALLED.withDetail("no proof")),
+            STANDBY));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 cannot commit (a lock);"
             + " site2 will take over [commits-failing]",
         healthySnapshot(with(hangs, "consecutiveFailures", 1), STANDBY));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1's database has failed (the server is in "
-            + "offline mode); MPP does not fail over while the server responds -> run SET GLOBAL "
-            + "offline_mode = OFF on 10.1.0.1:3306, or stop that server [server-failed]",
+            + "offline mode); MPP has not failed over -> run SET GLOBAL "
+            + "offline_mode = OFF on 10.1.0.1:3306, or run mpp failover mysql.eraser.com [server-failed]",
         healthySnapshot(
             with(
                 ACTIVE,
                 "facts",
                 ACTIVE.facts().map(f -> f.withVitals(f.vitals().withOfflineMode(true))))));
+  }
+
+  @Test
+  void reportsSlowCommits() {
+    var slow =
+        new CommitProbe(CommitProbe.Outcome.DONE, 1400, "up to 1.4 s", false, CommitDelay.SLOW);
+    assertVerdict(
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 commits slowly (up to 1.4 s);"
+            + " writable at site1 (10.1.0.1); site2 ready to take over -> check the disk and load"
+            + " of 10.1.0.1:3306, and the link to its semi-sync replica [commits-slow]",
+        healthySnapshot(
+            with(
+                ACTIVE,
+                "facts",
+                ACTIVE.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(slow)))),
+            STANDBY));
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.CommitProbe.Outcome;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
@@ -109,6 +110,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
   private void assertStallsUnderLock(String statement, String detail) throws Exception {
     try (Connection root = db.connectAsRoot()) {
       Rows.query(root, statement);
+      maxSessions++; // The stall is inspected over another session if the admin session is busy.
       long startNanos = System.nanoTime();
       CommitProbe hung = server.awaitCommits(Outcome.STALLED);
       TestMeasurements.printElapsed(statement + ": seen as a stall after", startNanos);
@@ -117,6 +119,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
           "it is the same commit that hangs",
           () -> server.vitals().commitProbe().millis() > laterMillis);
       await("it says " + detail, () -> server.vitals().commitProbe().detail().equals(detail));
+      assertEquals(CommitDelay.LOCK, server.vitals().commitProbe().delay());
       awaitBoundedSessionCount();
       Rows.query(root, "UNLOCK TABLES");
     }

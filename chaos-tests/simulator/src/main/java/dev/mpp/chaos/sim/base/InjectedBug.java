@@ -82,6 +82,8 @@ public enum InjectedBug {
   IO_THREAD_CONTINUES("R20", "a server reports a stopped I/O thread but keeps sending ACKs"),
   READ_BEFORE_STOP("R20", "the position of a replica was read before it stopped receiving"),
   REFUSAL_IS_FENCE("R25", "a refused connection counts as a verified fence"),
+  STALL_DISABLES_SEMI_SYNC(
+      "R27", "semi-sync is disabled on a stalled server before its fence is verified"),
   EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
@@ -167,6 +169,7 @@ public enum InjectedBug {
       case IO_THREAD_CONTINUES -> "io-thread-continues";
       case READ_BEFORE_STOP -> "read-before-stop";
       case REFUSAL_IS_FENCE -> "refusal-is-fence";
+      case STALL_DISABLES_SEMI_SYNC -> "stall-disables-semi-sync";
       case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
       case LONG_TTL -> "long-ttl";
@@ -192,6 +195,7 @@ public enum InjectedBug {
       case PAUSE_IGNORED,
           DELAY_UNSEEN,
           ALL_REPLICAS_ACKNOWLEDGE,
+          STALL_DISABLES_SEMI_SYNC,
           IO_THREAD_CONTINUES,
           READ_BEFORE_STOP ->
           sites == 3;

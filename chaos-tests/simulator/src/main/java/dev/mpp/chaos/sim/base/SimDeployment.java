@@ -117,6 +117,11 @@ public record SimDeployment(
 
   /** Returns a deployment of the given size without random failures. */
   public static SimDeployment faultFree(int dataSites, int serversPerPool) {
+    return faultFree(dataSites, serversPerPool, 3000 * MS);
+  }
+
+  /** Returns a deployment of the given size and hold-down without random failures. */
+  public static SimDeployment faultFree(int dataSites, int serversPerPool, long holdDownNanos) {
     return new SimDeployment(
         dataSites,
         dataSites == 1 ? 0 : 1 + dataSites % 2,
@@ -129,7 +134,7 @@ public record SimDeployment(
         DEFAULT_LEASE,
         DRIFT,
         1000 * MS,
-        3000 * MS,
+        holdDownNanos,
         100 * MS,
         0,
         0,

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.CommitDelay;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.CommitProbe.Outcome;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
@@ -17,6 +19,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * server read-only.
  *
  * <p>At most one heartbeat is in flight. A stalled one is monitored from another session until it
- * ends, the lock is lost or a fence kills it.
+ * ends, the lock is lost or a fence kills it. Its stall is then reported until a poll shows that
+ * the server commits again or is read-only.
  *
  * <p>On every server a second thread reads the latest heartbeat at the same interval, occasionally
  * the connection count and, if the server is writable, large transactions. This is separate from
@@ -104,6 +108,19 @@ final class CommitHeartbeat {
   private final @Nullable Thread writer;
   private volatile CommitProbe lastResult = CommitProbe.NONE;
   private volatile boolean awaitingRenewal;
+  private final CommitLatency latency = new CommitLatency();
+
+  /** A stall that no heartbeat monitors any longer, or {@link CommitProbe#NONE}. */
+  private volatile CommitProbe unresolvedStall = CommitProbe.NONE;
+
+  /** The progress of the executed GTIDs at the last poll. */
+  private volatile long polledProgress;
+
+  /** MySQL's binary log counter after the last heartbeat. */
+  private volatile long binlogBytes;
+
+  /** Whether that heartbeat increased the counter, whose instrument can be disabled. */
+  private volatile boolean binlogBytesCounted;
 
   /** Whether a heartbeat found the disk full, and no heartbeat or disk test has succeeded since. */
   volatile boolean diskFull;
@@ -140,10 +157,20 @@ final class CommitHeartbeat {
 
   /**
    * Returns the result of the last heartbeat, or {@link CommitProbe#NONE} if this process does not
-   * hold the lock.
+   * hold the lock and knows of no stall.
    */
   CommitProbe lastResult() {
-    return lastResult;
+    CommitProbe result = lastResult;
+    return result.equals(CommitProbe.NONE) ? unresolvedStall : result;
+  }
+
+  /** Ends an unresolved stall if the poll shows that the stall is over. */
+  void onPoll(ServerFacts facts) {
+    if (facts.isReadOnly() || facts.executed().progress() != polledProgress) {
+      unresolvedStall = CommitProbe.NONE;
+    }
+    polledProgress = facts.executed().progress();
+    context.commitsStalled = lastResult().blocksFence();
   }
 
   /**
@@ -165,6 +192,8 @@ final class CommitHeartbeat {
         if (context.deadManLock.holdingSessionId() == 0) {
           noAckingReplicaSinceNanos = NEVER;
           disconnect();
+          latency.reset();
+          detectStalledFence();
         } else if (!checkNoAckingReplica() && awaitRenewal()) {
           sendOrConnect();
         }
@@ -274,12 +303,17 @@ final class CommitHeartbeat {
     FutureTask<Integer> commit =
         new FutureTask<>(() -> updateCanary(heartbeatSession.connection(), lockSessionId));
     long startNanos = context.clock.getAsLong();
+    var inspector =
+        new StallInspector(
+            context,
+            heartbeatSession.id(),
+            binlogBytesCounted ? OptionalLong.of(binlogBytes) : OptionalLong.empty());
     Thread.startVirtualThread(commit);
     while (true) {
       try {
         boolean changed = commit.get(CHECK_INTERVAL_NANOS, TimeUnit.NANOSECONDS) == 1;
         long elapsedMillis = (context.clock.getAsLong() - startNanos) / 1_000_000;
-        recordResult(changed ? new CommitProbe(Outcome.DONE, elapsedMillis, "") : CommitProbe.NONE);
+        recordResult(changed ? latency.recordCommit(elapsedMillis) : CommitProbe.NONE);
         return;
       } catch (ExecutionException e) {
         throw ServerCallException.of(e);
@@ -289,14 +323,20 @@ final class CommitHeartbeat {
           disconnect();
           return;
         }
-        diagnoseSlowCommit((context.clock.getAsLong() - startNanos) / 1_000_000, heartbeatSession);
+        long elapsedMillis = (context.clock.getAsLong() - startNanos) / 1_000_000;
+        if (elapsedMillis >= STALL_THRESHOLD_MILLIS) {
+          CommitProbe stall = inspector.inspect(elapsedMillis, polledProgress);
+          if (!commit.isDone() && !latency.isUsual(elapsedMillis)) {
+            recordResult(stall);
+          }
+        }
       }
     }
   }
 
   /**
    * Commits one heartbeat and returns the number of updated rows. On MariaDB, also checks that it
-   * received a GTID.
+   * received a GTID. On MySQL, also reads the binary log counter.
    */
   private int updateCanary(Connection connection, long lockSessionId) throws SQLException {
     try (PreparedStatement statement =
@@ -311,84 +351,49 @@ final class CommitHeartbeat {
             Rows.queryRow(connection, "SELECT @@last_gtid AS gtid, @@log_bin AS logs");
         lastGtid = Rows.text(row, "gtid");
         unlogged = Rows.isOn(row, "logs") && (lastGtid.isEmpty() || lastGtid.equals(previous));
+      } else if (changed == 1) {
+        long previous = binlogBytes;
+        binlogBytes = StallInspector.readBinlogBytes(connection);
+        binlogBytesCounted = previous > 0 && binlogBytes > previous;
       }
       return changed;
     }
   }
 
-  private void diagnoseSlowCommit(long elapsedMillis, JdbcSession heartbeatSession) {
-    if (elapsedMillis < STALL_THRESHOLD_MILLIS) {
+  /**
+   * Looks for a stalled commit that blocks a fence, because heartbeats stop when a fence begins.
+   */
+  private void detectStalledFence() {
+    if (!context.reachable
+        || context.readOnly
+        || !context.fenceUnverified
+        || unresolvedStall.blocksFence()) {
       return;
     }
-    String state;
-    boolean outOfSpace;
-    try {
-      state = readCommitState(heartbeatSession);
-      outOfSpace = CommitDiagnostics.DISK_FULL_STATES.contains(state);
-    } catch (ServerCallException e) {
-      // The query itself can fail for lack of space for its temporary table.
-      outOfSpace = CommitDiagnostics.isDiskFull(e);
-      state = outOfSpace ? CommitDiagnostics.describeFailure(e) : "";
-    }
-    if (!CommitDiagnostics.isWaitingForAck(state) && errorLogShowsDiskFull(elapsedMillis)) {
-      state = CommitDiagnostics.DISK_FULL_STATES.getLast();
-      outOfSpace = true;
-    }
-    CommitProbe previous = lastResult;
-    // The same cause may block the diagnosis, so keep the earlier explanation.
-    boolean keepPreviousDetail = state.isEmpty() && previous.outcome() == Outcome.STALLED;
-    Outcome outcome =
-        CommitDiagnostics.isWaitingForAck(state) ? Outcome.WAITS_FOR_REPLICA : Outcome.STALLED;
-    String detail = keepPreviousDetail ? previous.detail() : CommitDiagnostics.explainState(state);
-    boolean diskFull = keepPreviousDetail ? previous.diskFull() : outOfSpace;
-    recordResult(new CommitProbe(outcome, elapsedMillis, detail, diskFull));
+    long progress = polledProgress;
+    StallInspector.findStalledCommit(context)
+        .map(
+            sessionId ->
+                new StallInspector(context, sessionId, OptionalLong.empty())
+                    .inspect(STALL_THRESHOLD_MILLIS, progress))
+        .filter(
+            stall ->
+                stall.blocksFence()
+                    && stall.delay() != CommitDelay.LARGE_TRANSACTION
+                    && progress == polledProgress)
+        .ifPresent(stall -> unresolvedStall = stall);
   }
 
   private void recordResult(CommitProbe result) {
     diskFull = result.diskFull() || (diskFull && result.outcome() != Outcome.DONE);
     lastResult = result;
-  }
-
-  /**
-   * Returns whether MySQL's error log recently reported a full disk; false on MariaDB or if the log
-   * cannot be read. MySQL reports this only there, once per waiting write, and that write may
-   * precede the heartbeat by one interval plus the wait for a renewal.
-   *
-   * @param elapsedMillis how long the heartbeat has been waiting
-   */
-  private boolean errorLogShowsDiskFull(long elapsedMillis) {
-    long maxAgeSeconds =
-        1 + (elapsedMillis + 2 * context.options.heartbeatInterval().toMillis()) / 1000;
-    try {
-      return context.flavor.isKnownMySql()
-          && context
-              .adminSession
-              .callWithin(
-                  DIAGNOSIS_TIMEOUT,
-                  connection -> Rows.query(connection, "CALL mpp.show_status('disk')"))
-              .getFirst()
-              .stream()
-              .anyMatch(row -> Rows.number(row, "age") <= maxAgeSeconds);
-    } catch (ServerCallException e) {
-      return false;
-    }
-  }
-
-  /**
-   * Returns the process list state of the heartbeat session, or an empty string. Any session
-   * waiting for disk space takes precedence, because with group commit only the leader shows that
-   * state.
-   */
-  private String readCommitState(JdbcSession heartbeatSession) throws ServerCallException {
-    String sql =
-        "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE ID = %1$d OR STATE IN ('%2$s') ORDER BY ID = %1$d LIMIT 1"
-            .formatted(
-                heartbeatSession.id(), String.join("', '", CommitDiagnostics.DISK_FULL_STATES));
-    return context.adminSession.callWithin(
-        DIAGNOSIS_TIMEOUT, connection -> Rows.queryValue(connection, sql));
+    unresolvedStall = CommitProbe.NONE;
   }
 
   private void disconnect() {
+    if (lastResult.outcome() == Outcome.STALLED) {
+      unresolvedStall = lastResult;
+    }
     lastResult = CommitProbe.NONE;
     session.disconnect();
   }
@@ -401,7 +406,7 @@ final class CommitHeartbeat {
             > STALE_AFTER_INTERVALS * context.options.heartbeatInterval().toNanos();
     // An old sample must not be mistaken for replication lag.
     Vitals vitals = stale ? withoutHeartbeat(sample.vitals()) : sample.vitals();
-    CommitProbe result = lastResult;
+    CommitProbe result = lastResult();
     return result.equals(CommitProbe.NONE) ? vitals : vitals.withCommitProbe(result);
   }
 
@@ -409,7 +414,7 @@ final class CommitHeartbeat {
     // Whatever stalls the heartbeat would block this query too.
     if (!context.reachable
         || !context.adminSession.isIdle()
-        || lastResult.outcome() == Outcome.STALLED) {
+        || lastResult().outcome() == Outcome.STALLED) {
       return;
     }
     long nowNanos = context.clock.getAsLong();

@@ -180,6 +180,7 @@ final class ManagedServer implements MySqlServer {
       context.readOnly = facts.isReadOnly();
       fence.recordConnectResult(false);
       fence.onPoll(facts);
+      heartbeats.onPoll(facts);
       if (!context.reachable) {
         context.reachable = true;
         hangDiagnosis = new HangDiagnosis("", false, nowNanos);
@@ -453,6 +454,9 @@ final class ManagedServer implements MySqlServer {
         context.loginLimiter.runReserveLogin(() -> warmUp(session));
       }
     }
+    if (context.commitsStalled) {
+      return; // Each check that hangs would leave another session on the server.
+    }
     if (isReachable() && !context.readOnly) {
       rearmDeadManIfNeeded();
     }
@@ -665,6 +669,7 @@ final class ManagedServer implements MySqlServer {
       }
       CommandResult result = fence.fence(startNanos, deadlineNanos, command.leaseReleased());
       boolean fenced = result.outcome() == CommandResult.Outcome.FENCED;
+      context.fenceUnverified = !fenced;
       if (fenced) {
         result =
             CommandResult.of(

@@ -50,7 +50,10 @@ final class ManagedServerContext implements AutoCloseable {
   /** Opened when a promotion is blocked. Separate so that a fence never waits for it. */
   final ReconnectingSession helperSession;
 
-  /** Opened after a timeout on a replica, to tell a busy applier from a frozen server. */
+  /**
+   * Opened after a timeout on a replica, to tell a busy applier from a frozen server, or to inspect
+   * stalled commits.
+   */
   final ReconnectingSession diagnosisSession;
 
   final ReconnectingSession eventsSession;
@@ -64,6 +67,16 @@ final class ManagedServerContext implements AutoCloseable {
   volatile boolean readOnly;
 
   volatile SemiSyncStatus semiSync = SemiSyncStatus.OFF;
+
+  /**
+   * Whether commits were stalled at the last poll, other than by a lock. Statements that need the
+   * disk may then hang.
+   */
+  volatile boolean commitsStalled;
+
+  /** Whether the last fence ended without making the server read-only. */
+  volatile boolean fenceUnverified;
+
   volatile boolean closed;
 
   /**

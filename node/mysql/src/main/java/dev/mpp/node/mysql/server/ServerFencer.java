@@ -308,7 +308,7 @@ final class ServerFencer {
             && status.liveClients() == 0
             && !releasedWaitingCommits) {
           releasedWaitingCommits = true;
-          releasedBeforeFence = readReleasedCommits();
+          releasedBeforeFence = readReleasedCommits(deadlineNanos - MIN_ROUND_TRIP_NANOS);
           setSemiSyncWaiting(false, deadlineNanos - MIN_ROUND_TRIP_NANOS);
         }
         if (context.clock.getAsLong() >= deadlineNanos - MIN_ROUND_TRIP_NANOS) {
@@ -340,6 +340,10 @@ final class ServerFencer {
       String blockers =
           last == null || last.clientNames().isEmpty() ? "" : ": " + last.clientNames();
       if (last != null && isQuiesced(last)) {
+        if (context.commitsStalled && releasedBeforeFence.isEmpty()) {
+          // The killed commits raise the count when the disk recovers, but reach no client.
+          releasedBeforeFence = readReleasedCommits(context.clock.getAsLong() + 6 * ROUND_NANOS);
+        }
         return result(
             Outcome.QUIESCED, flagName() + " is pending, every client was killed" + blockers);
       }
@@ -548,11 +552,10 @@ final class ServerFencer {
      * Returns the server's count of commits completed without a semi-sync ACK, or empty if it
      * cannot be read.
      */
-    private OptionalLong readReleasedCommits() {
+    private OptionalLong readReleasedCommits(long untilNanos) {
       try {
         return context.fenceVerifySession.call(
-            deadlineNanos - MIN_ROUND_TRIP_NANOS,
-            connection -> context.fencing().releasedCommits(connection));
+            untilNanos, connection -> context.fencing().releasedCommits(connection));
       } catch (ServerCallException e) {
         return OptionalLong.empty(); // The loss report then says "unknown".
       }
@@ -606,14 +609,14 @@ final class ServerFencer {
       try {
         return context.fenceVerifySession.call(
             deadlineNanos,
-            connection ->
-                context
-                    .fencing()
-                    .inspect(
-                        connection,
-                        context.managerSessions(
-                            context.fenceSetSession.connectionId(), promotingSessionId),
-                        kill));
+            connection -> {
+              var sessions =
+                  context.managerSessions(
+                      context.fenceSetSession.connectionId(), promotingSessionId);
+              return context.commitsStalled
+                  ? context.fencing().inspectStalled(connection, sessions, kill)
+                  : context.fencing().inspect(connection, sessions, kill);
+            });
       } catch (ServerCallException e) {
         problem = e.getMessage();
         return null;

@@ -222,7 +222,9 @@ final class TripwireSession {
       // Between two attempts, the scheduler briefly shows no lock wait.
       deadManRuns = schedulerBlocked || (deadManRuns && facts.isReadOnly() && !silenceUnexplained);
       silenceUnexplained = !schedulerBlocked;
+      // Rescheduling needs the disk, and would only add a blocked session during a stall.
       if (!deadManRuns
+          && !context.commitsStalled
           && nowNanos - wokenAtNanos >= DEAD_MAN_SILENCE_NANOS
           && waking.compareAndSet(false, true)) {
         wokenAtNanos = nowNanos;

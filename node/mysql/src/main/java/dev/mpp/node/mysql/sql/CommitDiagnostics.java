@@ -42,6 +42,11 @@ public final class CommitDiagnostics {
         && (state.endsWith("lock") || state.endsWith("table flush"));
   }
 
+  /** Returns whether the state is that of a commit, in MariaDB's or MySQL's wording. */
+  public static boolean isCommitting(String state) {
+    return state.equals("Commit") || state.equals("waiting for handler commit");
+  }
+
   /** Returns a process list state with its likely cause appended, if one is known. */
   public static String explainState(String state) {
     String meaning =

@@ -81,8 +81,8 @@ public record FenceStatements(Dialect dialect) {
   }
 
   /**
-   * Returns MySQL's count of commits without an ACK. Read it before {@link #setSemiSyncWaiting}
-   * raises it.
+   * Returns the server's count of commits without an ACK. Read it before {@link
+   * #setSemiSyncWaiting} raises it.
    */
   public OptionalLong releasedCommits(Connection connection) throws SQLException {
     return optionalNumber(
@@ -198,6 +198,19 @@ public record FenceStatements(Dialect dialect) {
       victims = listLiveClientIds(connection, sessions);
     }
     return readStatus(connection, sessions, StoredProcedures.killSessions(connection, victims));
+  }
+
+  /** Like {@link #inspect}, but avoids MySQL's temporary tables, which need the data volume. */
+  public FenceStatus inspectStalled(Connection connection, ManagerSessions sessions, boolean kill)
+      throws SQLException {
+    if (dialect.mariaDb()) {
+      return inspect(connection, sessions, kill);
+    }
+    long killedCount =
+        kill
+            ? StoredProcedures.killSessions(connection, listLiveClientIds(connection, sessions))
+            : 0;
+    return readStatusFromProcessList(connection, sessions, killedCount);
   }
 
   /**

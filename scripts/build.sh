@@ -50,7 +50,7 @@ keep_build() {
   next=$(mktemp -d "$target/run-XXXXXX")
   chmod 755 "$next"
   mkdir "$next"/{bin,lib,lab}
-  install -m 755 "$home"/deploy/dist/{mpp,mpp-lab} "$next/bin"
+  install -m 755 "$home"/deploy/dist/{mpp,mpp-lab,mpp-seed-ssh} "$next/bin"
   install -m 755 "$home/deploy/dist/create-aot-cache.sh" "$next/lib"
   install -m 644 "$home/deploy/dist/java-options.sh" "$home/.mvn/wrapper/find-jdk.sh" "$next/lib"
   mv "$lab_target"/mpp-lab-*.jar "$next/lab"

@@ -124,6 +124,9 @@ require_test_mysql() {
 require_test_tools() {
   require_mariadb
   compgen -G "/usr/lib*/galera*/libgalera_smm.so" >/dev/null || add_package galera-4 galera
+  require_program mariadb-backup mariadb-backup mariadb-backup
+  require_program ssh openssh-client openssh-clients
+  require_program sshd openssh-server openssh-server ssh
   require_program ps procps procps-ng
   require_program curl curl curl
   require_program openssl openssl openssl

@@ -92,7 +92,7 @@ install_manual() {
 
 # assemble_distribution DIR: creates the contents of the portable archive.
 assemble_distribution() {
-  install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab}
+  install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab,mpp-seed-ssh}
   ln -s bin/mpp "$1/mpp" # The demo and its guide suggest commands that start with ./mpp.
   install -D -m 644 -t "$1/lib" "$libraries"/*.jar .mvn/wrapper/find-jdk.sh "$parts"/{java-options,find-demo}.sh
   install -m 755 "$parts/create-aot-cache.sh" "$1/lib"
@@ -134,7 +134,7 @@ assemble_package_tree() {
   mv "$installed/completion" "$tree/usr/share/bash-completion/completions"
   mv "$installed/conf/mpp.service" "$tree/usr/lib/systemd/system"
   mv "$installed/conf/mpp.default" "$tree/etc/default/mpp"
-  ln -s ../lib/mpp/bin/mpp "$tree/usr/bin/mpp"
+  ln -s ../lib/mpp/bin/{mpp,mpp-seed-ssh} "$tree/usr/bin"
   # The default `data-dir` is data/SITE beside mpp.yml.
   ln -s /var/lib/mpp "$tree/etc/mpp/data"
   cat >"$tree/usr/share/doc/mpp/copyright" <<'END'

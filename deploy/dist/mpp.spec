@@ -49,6 +49,7 @@ fi
 %attr(0750,root,mpp) %dir /etc/mpp
 /etc/mpp/data
 /usr/bin/mpp
+/usr/bin/mpp-seed-ssh
 /usr/lib/mpp
 /usr/lib/systemd/system/mpp.service
 /usr/share/bash-completion/completions/mpp

@@ -15,6 +15,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.fixture.LocalPoolFixture;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
@@ -286,9 +287,37 @@ final class OperatorRequestsTest {
     assertNotWritableAfter(200, FIRST_SERVER);
   }
 
+  @Test
+  void incompleteCopyStaysOutOfServiceUntilDeclaredReseeded() {
+    startWithActivePrimary(2);
+    ServerOverride failed = ServerOverride.parse("state", "FAILED_ONLINE");
+    pool.dispatch(
+        new SiteEvent.OperatorOverride(
+            SERVICE, SECOND_SERVER, failed, 0, 0, "ann", "copy", Optional.of(HoldPurpose.RESEED)));
+    pool.dispatch(override(SECOND_SERVER, "weight", "5", 0));
+    for (SiteEvent request :
+        List.of(
+            new SiteEvent.OperatorClearOverride(SERVICE, SECOND_SERVER, "ann", "impatient"),
+            override(SECOND_SERVER, "state", "STANDBY", 0),
+            override(SECOND_SERVER, "state", "ACTIVE", 0),
+            override(SECOND_SERVER, "weight", "5", 100),
+            recover(SECOND_SERVER, true))) {
+      pool.dispatch(request);
+      assertContains(OperatorResult.toLines(pool.lastResults), "incomplete copy");
+    }
+    pool.dispatch(override(FIRST_SERVER, "state", "FAILED_ONLINE", 0));
+    assertNotWritableAfter(12_000, SECOND_SERVER);
+
+    pool.dispatch(
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.of(SECOND_SERVER), false, true, "ann", "restored"));
+    pool.run(3000);
+    assertTrue(view(SECOND_SERVER).isInService(), pool::trace);
+  }
+
   /**
-   * {@code mpp rejoin} prints these commands after a reseed. The PRIMARY is already ACTIVE when the
-   * second one runs.
+   * An operator runs these commands after a restore. The PRIMARY is already ACTIVE when the second
+   * one runs.
    */
   @Test
   void unsetThenRecoverMovesRoleAtMostOnce() {

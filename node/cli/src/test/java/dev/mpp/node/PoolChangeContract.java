@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.TestProcesses;
 import dev.mpp.cli.CliResult;
+import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.WriteLoad;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MySqlServers;
@@ -134,20 +135,26 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
     added.execute("SET GLOBAL server_id = 71");
     server(ADD + " --overwrite", added).assertExit(1).assertErrContains("server_id 71");
     added.execute("SET GLOBAL server_id = 73");
-    server(ADD + " --overwrite --dry-run", added).assertExit(0);
-    server(ADD + " --keep-data", added).assertExit(1).assertErrContains("needs a backup");
-    server(ADD, added).assertExit(1).assertOutContains("contains data in: old");
+    server(ADD + " --overwrite", added).assertExit(1).assertErrContains("it is writable");
     assertTrue(isWritable(added));
+    added.execute(added.setReadOnlySql());
+    server(ADD + " --overwrite --dry-run", added)
+        .assertExit(0)
+        .assertOutContains("Copying " + standby, "the donor is the semi-sync replica");
+    server(ADD + " --keep-data", added).assertExit(1).assertErrContains("needs a backup");
+    server(ADD, added)
+        .assertExit(1)
+        .assertOutContains("contains data in: old", "binary logs are deleted");
     assertEquals(0, added.countRows(MPP_SCHEMA));
     assertEquals(0, added.countRows("old.t"));
     cliAt("b").run("list").assertOutOmits(added.toString());
   }
 
   private void failCopyAndResume(ServerProcess added) throws Exception {
-    // The first limit ends MariaDB's copy, and the second the wait for MySQL's restart.
-    server(ADD + " --overwrite --clone-limit 0 --restart-limit 0", added)
-        .assertExit(1)
-        .assertOutContains("copying the data");
+    // MariaDB's copy fails in its command, and MySQL's while it waits for the restart.
+    String fault = added instanceof MariaDbProcess ? " --seed-command false" : " --restart-limit 0";
+    server(ADD + " --overwrite" + fault, added).assertExit(1).assertOutContains("copying the data");
+    cliAt("b").run("server unset %s", added).assertExit(1);
     cliAt("b").run("status").assertOutContains("SEEDING");
     cliAt("b").run("ready").assertOutContains("SEEDING").assertOutOmits("ERROR", "DROP USER");
     added.restart();

@@ -95,7 +95,7 @@ public enum OperatorCommand {
           "reseeded",
           "--reseeded",
           "Confirm that the server was reseeded, so that MPP disregards previously"
-              + " skipped transactions. MPP cannot verify this: rows missing from the copy"
+              + " skipped transactions and ends the SEEDING state of a copy. MPP cannot verify this: rows missing from the copy"
               + " are lost if the server is promoted. Prompts for confirmation on a terminal.")),
   ACTIVATE_PRIMARY(
       "activate-primary",

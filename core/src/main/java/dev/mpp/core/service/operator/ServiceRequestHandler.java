@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
@@ -108,7 +109,14 @@ public final class ServiceRequestHandler {
                 command.override().pinsActive()
                     ? merged
                     : deferPinDuringPause(command.server(), merged));
-        List<OperatorResult> results = applyToPool(event, checkPin(command), dryRun, step);
+        boolean staysFailed =
+            command.durationNanos() == 0
+                && merged.state().filter(ServerState::isFailed).isPresent();
+        Optional<OperatorResult> refusal =
+            refuseDuringCopy(command.server())
+                .filter(_ -> !staysFailed)
+                .or(() -> checkPin(command));
+        List<OperatorResult> results = applyToPool(event, refusal, dryRun, step);
         if (!dryRun && !OperatorResult.noneAccepted(results)) {
           if (command.override().pinsActive()) {
             ownership.recordPin(command.server());
@@ -119,7 +127,7 @@ public final class ServiceRequestHandler {
                   command.untilWallMillis(),
                   command.requestedBy(),
                   command.reason(),
-                  command.holdPurpose());
+                  command.holdPurpose().or(() -> findCopyHold(command.server())));
           overrides.put(command.server(), view, command.durationNanos(), step.nowNanos());
           step.emit(
               new SiteCommand.PersistOverride(
@@ -140,7 +148,9 @@ public final class ServiceRequestHandler {
               command.server(),
               command.requestedBy(),
               command.reason(),
-              clearOverride(command.server(), dryRun, step),
+              refuseDuringCopy(command.server())
+                  .map(List::of)
+                  .orElseGet(() -> clearOverride(command.server(), dryRun, step)),
               dryRun,
               step);
       case SiteEvent.OperatorForget command ->
@@ -206,6 +216,25 @@ public final class ServiceRequestHandler {
     };
   }
 
+  /** Returns the purpose of the server's hold if its data may be an incomplete copy. */
+  private Optional<HoldPurpose> findCopyHold(ServerAddress server) {
+    return overrides.find(server).flatMap(OverrideView::holdPurpose).filter(HoldPurpose::isCopying);
+  }
+
+  /** Only {@code mpp recover --reseeded} ends the hold of a copy (ADR 47). */
+  private Optional<OperatorResult> refuseDuringCopy(ServerAddress server) {
+    return findCopyHold(server)
+        .map(
+            purpose ->
+                OperatorResult.refused(
+                    server
+                        + " must stay out of service, because its data may be an incomplete copy",
+                    purpose.toReason(
+                        "if you have restored the data yourself, run mpp recover "
+                            + server
+                            + " --reseeded")));
+  }
+
   private String poolName() {
     return topology.service().pool().name();
   }
@@ -255,6 +284,17 @@ public final class ServiceRequestHandler {
                     OperatorResult.done(
                         "there is nothing to recover: %s is ACTIVE (--force fences it, and the role may move)"
                             .formatted(target)));
+    if (address.flatMap(this::findCopyHold).isPresent()) {
+      if (!command.reseeded()) {
+        earlyResult = refuseDuringCopy(address.get());
+      } else if (dryRun) {
+        earlyResult =
+            Optional.of(
+                OperatorResult.started("the overrides of " + address.get() + " are removed"));
+      } else {
+        var _ = clearOverride(address.get(), false, step);
+      }
+    }
     PoolEvent event =
         address.<PoolEvent>map(PoolEvent.Recover::new).orElseGet(PoolEvent.RecoverPool::new);
     boolean anyFailed =

@@ -4,7 +4,6 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.ErrantGtidSet;
-import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
@@ -47,7 +46,7 @@ import picocli.CommandLine.Parameters;
           + " server, in any order. If rows still differ from the ACTIVE server, the"
           + " server is held out of service.",
       "If reverting is impossible (DDL, purged binary logs), or with --reseed, the"
-          + " server is reseeded from the ACTIVE server or --donor. The site's node"
+          + " server is reseeded from a healthy standby or the ACTIVE server. The site's node"
           + " holds the server out of service meanwhile and journals the discarded GTIDs.",
     },
     footer = {
@@ -56,18 +55,20 @@ import picocli.CommandLine.Parameters;
           + " errant transactions normally rejoins automatically after the hold-down period.",
       "",
       "The --admin account must exist on all servers. Reseeding replaces the"
-          + " server's data and accounts. MySQL uses CLONE, which needs the plugin on"
+          + " server's data and accounts, and deletes its binary logs. MySQL uses CLONE, which needs the plugin on"
           + " both servers, CLONE_ADMIN and REPLICATION SLAVE on the recipient, and"
           + " BACKUP_ADMIN on the donor. Under systemd the server restarts"
           + " automatically; otherwise you are asked to start it. MariaDB needs"
           + " mariadb-dump and mariadb on this host. The dump is refused if it would"
           + " alter data (high-precision FLOAT values, prepared XA transactions) and"
-          + " fails on concurrent MyISAM writes; use mariadb-backup in those cases.",
+          + " fails on concurrent DDL or MyISAM writes; use --seed-command in those cases"
+          + " and for large databases.",
       "",
       "Examples:",
       "  mpp rejoin 10.1.0.1:3306",
       "  mpp rejoin 10.1.0.1:3306 --discard-errant --out discarded.sql --admin root",
       "  mpp rejoin 10.1.0.1:3306 --reseed --admin root",
+      "  mpp rejoin 10.1.0.1:3306 --reseed --admin root --seed-command mpp-seed-ssh",
       "  mpp rejoin 10.1.0.1:3306 --discard-errant --out discarded.sql --admin root"
           + " --admin-password-file /root/.root --donor 10.2.0.2:3306",
       "  mpp rejoin 10.1.0.1:3306 --replication-user repl --replication-password-file /root/.repl",
@@ -135,6 +136,9 @@ public final class RejoinCommand extends ReplicaCommand {
               + " --discard-errant, --out or --reseed");
     }
     validateReplicationOptions();
+    if (isStoppedByInterruptedCopy(server)) {
+      return reseedStoppedServer(server, HoldPurpose.RESEED);
+    }
     try (ServerSession session = open(server.address(), server.mppCredentials());
         ServerSession active =
             Divergence.connectToActive(cli(), server, servers.connectTimeout())) {
@@ -443,12 +447,9 @@ public final class RejoinCommand extends ReplicaCommand {
    */
   private int reseedAndRejoin(Divergence divergence) throws IOException {
     ServerSession active = divergence.active();
-    Credentials account = administrator.credentialsFor(divergence.server(), terminal());
-    ServerReseeder unplanned =
-        reseedSupport.createReseeder(
-            divergence, account, servers.connectTimeout(), !noReplicationTls);
+    ServerReseeder unplanned = createReseeder(divergence.server(), active);
     try (ServerSession recipientSession = unplanned.openAdminSession(divergence.address())) {
-      ServerReseeder reseeder = unplanned.checkPreconditions(recipientSession);
+      ServerReseeder reseeder = reseedSupport.checkPreconditions(unplanned, recipientSession);
       ReseedSupport.requireConsistentDonor(cli(), reseeder.donor(), active.address(), DONOR_REMEDY);
       var recover = OperatorRequest.Recover.newBuilder().setServer(divergence.address().toString());
       // Check that the server's node is reachable before prompting.
@@ -456,6 +457,7 @@ public final class RejoinCommand extends ReplicaCommand {
           client()
               .forServer(recover.getServer())
               .query(n -> n.preview(OperatorRequest.newBuilder().setRecover(recover).build()));
+      reseedSupport.printConsequences(cli(), divergence.server(), active, reseeder.donor());
       if (!exportAndConfirm(
           divergence, Optional.empty(), "Reseeding will replace all data on this server. ")) {
         return abortUnconfirmed(divergence);

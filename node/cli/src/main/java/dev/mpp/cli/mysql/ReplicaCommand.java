@@ -1,7 +1,9 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +75,54 @@ abstract class ReplicaCommand extends DirectSqlCommand {
   /** Called when the server has its new data, before replication is configured. */
   void afterCopy(Divergence divergence) throws IOException {}
 
+  /** Selects the donor, without yet checking that a copy is possible. */
+  final ServerReseeder createReseeder(Server server, ServerSession active) throws IOException {
+    if (reseedSupport.hasSeedCommand()
+        && server.replicationAccount().isEmpty()
+        && replicationUser.isEmpty()) {
+      throw CliFailure.usage(
+          "a physical copy has no replication settings, and mpp.yml has no replication-account: give --replication-user and --replication-password-file");
+    }
+    return reseedSupport.createReseeder(
+        cli(),
+        server,
+        active,
+        administrator.credentialsFor(server, terminal()),
+        servers.connectTimeout(),
+        !noReplicationTls);
+  }
+
+  /**
+   * Returns whether a seed command is given and an interrupted copy has left the server unusable.
+   */
+  final boolean isStoppedByInterruptedCopy(Server server) {
+    return reseedSupport.hasSeedCommand()
+        && ReseedSupport.findServerView(client().status(), server.address())
+            .flatMap(ServerView::holdPurpose)
+            .filter(HoldPurpose::isCopying)
+            .isPresent()
+        && !canMppLogIn(server);
+  }
+
+  /** Runs the seed command again. The operator gave up the server's data in the interrupted run. */
+  final int reseedStoppedServer(Server server, HoldPurpose purpose) throws IOException {
+    printAndFlush(
+        "an earlier copy was interrupted and starts again; "
+            + server.address()
+            + " is not responding");
+    try (ServerSession active =
+        Divergence.connectToActive(cli(), server, servers.connectTimeout())) {
+      return runOrReport(
+          CliFailure.REFUSED,
+          () -> {
+            ServerReseeder reseeder = createReseeder(server, active);
+            reseedSupport.printConsequences(cli(), server, active, reseeder.donor());
+            return reseedAndReplicate(
+                server, active, reseeder, Optional.empty(), List.of(), purpose);
+          });
+    }
+  }
+
   /**
    * Holds the server out of service, replaces its data, and lifts the hold once it replicates. The
    * caller has obtained any confirmation. Closes both sessions on the recipient.
@@ -82,38 +133,65 @@ abstract class ReplicaCommand extends DirectSqlCommand {
       ServerSession recipientSession,
       HoldPurpose purpose)
       throws IOException {
-    ServerSession active = divergence.active();
+    divergence.session().close();
+    return reseedAndReplicate(
+        divergence.server(),
+        divergence.active(),
+        reseeder,
+        Optional.of(recipientSession),
+        divergence.errant().rangeStrings(),
+        purpose);
+  }
+
+  private int reseedAndReplicate(
+      Server server,
+      ServerSession active,
+      ServerReseeder reseeder,
+      Optional<ServerSession> recipientSession,
+      List<String> errantRanges,
+      HoldPurpose purpose)
+      throws IOException {
+    // The recipient's own lock is lost while it restarts. Lock names have at most 64 characters.
+    if (!active.tryNamedLock("mpp_seed_" + server.address().toString().hashCode(), 2)) {
+      throw new IOException(
+          server.address()
+              + ": another mpp rejoin or mpp server add is running: wait for it or stop it");
+    }
     ReseedSupport.requireConsistentDonor(
         cli(), reseeder.donor(), active.address(), DONOR_REMEDY); // Re-check.
-    var restoreOverrides = ReseedSupport.overrideRestoreRequest(cli(), divergence.address());
+    var restoreOverrides = ReseedSupport.overrideRestoreRequest(cli(), server.address());
     Optional<String> overrideBefore =
-        reseedSupport.describeOperatorOverride(cli(), divergence.address());
-    divergence.session().close();
+        reseedSupport.describeOperatorOverride(cli(), server.address());
     try (ServerSession reseededSession =
-        reseedSupport.reseed(cli(), reseeder, recipientSession, divergence.errant(), purpose)) {
+            reseedSupport.reseed(
+                cli(), server, active, reseeder, recipientSession, errantRanges, purpose);
+        // A copy from a standby can outlast a failover or switchover.
+        ServerSession source =
+            Divergence.connectToActive(cli(), server, servers.connectTimeout())) {
+      Divergence divergence = Divergence.of(server, reseededSession, source, out());
       reseeder.acquireRejoinLock(
           reseededSession); // The hold lifted below could belong to another run.
       requireNoErrantTransactions(
-          reseededSession, active, "reseeding failed; check the server's error log");
+          reseededSession, source, "reseeding failed; check the server's error log");
       afterCopy(divergence);
       int status = configureAndAwaitReplication(divergence, reseededSession, true);
       // MPP may have started replication while the server still had the donor's source.
       requireNoErrantTransactions(
-          reseededSession, active, "it replicated from another server; run the command again");
+          reseededSession, source, "it replicated from another server; run the command again");
       if (status == 0) {
         String stillHeldMessage =
             ("%s is replicating but remains out of service. If mpp status shows no"
-                    + " problem with the donor, run mpp server unset %1$s, then mpp recover %1$s"
+                    + " problem with the donor, run mpp recover %1$s"
                     + " --reseeded; otherwise reseed from another donor")
                 .formatted(divergence.address());
         ReseedSupport.requireConsistentDonor(
-            cli(), reseeder.donor(), active.address(), stillHeldMessage);
+            cli(), reseeder.donor(), source.address(), stillHeldMessage);
         Optional<String> overrideAfter =
             reseedSupport.describeOperatorOverride(cli(), divergence.address());
         if (overrideAfter.isPresent() && !overrideAfter.equals(overrideBefore)) {
           return refuse(
               ("%s is replicating but keeps the override that was set during the reseed"
-                      + " (%s). To clear it, run mpp server unset %1$s, then mpp recover %1$s --reseeded")
+                      + " (%s). To clear it, run mpp recover %1$s --reseeded")
                   .formatted(divergence.address(), overrideAfter.get()));
         }
         returnToService(divergence.address(), restoreOverrides);
@@ -122,19 +200,15 @@ abstract class ReplicaCommand extends DirectSqlCommand {
     }
   }
 
-  /**
-   * Lifts the hold on a server that has new data, and clears the consistency risks of its old data.
-   */
+  /** Lifts the hold of a copy, and clears the consistency risks of the server's old data. */
   final void returnToService(
       ServerAddress server, Optional<OperatorRequest.Builder> restoreOverrides) {
     String reason = "reseed completed";
-    var unset = OperatorRequest.ServerTarget.newBuilder().setServer(server.toString());
-    cli().executeRequest(OperatorRequest.newBuilder().setUnsetServer(unset), reason);
-    restoreOverrides.ifPresent(
-        request -> cli().executeRequest(request, "override restored after the reseed"));
     var recover =
         OperatorRequest.Recover.newBuilder().setServer(server.toString()).setReseeded(true);
     cli().executeRequest(OperatorRequest.newBuilder().setRecover(recover), reason);
+    restoreOverrides.ifPresent(
+        request -> cli().executeRequest(request, "override restored after the reseed"));
   }
 
   private static void requireNoErrantTransactions(

@@ -14,6 +14,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
+import dev.mpp.node.mysql.admin.PhysicalCopy;
 import dev.mpp.node.mysql.admin.ServerReseeder;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wire.ViewCodec;
@@ -43,14 +44,24 @@ final class ReseedSupport {
   private static final int MAX_GTID_TEXT_LENGTH = 380;
 
   private static final int MAX_REASON_LENGTH = 500;
+  private static final Duration REASSIGNMENT_TIMEOUT = Duration.ofSeconds(15);
 
   @Option(
       names = "--donor",
       paramLabel = "HOST:PORT",
       description =
-          "Server to reseed from, such as a STANDBY. It must have no errant"
-              + " transactions or known consistency risks (default: the ACTIVE server).")
+          "Server to copy from. It must have no errant"
+              + " transactions or known consistency risks (default: a healthy standby, preferably"
+              + " one that sends no semi-sync ACKs; otherwise the ACTIVE server).")
   private String donor = "";
+
+  @Option(
+      names = "--seed-command",
+      paramLabel = "COMMAND",
+      description =
+          "MariaDB only: shell command that makes a physical copy instead of a dump, such as"
+              + " mpp-seed-ssh, which streams mariadb-backup over SSH. See docs/how-to/rejoin-server.md.")
+  private String seedCommand = "";
 
   @Option(
       names = "--clone-limit",
@@ -62,7 +73,7 @@ final class ReseedSupport {
       names = "--restart-limit",
       paramLabel = "MINUTES",
       description =
-          "MySQL only: timeout for the server restart after CLONE (default: ${DEFAULT-VALUE}).")
+          "Timeout for the server restart after CLONE or --seed-command (default: ${DEFAULT-VALUE}).")
   private int restartTimeoutMinutes = 30;
 
   /** The reasons of the overrides that this command submitted, as the node stores them. */
@@ -74,19 +85,103 @@ final class ReseedSupport {
    * @param account an account that exists on both servers
    */
   ServerReseeder createReseeder(
-      Divergence divergence, Credentials account, Duration timeout, boolean tls)
+      Cli cli,
+      Server server,
+      ServerSession active,
+      Credentials account,
+      Duration timeout,
+      boolean tls)
       throws IOException {
+    if (hasSeedCommand() && !active.isMariaDb()) {
+      throw CliFailure.usage(
+          "--seed-command is only for MariaDB; MySQL servers are copied with CLONE");
+    }
     ServerAddress donorAddress =
         donor.isEmpty()
-            ? divergence.active().address()
-            : validateExplicitDonor(divergence.server(), divergence.active(), timeout);
+            ? selectDonor(cli, server, active, account, timeout)
+            : validateExplicitDonor(server, active, timeout);
     return new ServerReseeder(
-        divergence.address(),
-        donorAddress,
-        account,
-        divergence.server().mppCredentials(),
-        timeout,
-        tls);
+        server.address(), donorAddress, account, server.mppCredentials(), timeout, tls);
+  }
+
+  boolean hasSeedCommand() {
+    return !seedCommand.isBlank();
+  }
+
+  private static ServerAddress selectDonor(
+      Cli cli, Server server, ServerSession active, Credentials account, Duration timeout) {
+    List<ServerAddress> sameSite =
+        server.service().sites().stream()
+            .filter(site -> site.servers().contains(server.address()))
+            .flatMap(site -> site.servers().stream())
+            .toList();
+    for (ServerAddress standby :
+        DonorSelector.rankStandbys(listOtherServers(cli, server), sameSite)) {
+      try (ServerSession session = ServerSession.openProtected(standby, account, timeout)) {
+        ServerReseeder.requireUsableDonor(session);
+        if (!ErrantTransactionCheck.of(session, active).errant().isEmpty()) {
+          throw new IOException(standby + " has errant transactions");
+        }
+        return standby;
+      } catch (IOException e) {
+        cli.terminal().out().println("not used as the donor: " + e.getMessage());
+      }
+    }
+    return active.address();
+  }
+
+  private static List<ServerView> listOtherServers(Cli cli, Server server) {
+    return currentPoolViews(cli.quietClient().status())
+        .flatMap(pool -> pool.servers().stream())
+        .filter(view -> server.otherServers().contains(view.address()))
+        .toList();
+  }
+
+  /** Like {@link ServerReseeder#checkPreconditions}, for the selected copy method. */
+  ServerReseeder checkPreconditions(ServerReseeder reseeder, ServerSession recipient)
+      throws IOException {
+    if (!hasSeedCommand()) {
+      return reseeder.checkPreconditions(recipient);
+    }
+    new PhysicalCopy(reseeder, seedCommand).checkPreconditions(recipient);
+    return reseeder;
+  }
+
+  /** Prints what the copy deletes and how it affects the service. Call this before any prompt. */
+  void printConsequences(Cli cli, Server server, ServerSession active, ServerAddress donorAddress) {
+    PrintWriter out = cli.terminal().out();
+    String method =
+        hasSeedCommand() ? "the seed command" : active.dialect().choose("mariadb-dump", "CLONE");
+    out.printf(
+        "Copying %s to %s with %s has these consequences:%n",
+        donorAddress, server.address(), method);
+    List<String> lines = new ArrayList<>();
+    lines.add("all data and accounts on " + server.address() + " are replaced");
+    lines.add(
+        "all its binary logs are deleted: archive them first if point-in-time recovery or its replicas need them");
+    boolean restarts = hasSeedCommand() || !active.isMariaDb();
+    lines.add(
+        "it "
+            + (restarts ? "restarts, and " : "")
+            + "serves no reads and cannot be promoted until the copy is complete");
+    if (findServerView(cli.quietClient().status(), server.address())
+        .filter(DonorSelector::isSendingAcks)
+        .isPresent()) {
+      lines.add("it stops being the semi-sync replica, which can pause commits briefly");
+    }
+    lines.addAll(
+        DonorSelector.describeEffects(
+            listOtherServers(cli, server),
+            donorAddress,
+            active.address(),
+            server.service().semiSyncStrict()));
+    if (!restarts) {
+      lines.add("DDL or an account change during the copy makes the copy fail");
+    } else if (hasSeedCommand() && donorAddress.equals(active.address())) {
+      lines.add("the backup pauses commits briefly at its end");
+    }
+    lines.forEach(line -> out.println("  - " + line));
+    out.flush();
   }
 
   private ServerAddress validateExplicitDonor(Server server, ServerSession active, Duration timeout)
@@ -224,45 +319,108 @@ final class ReseedSupport {
   /**
    * Holds the recipient as failed and replaces its data.
    *
-   * @param adminSession the administrator's session on the recipient, which this method closes
+   * @param adminSession the administrator's session on the recipient, which this method closes; may
+   *     be empty only with a seed command
+   * @param errantRanges the GTID ranges that the copy discards
    * @return a session of MPP's account on the reseeded, read-only server
    */
   ServerSession reseed(
       Cli cli,
+      Server server,
+      ServerSession active,
       ServerReseeder reseeder,
-      ServerSession adminSession,
-      ErrantGtidSet errantGtids,
+      Optional<ServerSession> adminSession,
+      List<String> errantRanges,
       HoldPurpose purpose)
       throws IOException {
+    PrintWriter out = cli.terminal().out();
+    Runnable beforeErase =
+        () -> {
+          takeOutOfService(cli, server, active, reseeder.donor(), errantRanges, purpose);
+          out.printf(
+                  "copying the data of %s to %s; if interrupted, run the command again%s%n",
+                  reseeder.donor(),
+                  server.address(),
+                  purpose == HoldPurpose.RESEED ? " with --reseed" : "")
+              .flush();
+        };
+    Duration timeout = Duration.ofMinutes(cloneTimeoutMinutes);
+    Duration restartTimeout = Duration.ofMinutes(restartTimeoutMinutes);
+    String outcome;
+    if (hasSeedCommand()) {
+      var copy = new PhysicalCopy(reseeder, seedCommand);
+      try (var _ = ProgressPrinter.start(out, () -> "copying" + copy.describeProgress())) {
+        outcome = copy.run(adminSession, timeout, restartTimeout, beforeErase);
+      }
+    } else {
+      try (var _ = ProgressPrinter.start(out, () -> "copying" + reseeder.describeProgress())) {
+        outcome = reseeder.reseed(adminSession.orElseThrow(), timeout, beforeErase);
+      }
+    }
+    adminSession.ifPresent(ServerSession::close);
+    out.printf("%s %s%n", server.address(), outcome).flush();
+    try (var _ =
+        ProgressPrinter.start(out, () -> "waiting for " + reseeder.server() + " to start")) {
+      return reseeder.awaitReadOnly(restartTimeout);
+    }
+  }
+
+  /** Holds the recipient, and gives MPP time to choose another semi-sync replica. */
+  private void takeOutOfService(
+      Cli cli,
+      Server server,
+      ServerSession active,
+      ServerAddress donorAddress,
+      List<String> errantRanges,
+      HoldPurpose purpose) {
+    ServerAddress address = server.address();
+    requireStillActive(cli, server, active, "check mpp status and run the command again");
     // Journal all discarded GTIDs at the recipient's site, using as many requests as needed.
-    ServerAddress donorAddress = reseeder.donor();
-    List<String> chunks = joinIntoChunks(errantGtids.rangeStrings());
+    List<String> chunks = joinIntoChunks(errantRanges);
     String reason = purpose.toReason("donor " + donorAddress);
     if (chunks.isEmpty()) {
-      holdForCopy(cli, adminSession.address(), purpose, reason);
+      holdForCopy(cli, address, purpose, reason);
     }
     for (int i = 0; i < chunks.size(); i++) {
       String chunk =
           (chunks.size() == 1 ? "" : "(" + (i + 1) + "/" + chunks.size() + ") ") + chunks.get(i);
-      holdForCopy(cli, adminSession.address(), purpose, reason + ", discards " + chunk);
+      holdForCopy(cli, address, purpose, reason + ", discards " + chunk);
     }
-    PrintWriter out = cli.terminal().out();
-    out.printf(
-            "copying the data of %s to %s; if interrupted, run the command again%s%n",
-            donorAddress,
-            adminSession.address(),
-            purpose == HoldPurpose.RESEED ? " with --reseed" : "")
-        .flush();
-    String outcome;
-    try (var _ = ProgressPrinter.start(out, () -> "copying" + reseeder.describeProgress())) {
-      outcome = reseeder.reseed(adminSession, Duration.ofMinutes(cloneTimeoutMinutes));
+    if (listOtherServers(cli, server).stream().anyMatch(ServerView::isReadyStandby)) {
+      // After the timeout, MPP replaces the replica when the copy disconnects it.
+      var _ =
+          ProgressPrinter.await(
+              cli.terminal().out(),
+              REASSIGNMENT_TIMEOUT,
+              () ->
+                  findServerView(cli.quietClient().status(), address)
+                      .filter(DonorSelector::isSendingAcks)
+                      .map(_ -> "it still sends semi-sync ACKs"));
+      requireStillActive(
+          cli,
+          server,
+          active,
+          "if the server's data was complete and is needed, run mpp recover "
+              + address
+              + " --reseeded");
     }
-    adminSession.close();
-    out.printf("%s %s%n", adminSession.address(), outcome).flush();
-    try (var _ =
-        ProgressPrinter.start(out, () -> "waiting for " + reseeder.server() + " to start")) {
-      return reseeder.awaitReadOnly(Duration.ofMinutes(restartTimeoutMinutes));
+  }
+
+  /**
+   * If the ACTIVE server failed during the checks, the recipient may have the only copy of a
+   * commit.
+   */
+  private static void requireStillActive(
+      Cli cli, Server server, ServerSession active, String remedy) {
+    String problem = active.address() + " is no longer ACTIVE";
+    try {
+      if (active.isWritable() || isSuspendedActive(cli, server.service(), active.address())) {
+        return;
+      }
+    } catch (IOException e) {
+      problem += " (" + e.getMessage() + ")";
     }
+    throw CliFailure.refused(problem + ", so nothing was erased; " + remedy);
   }
 
   /**

@@ -11,10 +11,12 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.mysql.admin.PoolMembership;
 import dev.mpp.node.mysql.admin.ServerReseeder;
+import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
+import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.proto.v1.ServerReadiness;
 import dev.mpp.proto.v1.Severity;
 import dev.mpp.proto.v1.StatusReply;
@@ -36,15 +38,16 @@ import picocli.CommandLine.Parameters;
     name = "add",
     description = {
       "Add a server to a pool: prepare it, reload all nodes, copy the data, start replication and wait until the server is ready.",
-      "First add the server to mpp.yml on all hosts. A server that contains data is overwritten only after confirmation. If the command is interrupted, run it again.",
+      "First add the server to mpp.yml on all hosts. A server that contains data is overwritten only after confirmation, and never while it is writable or has clients or replicas. If the command is interrupted, run it again.",
     },
     footer = {
       "",
-      "The --admin account (default: root) must exist on all servers. The copy replaces the new server's accounts. MySQL servers are copied with CLONE. MariaDB servers are copied with mariadb-dump, which runs on this host.",
+      "The --admin account (default: root) must exist on all servers. The copy replaces the new server's accounts and deletes its binary logs. MySQL servers are copied with CLONE. MariaDB servers are copied with mariadb-dump, which runs on this host, or with --seed-command.",
       "",
       "Examples:",
       "  mpp server add 10.1.0.2:3306 --dry-run",
       "  mpp server add 10.1.0.2:3306 --admin root --donor 10.2.0.1:3306",
+      "  mpp server add 10.1.0.2:3306 --admin root --seed-command mpp-seed-ssh",
       "",
       "Exit status: 0 ready, 1 refused or not ready yet, 2 usage error, 3 node or server unreachable.",
     })
@@ -78,8 +81,9 @@ public final class ServerAddCommand extends ReplicaCommand {
   int run() throws InvalidSelectionException, IOException {
     validateReplicationOptions();
     Cli.requirePositive("--wait", waitSeconds);
-    if (overwrite && keepData) {
-      throw new InvalidSelectionException("specify either --overwrite or --keep-data, not both");
+    if (keepData && (overwrite || reseedSupport.hasSeedCommand())) {
+      throw new InvalidSelectionException(
+          "--keep-data cannot be combined with --overwrite or --seed-command");
     }
     if (!servers.loadAll().containsKey(PoolChange.parseAddress(serverAddress))) {
       throw new InvalidSelectionException(
@@ -101,6 +105,10 @@ public final class ServerAddCommand extends ReplicaCommand {
           "mpp.yml has no replication-account: give --replication-user and --replication-password-file");
     }
     administrator.credentials(terminal()); // Asks for the password before any other question.
+    if (!dryRun && isStoppedByInterruptedCopy(server)) {
+      int status = reseedStoppedServer(server, HoldPurpose.ADD_COPY);
+      return status == 0 ? awaitReady(server, change) : status;
+    }
     if (!dryRun) {
       new CertificateTrustPrompt(terminal(), servers.connectTimeout(), acceptNew)
           .requireTrust(server);
@@ -133,22 +141,22 @@ public final class ServerAddCommand extends ReplicaCommand {
     ServerSession session = divergence.session();
     boolean resumesCopy =
         member.flatMap(ServerView::holdPurpose).filter(HoldPurpose::isCopying).isPresent();
-    ServerReseeder reseeder =
-        reseedSupport.createReseeder(
-            divergence,
-            administrator.credentialsFor(server, terminal()),
-            servers.connectTimeout(),
-            !noReplicationTls);
+    boolean incomplete = resumesCopy || IncompleteCopyMarker.isSet(session);
+    ServerReseeder reseeder = createReseeder(server, divergence.active());
     reseeder.acquireRejoinLock(session);
     List<Server> others = checkOtherServers(divergence);
-    checkDataSource(divergence, reseeder, resumesCopy);
-    if (!resumesCopy) {
+    requireUnusedUnlessEmpty(divergence, incomplete);
+    checkDataSource(divergence, reseeder, incomplete);
+    if (!incomplete) {
       requirePreparable(server, planNewServer(divergence, session));
     }
     List<String> schemasAtRisk =
         resumesCopy || keepData ? List.of() : new PoolMembership(session).listSchemasWithData();
     if (!schemasAtRisk.isEmpty()) {
       printAndFlush(server.address() + " contains data in: " + String.join(", ", schemasAtRisk));
+    }
+    if (!keepData) {
+      reseedSupport.printConsequences(cli(), server, divergence.active(), reseeder.donor());
     }
     boolean needsConfirmation = !schemasAtRisk.isEmpty() && !overwrite;
     if (dryRun) {
@@ -166,14 +174,17 @@ public final class ServerAddCommand extends ReplicaCommand {
     if (change.findServer().filter(ServerAddCommand::isEstablished).isPresent()) {
       return refuse("the state of the servers changed; run the command again");
     }
+    requireUnusedUnlessEmpty(divergence, incomplete);
 
-    if (resumesCopy) {
+    if (!resumesCopy) {
+      change.holdBeforeAdding();
+    }
+    if (incomplete) {
       // Installing MPP's procedures would let the node start replication on the partial copy.
       printAndFlush("an earlier copy was interrupted and starts again");
       reseeder.stopAbandonedCopy(session);
       ServerReseeder.ensureReadOnly(session);
     } else {
-      change.holdBeforeAdding();
       ServerReseeder.ensureReadOnly(session);
       prepareNewServer(divergence, session);
     }
@@ -185,6 +196,16 @@ public final class ServerAddCommand extends ReplicaCommand {
     session.close(); // The node's first fence may have killed this session.
     int status = keepData ? replicateBackup(divergence) : seed(divergence, reseeder);
     return status == 0 ? awaitReady(server, change) : status;
+  }
+
+  /** Protects an unrelated server whose address was given by mistake, even with --overwrite. */
+  private void requireUnusedUnlessEmpty(Divergence divergence, boolean incomplete)
+      throws IOException {
+    var membership = new PoolMembership(divergence.session());
+    if (!keepData && !membership.listSchemasWithData().isEmpty()) {
+      Server server = divergence.server();
+      membership.requireUnused(server.service().mysql().user(), server.otherServers(), incomplete);
+    }
   }
 
   /**
@@ -214,7 +235,7 @@ public final class ServerAddCommand extends ReplicaCommand {
     return running;
   }
 
-  private void checkDataSource(Divergence divergence, ServerReseeder reseeder, boolean resumesCopy)
+  private void checkDataSource(Divergence divergence, ServerReseeder reseeder, boolean incomplete)
       throws IOException {
     if (!keepData) {
       ReseedSupport.requireConsistentDonor(
@@ -222,9 +243,9 @@ public final class ServerAddCommand extends ReplicaCommand {
       if (divergence
           .session()
           .isMariaDb()) { // MySQL's checks need the plugin that is installed later.
-        var _ = reseeder.checkPreconditions(divergence.session());
+        var _ = reseedSupport.checkPreconditions(reseeder, divergence.session());
       }
-    } else if (resumesCopy) {
+    } else if (incomplete) {
       throw new IOException(
           "an interrupted copy has replaced the server's data: omit --keep-data, or see "
               + FaultCode.SERVER_SEEDING.runbook());
@@ -317,7 +338,10 @@ public final class ServerAddCommand extends ReplicaCommand {
   private int seed(Divergence divergence, ServerReseeder reseeder) throws IOException {
     try (ServerSession recipient = reseeder.openAdminSession(divergence.address())) {
       return reseedAndReplicate(
-          divergence, reseeder.checkPreconditions(recipient), recipient, HoldPurpose.ADD_COPY);
+          divergence,
+          reseedSupport.checkPreconditions(reseeder, recipient),
+          recipient,
+          HoldPurpose.ADD_COPY);
     }
   }
 
@@ -333,9 +357,14 @@ public final class ServerAddCommand extends ReplicaCommand {
     try (ServerSession session = open(divergence.address(), divergence.server().mppCredentials())) {
       int status = configureAndAwaitReplication(divergence, session, true);
       if (status == 0) {
-        returnToService(
-            divergence.address(),
-            ReseedSupport.overrideRestoreRequest(cli(), divergence.address()));
+        var restoreOverrides = ReseedSupport.overrideRestoreRequest(cli(), divergence.address());
+        var unset =
+            OperatorRequest.ServerTarget.newBuilder().setServer(divergence.address().toString());
+        cli()
+            .executeRequest(
+                OperatorRequest.newBuilder().setUnsetServer(unset),
+                "the restored server replicates");
+        returnToService(divergence.address(), restoreOverrides);
       }
       return status;
     }

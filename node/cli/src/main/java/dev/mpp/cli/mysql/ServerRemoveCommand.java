@@ -250,9 +250,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
   private static Optional<String> findSemiSyncObstacle(PoolChange change) {
     return change
         .findServer()
-        .filter(view -> view.pollFailure().isEmpty())
-        .flatMap(ServerView::facts)
-        .filter(facts -> facts.isIoThreadStarted() && facts.semiSync().acknowledging())
+        .filter(DonorSelector::isSendingAcks)
         .map(_ -> "it still sends semi-sync ACKs");
   }
 

@@ -582,6 +582,11 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     second.execute("SET GLOBAL max_allowed_packet = 67108864");
     second.execute("CREATE TABLE app.big (v LONGBLOB)");
     second.execute("INSERT INTO app.big VALUES (REPEAT('x', 26000000))");
+    mpp.runAsRoot(MppCliFixture.appendArgs(nodeArgs, discardErrantArgs()))
+        .assertExit(1)
+        .assertOutContains("binary logs are deleted", "NO FAILOVER")
+        .assertErrContains("not confirmed");
+    control.submittedEvents.clear();
     String[] rejoin = MppCliFixture.appendArgs(nodeArgs, withRootAndYes(discardErrantArgs()));
     if (mariaDb) {
       second.execute(HARD_TO_DUMP);
@@ -650,13 +655,12 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     var override =
         assertInstanceOf(SiteEvent.OperatorOverride.class, control.submittedEvents.get(1));
     assertContains(override.reason(), "discards " + expectedErrantGtids);
-    assertInstanceOf(
-        SiteEvent.OperatorClearOverride.class, control.submittedEvents.reversed().get(2));
-    var restoredOverride = (SiteEvent.OperatorOverride) control.submittedEvents.reversed().get(1);
+    var restoredOverride = (SiteEvent.OperatorOverride) control.submittedEvents.getLast();
     assertEquals(zeroWeight, restoredOverride.override());
     assertEquals(60_000_000_000L, restoredOverride.durationNanos());
     var recover =
-        assertInstanceOf(SiteEvent.OperatorRecover.class, control.submittedEvents.getLast());
+        assertInstanceOf(
+            SiteEvent.OperatorRecover.class, control.submittedEvents.reversed().get(1));
     assertTrue(recover.reseeded() && !recover.force(), recover::toString);
     assertReplicatesWithSameRows("t", "locks");
     assertEquals("", first.queryValue("SHOW DATABASES LIKE 'elsewhere'"));

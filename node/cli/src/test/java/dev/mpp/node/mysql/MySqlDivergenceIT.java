@@ -117,7 +117,7 @@ class MySqlDivergenceIT extends DivergenceContract {
             second.address(), first.address(), ServerProcess.ROOT, MANAGER, DEFAULT_TIMEOUT, false);
     assertThrows(
         IOException.class,
-        () -> reseeder.reseed(closeLater(second.openAdminSession()), DEFAULT_TIMEOUT));
+        () -> reseeder.reseed(closeLater(second.openAdminSession()), DEFAULT_TIMEOUT, () -> {}));
     assertEquals(List.of(), second.queryRows("XA RECOVER"));
     assertNotEquals(
         "", secondManaged.executedGtids().formatMissingFrom(firstManaged.executedGtids()));
@@ -131,7 +131,8 @@ class MySqlDivergenceIT extends DivergenceContract {
         new ServerReseeder(
             second.address(), first.address(), ServerProcess.ROOT, MANAGER, DEFAULT_TIMEOUT, false);
     ServerSession adminSession = closeLater(second.openAdminSession());
-    var running = new FutureTask<>(() -> reseeder.reseed(adminSession, Duration.ofMinutes(1)));
+    var running =
+        new FutureTask<>(() -> reseeder.reseed(adminSession, Duration.ofMinutes(1), () -> {}));
     Thread.startVirtualThread(running);
     String blockedSessionQuery =
         "SELECT MAX(ID) FROM information_schema.PROCESSLIST WHERE STATE LIKE '%metadata lock'";

@@ -218,6 +218,7 @@ class LocalNodeControlTest {
         Optional.of(HoldPurpose.ADD_COPY),
         site.awaitServer("held", ServerView::isForcedFailed, SECONDARY).holdPurpose());
 
+    runSuccessfully("recover %s --reseeded", SECONDARY);
     String imitation = HoldPurpose.ADD_COPY.toReason("");
     runSuccessfully("server set %s --state FAILED_OFFLINE --reason %s", SECONDARY, imitation);
     assertEquals(

@@ -1,12 +1,17 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import dev.mpp.node.mysql.statements.SemiSyncVariables;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -23,6 +28,17 @@ public record PoolMembership(ServerSession server) {
       UNION SELECT EVENT_SCHEMA FROM information_schema.EVENTS ORDER BY 1""";
   private static final Set<String> SYSTEM_SCHEMAS =
       Set.of("information_schema", "performance_schema", "sys", "mysql", "mpp");
+
+  /** Omits system threads, MPP's sessions, and an administrator's idle local shell. */
+  private static final String CLIENTS_QUERY =
+      """
+      SELECT USER, HOST, COMMAND LIKE 'Binlog Dump%' AS is_replica FROM information_schema.PROCESSLIST
+      WHERE ID <> CONNECTION_ID() AND COMMAND NOT IN ('Daemon', 'Connect', 'Killed')
+        AND USER NOT IN (?, 'mppfence', 'system user', 'event_scheduler', 'unauthenticated user')
+        AND NOT IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID
+        AND NOT (USER = 'root' AND HOST = 'localhost' AND COMMAND = 'Sleep' AND DB IS NULL)""";
+
+  private static final int MAX_LISTED_CLIENTS = 5;
   private static final int APPLY_TIMEOUT_SECONDS = 30;
 
   /**
@@ -39,6 +55,66 @@ public record PoolMembership(ServerSession server) {
     return server.query(connection -> Rows.queryColumn(connection, USER_SCHEMAS_QUERY)).stream()
         .filter(name -> !SYSTEM_SCHEMAS.contains(name))
         .toList();
+  }
+
+  /**
+   * Throws an {@link IOException} with the remedies if the server may be in use outside the
+   * service: it is writable, has clients or replicas, or replicates from an unknown source.
+   *
+   * @param managerUser the user name of MPP's account
+   * @param serviceServers the sources from which the server may replicate
+   * @param mayBeWritable true for an incomplete copy, which MPP cannot fence after a restart
+   */
+  public void requireUnused(
+      String managerUser, Set<ServerAddress> serviceServers, boolean mayBeWritable)
+      throws IOException {
+    if (!server.query(connection -> Privileges.currentUserHasAny(connection, "PROCESS"))) {
+      throw new IOException(
+          server.address()
+              + ": the --admin account needs PROCESS ON *.* to check whether the server is in use");
+    }
+    List<String> uses = new ArrayList<>();
+    if (!mayBeWritable
+        && server.query(
+            connection ->
+                Rows.exists(connection, "SELECT 1 FROM DUAL WHERE " + ReadOnlyFlag.IS_OFF_SQL))) {
+      uses.add(
+          "it is writable: run SET GLOBAL " + server.dialect().readOnlyVariable() + " = 1 on it");
+    }
+    server.query(connection -> Rows.queryRows(connection, CLIENTS_QUERY, managerUser)).stream()
+        .map(PoolMembership::describeClient)
+        .distinct()
+        .limit(MAX_LISTED_CLIENTS)
+        .forEach(uses::add);
+    String channelsQuery = server.dialect().choose("SHOW ALL SLAVES STATUS", "SHOW REPLICA STATUS");
+    for (Map<String, String> row :
+        server.query(connection -> Rows.queryRows(connection, channelsQuery))) {
+      var channel = new ReplicationChannel(server.isMariaDb(), row);
+      if (!channel.ioThreadState().equals("No")
+          && !serviceServers.contains(channel.sourceAddress())) {
+        uses.add(
+            "it replicates from "
+                + channel.sourceAddress()
+                + ", which is not in this service: run STOP REPLICA on it");
+      }
+    }
+    if (!uses.isEmpty()) {
+      throw new IOException(
+          "%s contains data and may be in use, so nothing was changed. Check the address. If the data really can be deleted, do the following and run the command again:\n  %s"
+              .formatted(server.address(), String.join("\n  ", uses)));
+    }
+  }
+
+  private static String describeClient(Map<String, String> session) {
+    String account =
+        PlainText.sanitizeLine(
+            Rows.text(session, "USER")
+                + "@"
+                + Rows.text(session, "HOST").replaceFirst(":\\d+$", ""),
+            200);
+    return Rows.isOn(session, "is_replica")
+        ? "it has the replica " + account + ": stop that replica or change its source"
+        : "it has the client " + account + ": disconnect that client";
   }
 
   /**

@@ -1,37 +1,22 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.checkpoints.mysql.Fingerprint;
-import dev.mpp.checkpoints.mysql.ServerVerification;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.connection.PresentedCertificate;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
-import dev.mpp.node.mysql.sql.SqlQuoting;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.FenceStatements;
-import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 
 /**
  * Replaces a server's data with a copy from a donor. Methods block.
@@ -44,9 +29,7 @@ import java.util.stream.Stream;
  * clone, with temporary privileges that disappear with the old accounts, and refused attempts are
  * retried.
  *
- * <p><b>MariaDB</b> uses {@code mariadb-dump} and {@code mariadb} on the local host. The recipient
- * stays read-only, its binary log is reset, and the load is not logged. Passwords are passed in
- * temporary owner-only files and sent only to authenticated servers.
+ * <p><b>MariaDB</b> uses a {@link LogicalCopy}, unless the caller runs a {@link PhysicalCopy}.
  *
  * @param server the recipient
  * @param adminAccount an administrator's account on both servers
@@ -77,48 +60,6 @@ public record ServerReseeder(
    * The clone replaces the accounts with the donor's, which lack these privileges.
    */
   private static final String CLONE_PRIVILEGES = "CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN";
-
-  private static final int TABLE_SCAN_TIMEOUT_MILLIS = 6 * 3_600_000;
-
-  private static final int MAX_ERROR_LENGTH = 400;
-  private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
-  private static final String DUMP_DATA_OPTIONS =
-      "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
-  private static final String DUMP_ROUTINES_OPTIONS =
-      "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
-
-  /**
-   * Finds settings that truncate a dump ({@code sql_select_limit} does so silently). The dump tool
-   * has no option to override them.
-   */
-  private static final String ROW_LIMITS_QUERY =
-      "SELECT LOWER(VARIABLE_NAME) FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME IN"
-          + " ('SQL_SELECT_LIMIT', 'MAX_JOIN_SIZE') AND GLOBAL_VALUE <> DEFAULT_VALUE";
-
-  private static final String USER_SCHEMA_FILTER =
-      " AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys', 'mysql')";
-  private static final String LOSSY_COLUMNS_QUERY =
-      "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME AS name, DATA_TYPE = 'float' AS rounds"
-          + " FROM information_schema.COLUMNS JOIN information_schema.TABLES USING (TABLE_SCHEMA, TABLE_NAME)"
-          + " WHERE TABLE_TYPE <> 'VIEW' AND (DATA_TYPE = 'float' AND IS_GENERATED = 'NEVER'"
-          + " OR DATA_TYPE = 'bigint' AND GENERATION_EXPRESSION = 'ROW START')"
-          + USER_SCHEMA_FILTER;
-  private static final String NON_TRANSACTIONAL_TABLES_QUERY =
-      "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE <> 'SEQUENCE'"
-          + " AND ENGINE IN ('MyISAM', 'Aria', 'MEMORY', 'CSV', 'ARCHIVE')"
-          + USER_SCHEMA_FILTER;
-  private static final String USE_BACKUP_HINT =
-      ": copy the data with mariadb-backup (docs/how-to/rejoin-server.md)";
-
-  /**
-   * Sets the variables that could reject a dump's tables or rows or revoke its grants. They are
-   * relaxed during the load.
-   */
-  private static final String SET_LOAD_SETTINGS_SQL =
-      "SET GLOBAL automatic_sp_privileges = %s, GLOBAL innodb_force_primary_key = %s, GLOBAL max_allowed_packet = %s";
-
-  private static final String LOAD_SETTINGS_QUERY =
-      "SELECT CONCAT_WS(' ', @@automatic_sp_privileges + 0, @@innodb_force_primary_key + 0, @@GLOBAL.max_allowed_packet)";
 
   public ServerSession openAdminSession(ServerAddress address) throws IOException {
     return ServerSession.openProtected(address, adminAccount, connectTimeout);
@@ -151,19 +92,36 @@ public record ServerReseeder(
   public ServerReseeder checkPreconditions(ServerSession recipient) throws IOException {
     acquireRejoinLock(recipient);
     try (ServerSession donorSession = openAdminSession(donor)) {
-      for (ServerSession session : List.of(recipient, donorSession)) {
-        if (session.query(connection -> isBinlogDisabled(connection, session.isMariaDb()))) {
-          throw new IOException(
-              session.address() + " has binary logging disabled: restart it with log_bin first");
-        }
-      }
+      requireBinlog(recipient);
+      requireUsableDonor(donorSession);
       if (recipient.isMariaDb()) {
-        checkDumpPreconditions();
+        new LogicalCopy(this).checkPreconditions(recipient);
         return this;
       }
       boolean encrypted = requireTls && donorSession.offersTls();
       checkClonePreconditions(recipient, donorSession);
       return new ServerReseeder(server, donor, adminAccount, manager, connectTimeout, encrypted);
+    }
+  }
+
+  static void requireBinlog(ServerSession session) throws IOException {
+    if (session.query(connection -> isBinlogDisabled(connection, session.isMariaDb()))) {
+      throw new IOException(
+          session.address() + " has binary logging disabled: restart it with log_bin first");
+    }
+  }
+
+  /**
+   * Throws an {@link IOException} if a copy of the server would not have a correct GTID position.
+   */
+  public static void requireUsableDonor(ServerSession donor) throws IOException {
+    requireBinlog(donor);
+    IncompleteCopyMarker.requireAbsent(donor);
+    if (donor.isMariaDb()
+        && !donor.isWritable()
+        && !donor.query(connection -> Rows.isGlobalOn(connection, "log_slave_updates"))) {
+      throw new IOException(
+          donor.address() + " runs without log_slave_updates: choose another --donor");
     }
   }
 
@@ -185,13 +143,20 @@ public record ServerReseeder(
    *
    * @param recipient an administrator's session on the server
    * @param timeout the time limit for the copy
+   * @param beforeErase runs after the last check, before any data is changed
    * @return the outcome, as the rest of a sentence that starts with the server's name
    * @throws IOException if the copy fails; the server may then have no data and must be reseeded
    *     again
    */
-  public String reseed(ServerSession recipient, Duration timeout) throws IOException {
+  public String reseed(ServerSession recipient, Duration timeout, Runnable beforeErase)
+      throws IOException {
     stopAbandonedCopy(recipient);
-    return recipient.isMariaDb() ? dumpAndLoad(timeout) : cloneWithRetries(timeout);
+    if (recipient.isMariaDb()) {
+      new LogicalCopy(this).run(timeout, beforeErase);
+      return "was reseeded from " + donor;
+    }
+    beforeErase.run();
+    return cloneWithRetries(timeout);
   }
 
   /**
@@ -309,8 +274,6 @@ public record ServerReseeder(
     }
   }
 
-  // MySQL
-
   private static void checkClonePreconditions(ServerSession recipient, ServerSession donorSession)
       throws IOException {
     if (donorSession.address().host().contains(":")) {
@@ -336,11 +299,26 @@ public record ServerReseeder(
     requirePrivilege(donorSession, "BACKUP ADMIN");
   }
 
-  private static void requirePrivilege(ServerSession session, String privilege) throws IOException {
+  static void requireSameSetting(ServerSession recipient, ServerSession donor, String variable)
+      throws IOException {
+    ServerSession.Query<String> read =
+        connection -> Rows.queryValue(connection, "SELECT @@" + variable);
+    String wanted = donor.query(read);
+    if (!recipient.query(read).equals(wanted)) {
+      throw new IOException(
+          "%s needs %s=%s to use the data of %s: set it in my.cnf and initialize the server again"
+              .formatted(recipient.address(), variable, wanted, donor.address()));
+    }
+  }
+
+  static void requirePrivilege(ServerSession session, String privilege) throws IOException {
     if (!session.query(connection -> Privileges.currentUserHasAny(connection, privilege))) {
       throw new IOException(
-          "%s: the specified account lacks %s ON *.*, which CLONE requires"
-              .formatted(session.address(), privilege.replace(' ', '_')));
+          "%s: the specified account lacks %s ON *.*, which %s requires"
+              .formatted(
+                  session.address(),
+                  session.dialect().choose(privilege, privilege.replace(' ', '_')),
+                  session.dialect().choose("the copy", "CLONE")));
     }
   }
 
@@ -440,7 +418,7 @@ public record ServerReseeder(
    * Rolls back prepared XA transactions, whose locks would prevent dropping tables. MySQL logs the
    * rollback, so if CLONE then fails, the server has an errant transaction and cannot be a standby.
    */
-  private static void rollBackPreparedXa(Connection connection) throws SQLException {
+  static void rollBackPreparedXa(Connection connection) throws SQLException {
     for (String xid : FenceStatements.listPreparedXids(connection)) {
       Rows.query(connection, "XA ROLLBACK " + xid);
     }
@@ -462,357 +440,6 @@ public record ServerReseeder(
       ensureReadOnly(administrator);
     } catch (SQLException | IOException e) {
       failure.addSuppressed(e); // MPP and the dead-man switch will fence the server.
-    }
-  }
-
-  // MariaDB
-
-  private void checkDumpPreconditions() throws IOException {
-    String[] path = System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1);
-    for (String tool : List.of("mariadb-dump", "mariadb")) {
-      if (Stream.of(path).noneMatch(dir -> Files.isExecutable(Path.of(dir).resolve(tool)))) {
-        throw new IOException(
-            tool
-                + " is not on the PATH: install the MariaDB client programs (mariadb-client),"
-                + " or copy the data manually (docs/how-to/rejoin-server.md)");
-      }
-    }
-    try (ServerSession recipient = openAdminSession(server);
-        ServerSession donorSession = openAdminSession(donor)) {
-      var unused = tlsClientOptions(recipient.address()) + tlsClientOptions(donorSession.address());
-      String limitVariable =
-          donorSession.query(connection -> Rows.queryValue(connection, ROW_LIMITS_QUERY));
-      if (!limitVariable.isEmpty()) {
-        throw new IOException(
-            ("%s would return incomplete results to mariadb-dump: run SET GLOBAL %s ="
-                    + " DEFAULT on it")
-                .formatted(donor, limitVariable));
-      }
-      donorSession.execute(ServerReseeder::requireNoPreparedXa);
-      donorSession.execute(this::requireLosslessDump);
-      // Since MariaDB 11.5, current rows end in 2106, so a row that ends in 2038 would be loaded as
-      // history.
-      String has2038LimitQuery = "SELECT FROM_UNIXTIME(1 << 31) IS NULL";
-      String canLoadHistoryQuery =
-          "SELECT @@secure_timestamp <> 'YES' AND (" + has2038LimitQuery + ") = ?";
-      String donorHas2038Limit =
-          donorSession.query(connection -> Rows.queryValue(connection, has2038LimitQuery));
-      if (hasSystemVersionedTables(donorSession)
-          && !recipient
-              .query(
-                  connection -> Rows.queryValue(connection, canLoadHistoryQuery, donorHas2038Limit))
-              .equals("1")) {
-        throw new IOException(
-            server
-                + " cannot load the history of system-versioned tables: it has secure_timestamp=YES, or only one of the two is older than 11.5"
-                + USE_BACKUP_HINT);
-      }
-    }
-  }
-
-  /**
-   * Fails if an XA transaction is prepared, because a dump's GTID position includes it but the
-   * dumped data does not.
-   */
-  private static void requireNoPreparedXa(Connection connection) throws SQLException {
-    Optional<String> xid = FenceStatements.listPreparedXids(connection).stream().findFirst();
-    if (xid.isPresent()) {
-      throw new SQLException(
-          ("mariadb-dump omits prepared XA transactions (%s). Run the command again"
-                  + " with --reseed when there are none; otherwise%s")
-              .formatted(xid.get(), USE_BACKUP_HINT));
-    }
-  }
-
-  private static boolean hasSystemVersionedTables(ServerSession session) throws IOException {
-    String sql = "SELECT 1 FROM information_schema.TABLES WHERE TABLE_TYPE = 'SYSTEM VERSIONED'";
-    return session.query(connection -> Rows.exists(connection, sql));
-  }
-
-  /**
-   * Fails if a dump would change values. The server prints only six digits of a FLOAT, and the tool
-   * cannot dump transaction-precise history.
-   */
-  private void requireLosslessDump(Connection connection) throws SQLException {
-    connection.setNetworkTimeout(Runnable::run, TABLE_SCAN_TIMEOUT_MILLIS);
-    for (Map<String, String> column : Rows.queryRows(connection, LOSSY_COLUMNS_QUERY)) {
-      String name = SqlQuoting.identifier(Rows.text(column, "name"));
-      String roundingQuery = "SELECT 1 FROM %s WHERE %s <> CAST(CONCAT(%2$s) AS FLOAT) LIMIT 1";
-      if (!Rows.isOn(column, "rounds")
-          || Rows.exists(connection, roundingQuery.formatted(qualifiedTableName(column), name))) {
-        throw new SQLException(
-            "mariadb-dump would change values of "
-                + qualifiedTableName(column)
-                + "."
-                + name
-                + USE_BACKUP_HINT);
-      }
-    }
-  }
-
-  /**
-   * Returns checksums, by table name, of the donor's tables that the dump's snapshot does not
-   * cover.
-   */
-  private Map<String, String> checksumNonTransactionalTables() throws IOException {
-    Map<String, String> checksums = new TreeMap<>();
-    try (ServerSession donorSession = openAdminSession(donor)) {
-      donorSession.execute(
-          connection -> connection.setNetworkTimeout(Runnable::run, TABLE_SCAN_TIMEOUT_MILLIS));
-      for (Map<String, String> tableRow :
-          donorSession.query(
-              connection -> Rows.queryRows(connection, NON_TRANSACTIONAL_TABLES_QUERY))) {
-        String checksumSql = "CHECKSUM TABLE " + qualifiedTableName(tableRow);
-        checksums.put(
-            qualifiedTableName(tableRow),
-            Rows.text(
-                donorSession.query(connection -> Rows.queryRow(connection, checksumSql)),
-                "Checksum"));
-      }
-    }
-    return checksums;
-  }
-
-  private static String qualifiedTableName(Map<String, String> row) {
-    return SqlQuoting.identifier(Rows.text(row, "TABLE_SCHEMA"))
-        + "."
-        + SqlQuoting.identifier(Rows.text(row, "TABLE_NAME"));
-  }
-
-  /** Returns the option file lines with which the client tools authenticate the server. */
-  private String tlsClientOptions(ServerAddress address) throws IOException {
-    return switch (adminAccount.encryption().requiredIdentity(address)) {
-      case ServerVerification.Plain _ -> "skip-ssl\n";
-      case ServerVerification.Unverified _ when !requireTls -> "skip-ssl\n";
-      case ServerVerification.Unverified unverified ->
-          throw new IOException(
-              ("the identity of %s is unverified, so MPP will not let client tools send it"
-                      + " a password. If the servers do not use TLS, add --no-replication-tls; otherwise: %s")
-                  .formatted(address, unverified.remedy()));
-      case ServerVerification.Pinned pinned -> {
-        X509Certificate certificate =
-            PresentedCertificate.fetchX509(address, HANDSHAKE_TIMEOUT)
-                .filter(presented -> pinned.fingerprints().contains(Fingerprint.of(presented)))
-                .orElseThrow(
-                    () ->
-                        new IOException(
-                            address + " presented a different certificate; " + pinned.remedy()));
-        // The 10.11 tools accept ssl-fp only inside the host option, and only with SHA-1.
-        yield "host=\"host=%s;ssl-fp=%s\"\n"
-            .formatted(address.host(), Fingerprint.sha1(certificate));
-      }
-      case ServerVerification.CaSigned signed ->
-          signed.caFile().map(file -> "ssl-ca=" + file.toAbsolutePath() + "\n").orElse("")
-              + "ssl-verify-server-cert\n";
-    };
-  }
-
-  /**
-   * Replaces a MariaDB server's data with a logical dump of the donor.
-   *
-   * @return a success message for the operator
-   */
-  private String dumpAndLoad(Duration timeout) throws IOException {
-    var ownerOnly =
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-    Path dir = Files.createTempDirectory("mpp-copy", ownerOnly);
-    List<Path> files = Stream.of("from", "to", "err0", "err1", "out").map(dir::resolve).toList();
-    Process cleaner = deleteWhenThisProcessExits(dir);
-    try {
-      Files.writeString(dir.resolve("from"), clientOptionFile(donor));
-      Files.writeString(dir.resolve("to"), clientOptionFile(server));
-      List<String> schemas;
-      String dataOptions;
-      String restoreSettingsSql;
-      try (ServerSession session = openAdminSession(donor)) {
-        session.execute(ServerReseeder::requireNoPreparedXa);
-        schemas = listSchemas(session);
-        // Use the donor's values, because an interrupted reseed leaves the recipient's values
-        // relaxed.
-        restoreSettingsSql =
-            SET_LOAD_SETTINGS_SQL.formatted(
-                (Object[])
-                    session
-                        .query(connection -> Rows.queryValue(connection, LOAD_SETTINGS_QUERY))
-                        .split(" ", -1));
-        dataOptions =
-            hasSystemVersionedTables(session)
-                ? DUMP_DATA_OPTIONS + " --dump-history"
-                : DUMP_DATA_OPTIONS;
-      }
-      List<String> userSchemas =
-          schemas.stream().filter(name -> !List.of("mysql", "mpp").contains(name)).toList();
-      Map<String, String> checksumsBefore = checksumNonTransactionalTables();
-      wipeRecipient();
-      // Load MPP's procedures last. They let MPP start replication, which needs the GTID position
-      // first.
-      if (!userSchemas.isEmpty()) {
-        // Views may call functions.
-        pipeDumpToRecipient(
-            userSchemas, "--no-data --no-create-info --skip-triggers --routines", dir, timeout);
-      }
-      try (ServerSession donorSession = openAdminSession(donor)) {
-        donorSession.execute(
-            ServerReseeder::requireNoPreparedXa); // Check as close to the snapshot as possible.
-      }
-      pipeDumpToRecipient(schemas, dataOptions, dir, timeout);
-      Map<String, String> changedTables = checksumNonTransactionalTables();
-      changedTables.entrySet().removeAll(checksumsBefore.entrySet());
-      if (!changedTables.isEmpty()) {
-        throw new IOException(
-            ("the copy on %s is inconsistent, because non-transactional tables changed"
-                    + " during the dump (%s). Retry when they are idle, or convert them to InnoDB;"
-                    + " otherwise%s")
-                .formatted(server, String.join(", ", changedTables.keySet()), USE_BACKUP_HINT));
-      }
-      try (ServerSession recipient = openAdminSession(server);
-          ServerSession donorSession = openAdminSession(donor)) {
-        // An XA transaction that the snapshot missed is either still prepared or will stop
-        // replication when it ends.
-        donorSession.execute(ServerReseeder::requireNoPreparedXa);
-        var unused =
-            ReplicaSetup.initializeBinlogState(
-                recipient, donorSession, ReplicaSetup.SET_STATE_AS_ADMIN);
-      }
-      pipeDumpToRecipient(schemas, DUMP_ROUTINES_OPTIONS, dir, timeout);
-      // The application's events were copied in the donor's enabled state.
-      String finalSql =
-          restoreSettingsSql + ";CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON";
-      try (ServerSession session = openAdminSession(server)) {
-        Rows.query(session.connection(), finalSql);
-      } catch (SQLException e) {
-        throw new IOException(server + ": " + e.getMessage() + "; run " + finalSql, e);
-      }
-      return "was reseeded from " + donor;
-    } finally {
-      for (Path file : files) {
-        Files.deleteIfExists(file);
-      }
-      Files.delete(dir);
-      cleaner.getOutputStream().close();
-    }
-  }
-
-  /**
-   * Starts a shell that deletes the directory when its standard input closes. That also happens if
-   * this process is killed, which would otherwise leave the password files behind.
-   */
-  private static Process deleteWhenThisProcessExits(Path directory) throws IOException {
-    return new ProcessBuilder(
-            "/bin/sh",
-            "-c",
-            "trap '' HUP INT TERM; read line; rm -rf -- \"$0\"",
-            directory.toString())
-        .start();
-  }
-
-  /**
-   * Returns the text of a client option file for this server, including the administrator's
-   * password in plain text.
-   */
-  private String clientOptionFile(ServerAddress address) throws IOException {
-    String user = escapeOptionValue(adminAccount.user());
-    return "[client]\nhost=%s\nport=%s\nprotocol=tcp\nmax-allowed-packet=1G\nuser=\"%s\"\npassword=\"%s\"\n%s"
-        .formatted(
-            address.host(),
-            address.port(),
-            user,
-            escapeOptionValue(adminAccount.password().get()),
-            tlsClientOptions(address));
-  }
-
-  /** Escapes a value for use inside double quotes in an option file. */
-  private static String escapeOptionValue(String value) {
-    return value.replace("\\", "\\\\").replace("\"", "\\\"");
-  }
-
-  /**
-   * Returns the schemas to copy, excluding {@code information_schema}, {@code performance_schema},
-   * {@code sys} and non-schema directories.
-   */
-  private static List<String> listSchemas(ServerSession session) throws IOException {
-    return session.query(connection -> Rows.queryColumn(connection, "SHOW DATABASES")).stream()
-        .filter(name -> !List.of("information_schema", "performance_schema", "sys").contains(name))
-        // A directory that is not a schema, such as lost+found.
-        .filter(name -> !name.startsWith("#mysql50#"))
-        .toList();
-  }
-
-  /**
-   * Drops all schemas except {@code mysql}, resets the GTID state and relaxes the load settings.
-   * Dropping a procedure must not revoke grants during the load, because the dump restores grants
-   * first and then drops and recreates each procedure.
-   */
-  private void wipeRecipient() throws IOException {
-    try (ServerSession session = openAdminSession(server)) {
-      Connection connection = session.connection();
-      if (session.isWritable()) {
-        throw new IOException(server + " is writable: nothing was changed");
-      }
-      Rows.query(
-          connection, "SET sql_log_bin = 0, foreign_key_checks = 0, GLOBAL event_scheduler = OFF");
-      Rows.query(connection, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
-      rollBackPreparedXa(connection);
-      for (String name : listSchemas(session)) {
-        if (!name.equals("mysql")) {
-          Rows.query(connection, "DROP DATABASE " + SqlQuoting.identifier(name));
-        }
-      }
-      Rows.query(
-          connection,
-          "RESET MASTER;SET GLOBAL gtid_slave_pos = '';"
-              + SET_LOAD_SETTINGS_SQL.formatted(0, 0, 1 << 30));
-    } catch (SQLException e) {
-      throw new IOException(
-          server + ": " + e.getMessage() + "; run the command again with --reseed", e);
-    }
-  }
-
-  /**
-   * Pipes {@code mariadb-dump} from the donor into the recipient without binary logging.
-   *
-   * @param options space-separated dump options
-   * @param dir the directory that holds the client option files and receives the tools' output
-   */
-  private void pipeDumpToRecipient(List<String> schemas, String options, Path dir, Duration timeout)
-      throws IOException {
-    var dump = new ProcessBuilder("mariadb-dump", "--defaults-file=" + dir.resolve("from"));
-    dump.command().addAll(List.of((options + " --databases --").split(" ", -1)));
-    dump.command().addAll(schemas);
-    dump.redirectError(dir.resolve("err0").toFile());
-    String initCommand =
-        "--init-command="
-            + Dialect.of(true).sessionSetupSql()
-            + ", sql_log_bin = 0, @mpp_copy = GET_LOCK('mpp_clone', 5)";
-    var load = new ProcessBuilder("mariadb", "--defaults-file=" + dir.resolve("to"), initCommand);
-    load.redirectError(dir.resolve("err1").toFile()).redirectOutput(dir.resolve("out").toFile());
-    List<ProcessBuilder> tools = List.of(dump, load);
-    List<Process> running = ProcessBuilder.startPipeline(tools);
-    long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    try {
-      for (int i = running.size() - 1; i >= 0; i--) {
-        boolean exited =
-            running.get(i).waitFor(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        if (!exited || running.get(i).exitValue() != 0) {
-          String errorOutput =
-              Files.readString(dir.resolve("err0"), StandardCharsets.ISO_8859_1).strip()
-                  + Files.readString(dir.resolve("err1"), StandardCharsets.ISO_8859_1).strip();
-          String detail =
-              exited
-                  ? PlainText.truncate(errorOutput, MAX_ERROR_LENGTH)
-                  : "did not finish within " + timeout.toMinutes() + " min";
-          throw new IOException(
-              ("%s: reseeding from %s failed: %s %s; the server is left with incomplete"
-                      + " data, some limits lifted and event_scheduler=OFF: run the command again"
-                      + " with --reseed")
-                  .formatted(server, donor, tools.get(i).command().getFirst(), detail));
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    } finally {
-      running.forEach(Process::destroyForcibly);
     }
   }
 }

@@ -127,6 +127,7 @@ public final class ServerPreparation {
       boolean managerLoginWorks,
       Choices choices)
       throws IOException {
+    IncompleteCopyMarker.requireAbsent(administrator);
     ServerPreparation preparation = new ServerPreparation(administrator, manager.user());
     administrator.execute(
         connection -> preparation.buildPlan(manager, requirements, managerLoginWorks, choices));
@@ -138,7 +139,7 @@ public final class ServerPreparation {
    * accounts get the optional privileges of the existing accounts. Server settings and existing
    * passwords are not changed.
    *
-   * @return empty if the server has never been prepared
+   * @return empty if the server has never been prepared, or has an incomplete copy
    */
   public static Optional<ServerPreparation> planNodeAccounts(
       ServerSession administrator,
@@ -150,7 +151,7 @@ public final class ServerPreparation {
     return administrator.query(
         _ -> {
           List<String> existing = preparation.accounts.accountHosts(manager.user());
-          if (existing.isEmpty()) {
+          if (existing.isEmpty() || IncompleteCopyMarker.isSet(administrator)) {
             return Optional.empty();
           }
           boolean repairLogs = false;

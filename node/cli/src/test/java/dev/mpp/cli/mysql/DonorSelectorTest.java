@@ -1,0 +1,72 @@
+package dev.mpp.cli.mysql;
+
+import static dev.mpp.Records.with;
+import static dev.mpp.TextAssertions.assertContains;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.node.api.SnapshotFixtures;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class DonorSelectorTest {
+  private static final ServerAddress ACTIVE = ServerAddress.parse("active:3306");
+
+  @Test
+  void prefersHealthyStandbyWithoutAcksAtTheSameSite() {
+    ServerView acking = standby("acking", true);
+    ServerView remote = standby("remote", false);
+    ServerView local = standby("local", false);
+    ServerView failed = with(standby("failed", false), "state", ServerState.FAILED_ONLINE);
+    assertEquals(
+        List.of(local.address(), remote.address(), acking.address()),
+        DonorSelector.rankStandbys(
+            List.of(failed, acking, remote, local),
+            List.of(failed.address(), acking.address(), local.address())));
+  }
+
+  @Test
+  void describesWhetherFailoverRemainsPossible() {
+    ServerView acking = standby("acking", true);
+    assertContains(
+        DonorSelector.describeEffects(List.of(acking), acking.address(), ACTIVE, true).toString(),
+        "the donor is the semi-sync replica",
+        "failover candidates during the copy: acking:3306");
+    assertContains(
+        DonorSelector.describeEffects(List.of(), ACTIVE, ACTIVE, true).toString(),
+        "NO FAILOVER",
+        "WRITES ARE SUSPENDED");
+  }
+
+  private static ServerView standby(String host, boolean acknowledging) {
+    ServerView view =
+        SnapshotFixtures.server(
+            ServerAddress.parse(host + ":3306"),
+            ServerType.SECONDARY,
+            0,
+            HealthLevel.OK,
+            ServerState.STANDBY,
+            "");
+    ServerFacts facts = view.facts().orElseThrow();
+    var replication =
+        new ServerFacts.ReplicationStatus(
+            ACTIVE.toString(), true, true, true, "", OptionalLong.of(0), facts.executed());
+    return with(
+        view,
+        "facts",
+        Optional.of(
+            with(
+                facts,
+                "replication",
+                Optional.of(replication),
+                "semiSync",
+                with(facts.semiSync(), "acknowledging", acknowledging))));
+  }
+}

@@ -1,0 +1,125 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.io.IOException;
+import java.sql.Connection;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+
+/** Tests copies with {@code mariadb-dump}. */
+class LogicalCopyIT extends CopyTestBase {
+  @Test
+  void copiesGrownSchemaWhileClientsWrite() throws Exception {
+    donor.execute(
+        """
+        CREATE DATABASE z CHARACTER SET latin2 COMMENT 'last'; CREATE SEQUENCE z.s MAXVALUE 2 CYCLE NOCACHE;
+        USE app; CREATE SEQUENCE s;
+        CREATE TABLE numbered (a INT PRIMARY KEY DEFAULT NEXTVAL(s), b INT DEFAULT NEXTVAL(z.s));
+        INSERT INTO numbered VALUES (), (), ();
+        CREATE TABLE kinds (a INT, b BLOB, c INT AS (LENGTH(b)), d INT INVISIBLE, e POINT, f BIT(3),
+          g UUID, h DATE DEFAULT '0000-00-00', CHECK (d > 0), FOREIGN KEY (a) REFERENCES numbered (a));
+        SET check_constraint_checks = 0;
+        INSERT INTO kinds (a, b, d, e, f, g) VALUES (1, x'00ff0d0a5c27', 0, POINT(1, 2), 5, UUID());
+        CREATE TABLE parts (a INT) PARTITION BY HASH (a) PARTITIONS 2;
+        CREATE FUNCTION z.f(x INT) RETURNS INT DETERMINISTIC BEGIN /* rule */ -- note\r
+          RETURN x + 1; END;
+        CREATE TRIGGER g BEFORE UPDATE ON kinds FOR EACH ROW BEGIN /* rule */ SET NEW.d = 1; END;
+        CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DO /* rule */ 1;
+        CREATE VIEW valid AS SELECT z.f(a) AS v FROM numbered;
+        CREATE DEFINER = former@host VIEW orphan AS SELECT a FROM numbered;
+        CREATE DATABASE gone; CREATE TABLE gone.t (a INT); CREATE TABLE narrowed (a INT, b VARCHAR(9));
+        CREATE FUNCTION dropped(x INT) RETURNS INT DETERMINISTIC RETURN 1;
+        CREATE VIEW no_column AS SELECT CONCAT(n.b, 'x') AS b, COUNT(*) FROM narrowed n JOIN numbered USING (a) GROUP BY 1;
+        CREATE VIEW z.nested AS SELECT b FROM no_column;
+        CREATE VIEW no_schema AS SELECT a FROM gone.t;
+        CREATE VIEW no_function AS SELECT dropped(1) AS v;
+        ALTER TABLE narrowed DROP b; DROP DATABASE gone; DROP FUNCTION dropped""");
+    try (var _ = WriteLoad.throttled(donor, 2)) {
+      copy();
+    }
+    assertEqualAfterReplication();
+  }
+
+  @Test
+  void erasesNothingIfAnObjectCannotBeCopied() throws Exception {
+    assertRefused(
+        "(a INT, b INT); CREATE TRIGGER g BEFORE INSERT ON odd FOR EACH ROW SET NEW.b = 1; ALTER TABLE odd DROP b",
+        "trigger g");
+    assertRefused(
+        "(a ENUM('😀') CHARACTER SET utf8mb4); INSERT INTO odd VALUES (1)", "would change values");
+    donor.execute("CREATE SEQUENCE app.s");
+    assertRefused("(a INT DEFAULT NEXTVAL(s)); DROP SEQUENCE s", "nothing was erased");
+    recipient.execute("SET GLOBAL innodb_file_per_table = 0");
+    assertRefused("(a INT) PAGE_COMPRESSED = 1", "cannot create table `app`.`odd`");
+  }
+
+  private void assertRefused(String definition, String reason) throws Exception {
+    donor.execute("USE app; CREATE OR REPLACE TABLE odd " + definition);
+    assertContains(assertThrows(IOException.class, this::copy).getMessage(), reason);
+    assertEquals(1, recipient.countRows("old.t"));
+    assertEquals("", recipient.queryValue("SHOW DATABASES LIKE 'mpp_%'"));
+  }
+
+  @Test
+  void failsIfTablesSwapNamesDuringTheDump() throws Exception {
+    donor.execute(
+        "USE app; CREATE TABLE prices SELECT 100 AS cents; CREATE TABLE staged SELECT 250 AS cents");
+    Connection blocker = closeLater(recipient.connectAsRoot());
+    FutureTask<IOException> failure = startStalledCopy(blocker);
+    for (ServerProcess server : List.of(donor, recipient)) {
+      assertEquals(
+          server == donor ? 0 : 1,
+          server.countSessions(
+              "USER = 'root' AND DB IS NOT NULL AND ID <> CONNECTION_ID()"
+                  + " AND NOT IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID"),
+          "only the blocker looks like an application");
+    }
+    donor.execute("USE app; RENAME TABLE prices TO x, staged TO prices, x TO staged");
+    blocker.close();
+    assertContains(failure.get().getMessage(), "DDL ran", "RENAME TABLE");
+    assertRecipientCannotBePromoted();
+
+    copy();
+    assertEqualAfterReplication();
+  }
+
+  @Test
+  void givesWayToClientsThatWaitForTheDump() throws Exception {
+    FutureTask<IOException> failure = startStalledCopy(closeLater(recipient.connectAsRoot()));
+    donor.execute("LOCK TABLES app.archive WRITE");
+    assertContains(failure.get().getMessage(), "waited more than 2 s for a lock");
+  }
+
+  /** Returns when the dump is stuck in a large table, because the blocker has stopped the load. */
+  private FutureTask<IOException> startStalledCopy(Connection blocker) throws Exception {
+    donor.execute(
+        "USE app; CREATE TABLE archive SELECT REPEAT('x', 1000000) AS v FROM seq_1_to_40");
+    var failure = new FutureTask<>(() -> assertThrows(IOException.class, this::copy));
+    Rows.query(blocker, "USE mysql");
+    blocker.setNetworkTimeout(Runnable::run, (int) COPY_TIMEOUT.toMillis());
+    Thread.startVirtualThread(failure);
+    Rows.query(
+        blocker,
+        """
+        BEGIN NOT ATOMIC
+          WHILE NOT EXISTS (SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'app' AND TABLE_NAME = 'archive')
+          DO DO SLEEP(0.005); END WHILE;
+        END; LOCK TABLES app.archive WRITE""");
+    await(
+        "the dump reads the table",
+        () -> donor.countSessions("INFO LIKE 'SELECT /*%archive%'") == 1);
+    return failure;
+  }
+
+  private void copy() throws IOException {
+    try (ServerSession session = reseeder.openAdminSession(recipient.address())) {
+      var _ = reseeder.checkPreconditions(session).reseed(session, COPY_TIMEOUT, () -> {});
+    }
+  }
+}

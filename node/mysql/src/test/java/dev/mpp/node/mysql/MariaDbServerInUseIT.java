@@ -1,0 +1,4 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link ServerInUseContract} against MariaDB. */
+class MariaDbServerInUseIT extends ServerInUseContract {}

@@ -22,6 +22,7 @@ GRANT EXECUTE ON mpp.* TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.version TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.armed TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
+/*M! GRANT SELECT ON mpp.fence_record TO '${manager.user}'@'${manager.host}'*/;
 /*M! GRANT SELECT ON mysql.event TO '${manager.user}'@'${manager.host}'*/;
 -- On MySQL, a procedure cannot enable or disable application events, so the manager account needs EVENT
 -- and SET_USER_ID (8.4: SET_ANY_DEFINER) for that. `mpp mysql prepare --switch-events` grants these
@@ -47,6 +48,7 @@ GRANT EVENT, CREATE, EXECUTE ON mpp.* TO 'mppfence'@'localhost';
 GRANT SELECT /*M! , INSERT, UPDATE, DROP*/ ON mpp.canary TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.armed TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_exemption TO 'mppfence'@'localhost';
+/*M! GRANT INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
 GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 -- mpp.switch_events alters events in any schema and preserves their definers.
 /*M! GRANT EVENT, SET USER ON *.* TO 'mppfence'@'localhost'*/;

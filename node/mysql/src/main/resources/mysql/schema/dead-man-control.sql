@@ -27,7 +27,7 @@ BEGIN
   END IF; */
   SET SESSION sql_log_bin = 0;
   INSERT INTO mpp.armed (id, semi_sync) VALUES (1, p_semi_sync)
-    ON DUPLICATE KEY UPDATE grace_until = NULL;
+    ON DUPLICATE KEY UPDATE grace_until = NULL, at = CURRENT_TIMESTAMP(6);
   DELETE FROM mpp.fence_exemption;
   SET SESSION sql_log_bin = saved_log_bin;
 END;;

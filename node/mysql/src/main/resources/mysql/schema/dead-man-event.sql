@@ -15,6 +15,7 @@
 --      while this run waits for read_only. The pending statement also blocks the scheduler, so that run
 --      starts after the first 1 s timeout. Meanwhile no commit succeeds without an ACK.
 --   4. Disable application events, because events defined by root bypass read_only.
+--   5. If this run killed waiting commits, save the evidence for the loss report (mpp.record_fence).
 --
 -- Fencing on MySQL, where a failed attempt costs the whole fence budget of 1 s:
 --   1. Kill the clients that are running a statement, and set super_read_only.
@@ -247,6 +248,9 @@ DO BEGIN
     IF EXISTS (SELECT 1 FROM mysql.event WHERE db <> 'mpp' AND status = 'ENABLED') THEN
       CALL mpp.switch_events(0);
     END IF;
+  END IF;
+  IF @mpp_commits_without_ack IS NOT NULL THEN
+    CALL mpp.record_fence();
   END IF; */
   /*!80000 SET more = 0;
   IF (armed = 1 OR is_repeat) AND ${read-only} <> 1 THEN

@@ -29,7 +29,8 @@ END;;
 -- the oldest commit is killed last.
 --
 -- Killing the leader increments Rpl_semi_sync_master_no_tx. @mpp_commits_without_ack receives the previous
--- value, which tells MPP whether any client saw a commit succeed without an ACK.
+-- value, which tells MPP whether any client saw a commit succeed without an ACK. @mpp_fence_query_id
+-- receives the pending statement.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_waiting_commits(INOUT killed INT)
 SQL SECURITY INVOKER
 COMMENT 'MPP: kills commits that wait for a semi-sync ACK'
@@ -53,18 +54,50 @@ BEGIN
     END IF;
     IF client.awaits_ack IS NOT TRUE OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
         WHERE QUERY_ID = fence_query_id AND STATE = 'Waiting for backup lock') THEN
-      SET @mpp_commits_without_ack = COALESCE(@mpp_commits_without_ack, commits_without_ack);
+      SET @mpp_commits_without_ack = COALESCE(@mpp_commits_without_ack, commits_without_ack),
+        @mpp_fence_query_id = fence_query_id;
       KILL client.ID;
       SET killed = killed + 1;
     END IF;
   END FOR;
 END */;;
 
+-- Internal, MariaDB: saves the count that mpp.kill_waiting_commits read in this session, for the loss
+-- report. The dead-man event calls this procedure last, without a lock. The procedure writes only when the
+-- server is already read-only, so it cannot delay a fence.
+--
+-- It writes nothing if the count would prove nothing: if the pending statement failed, so that clients
+-- could write again, or if a restart has reset the counter since the promotion.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_fence()
+MODIFIES SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: saves the count of commits without an ACK after a fence'
+BEGIN
+  DECLARE polls INT DEFAULT 0;
+  DECLARE server_started_at DATETIME;
+  WHILE polls < 250 AND ${read-only} <> 1 AND EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+      WHERE QUERY_ID = @mpp_fence_query_id AND INFO LIKE 'SET GLOBAL read_only%') DO
+    SET polls = polls + 1 + SLEEP(0.02);
+  END WHILE;
+  IF ${read-only} = 1 THEN
+    SELECT NOW() - INTERVAL VARIABLE_VALUE SECOND INTO server_started_at
+    FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'UPTIME';
+    SET SESSION sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
+    IF EXISTS (SELECT 1 FROM mpp.armed WHERE at >= server_started_at) THEN
+      REPLACE INTO mpp.fence_record (id, commits_without_ack, gtid_position)
+      VALUES (1, @mpp_commits_without_ack, @@GLOBAL.gtid_binlog_pos);
+    END IF;
+  END IF;
+END */;;
+
 -- Kills the sessions in a comma-separated list of IDs, and returns the number killed.
 --
 -- MariaDB: replication threads are skipped, because killing only the applier would leave received
 -- transactions unapplied. While the server is writable and semi-sync is on, committing sessions are left
--- to mpp.kill_waiting_commits. All sessions in SLEEP() share a mutex, and a KILL can stall for 2 s if the
+-- to mpp.kill_waiting_commits. That procedure runs only for a fence (@mpp_is_fencing), because any other
+-- caller would discard the count that the loss report needs.
+--
+-- MariaDB: all sessions in SLEEP() share a mutex, and a KILL can stall for 2 s if the
 -- previously killed session still holds it. A short SLEEP() after each such kill waits for the mutex. At
 -- most 50 kills get this pause, so that thousands of sleeping sessions cannot delay the fence.
 --
@@ -117,7 +150,9 @@ BEGIN
       END IF;
     END;
   END WHILE;
-  /*M! IF committing_ids IS NOT NULL AND NOT ids <=> '' THEN CALL mpp.kill_waiting_commits(killed); END IF; */
+  /*M! IF @mpp_is_fencing AND committing_ids IS NOT NULL AND NOT ids <=> '' THEN
+    CALL mpp.kill_waiting_commits(killed);
+  END IF; */
   SELECT killed;
 END;;
 

@@ -21,6 +21,7 @@ CREATE TABLE IF NOT EXISTS mpp.canary (
 
 -- The dead-man switch is armed while this table has a row: MPP has promoted or adopted the server and has
 -- not released it. Not replicated.
+--   at: the time of the last promotion or adoption.
 --   grace_from, grace_until: the restart grace period, during which mpp_lease may be free.
 --   grace_of: the session that started the grace period. The period ends when another MPP session takes
 --      the lock.
@@ -46,6 +47,15 @@ CREATE TABLE IF NOT EXISTS mpp.fence_exemption (
   server_started_at DATETIME NOT NULL COMMENT 'UTC',
   last_verified_at DATETIME(6) NULL COMMENT 'UTC'
 ) ENGINE = InnoDB;
+
+-- MariaDB: the evidence that the dead-man switch left when it last killed commits that waited for a
+-- semi-sync ACK (see mpp.record_fence). The row is valid only while gtid_binlog_pos is unchanged. Not
+-- replicated.
+/*M! CREATE TABLE IF NOT EXISTS mpp.fence_record (
+  id TINYINT NOT NULL PRIMARY KEY,
+  commits_without_ack BIGINT UNSIGNED NOT NULL,
+  gtid_position TEXT NOT NULL
+) ENGINE = InnoDB*/;
 
 -- The allowed replication sources: a comma-separated list of 'HOST PORT', or * for any server.
 CREATE TABLE IF NOT EXISTS mpp.sources (

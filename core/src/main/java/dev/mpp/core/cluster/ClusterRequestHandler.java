@@ -92,7 +92,9 @@ final class ClusterRequestHandler {
           List.of(
               OperatorResult.refused(
                   request.service() + " is a Galera cluster", "use mpp switchover"));
-      case SiteEvent.OperatorAllowAsync _ ->
+      case SiteEvent.OperatorAllowAsync _,
+          SiteEvent.RecordUnverifiedRevert _,
+          SiteEvent.OperatorAcknowledgeLoss _ ->
           List.of(
               OperatorResult.refused(
                   request.service() + " is a Galera cluster and does not use semi-sync"));

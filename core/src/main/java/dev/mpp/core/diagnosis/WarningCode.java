@@ -33,6 +33,7 @@ public enum WarningCode {
   LEASE_STORE_LOST("lease-store-lost"),
   LEASE_STORE_NOT_REPLICATING("lease-store-not-replicating"),
   LEASE_STORE_QUORUM_LOST("lease-store-quorum-lost"),
+  LOSS_NOT_REVIEWED("loss-not-reviewed"),
   MAINTENANCE_BLOCKS_FAILOVER("maintenance-blocks-failover"),
   MEMBER_NOT_VOTING("member-not-voting"),
   MEMBER_OUTDATED("member-outdated"),

@@ -7,6 +7,7 @@ import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RouterReport;
@@ -493,6 +494,15 @@ public sealed interface SiteEvent {
   /** An operator makes a local server ACTIVE, by default the pool's PRIMARY. */
   record OperatorActivate(
       ServiceName service, Optional<ServerAddress> server, String requestedBy, String reason)
+      implements ServiceRequest {}
+
+  /** Automatic rejoin is about to revert transactions whose loss is unknown. */
+  record RecordUnverifiedRevert(ServiceName service, LossEvidence.UnverifiedRevert revert)
+      implements ServiceRequest {}
+
+  /** An operator has reviewed the transactions of {@link RecordUnverifiedRevert}. */
+  record OperatorAcknowledgeLoss(
+      ServiceName service, ServerAddress server, String requestedBy, String reason)
       implements ServiceRequest {}
 
   /**

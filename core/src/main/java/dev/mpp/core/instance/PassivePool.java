@@ -14,7 +14,6 @@ import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
-import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -192,6 +191,7 @@ public final class PassivePool implements ServiceHandler {
       return;
     }
     var _ = persistentStates.mergeWithPoll(address, facts, facts.isReadOnly());
+
     persistentStates.setFencePending(
         address, persistentStates.get(address).fencePending() && !facts.isReadOnly(), step);
     var _ = persistentStates.persistIfChanged(address, step);
@@ -260,6 +260,7 @@ public final class PassivePool implements ServiceHandler {
                 0);
         persistentStates.saveActivePosition(position, false, step);
       }
+      persistentStates.saveLossEvidence(server.address(), view.losses(), step);
       persistentStates.setFencePending(
           server.address(), heartbeat.unfencedServers().contains(server.address()), step);
       boolean unused = persistentStates.persistIfChanged(server.address(), step);
@@ -444,7 +445,7 @@ public final class PassivePool implements ServiceHandler {
             source == null ? List.of() : source.blockers(),
             Optional.empty(),
             source == null || outdated ? List.of() : source.alerts(),
-            source == null ? LossEvidence.NONE : source.losses(),
+            source == null ? persistentStates.lossEvidence(pool) : source.losses(),
             Optional.empty())
         .withCluster(
             source != null

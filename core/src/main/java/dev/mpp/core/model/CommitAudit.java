@@ -4,13 +4,52 @@ import java.util.Optional;
 
 /**
  * What a site observed about the acknowledged commits of one of its servers while that server was
- * ACTIVE.
+ * ACTIVE. See ADR 33.
  *
- * @param unprotected contains every commit that the server was seen to acknowledge without a
- *     semi-sync ACK, or may have
- * @param complete false until the server has been polled in its read-only state
- * @param verifiedUpTo the server's position after its fence, if every commit between {@code
- *     unprotected} and that position provably waited for an ACK; otherwise empty
+ * @param unprotected contains every commit before the last writable poll that the server was seen
+ *     to acknowledge without a semi-sync ACK, or may have
+ * @param releasedCommits the server's count of commits without an ACK at that poll
+ * @param lastInterval the finding for the commits between the last two writable polls
+ * @param conclusion empty until the server has been polled in its read-only state
  */
 public record CommitAudit(
-    ServerAddress server, GtidSet unprotected, boolean complete, Optional<GtidSet> verifiedUpTo) {}
+    ServerAddress server,
+    GtidSet unprotected,
+    long releasedCommits,
+    Protection lastInterval,
+    Optional<Conclusion> conclusion) {
+
+  /** Whether commits waited for a semi-sync ACK. */
+  public enum Protection {
+    /** Every commit provably waited. */
+    VERIFIED("verified"),
+    /** Evidence is missing, but nothing indicates a commit without an ACK. */
+    UNVERIFIED("unverified"),
+    /** Semi-sync was not in force, or the server counted a commit without an ACK. */
+    BROKEN("broken");
+
+    final String storedName;
+
+    Protection(String storedName) {
+      this.storedName = storedName;
+    }
+  }
+
+  /**
+   * The end of the server's term as ACTIVE.
+   *
+   * @param position what the server had executed when it was first seen read-only
+   * @param protection the finding for the commits between {@code unprotected} and that position
+   */
+  public record Conclusion(GtidSet position, Protection protection) {}
+
+  /** Returns a copy with that conclusion. */
+  public CommitAudit conclude(GtidSet position, Protection protection) {
+    return new CommitAudit(
+        server,
+        unprotected,
+        releasedCommits,
+        lastInterval,
+        Optional.of(new Conclusion(position, protection)));
+  }
+}

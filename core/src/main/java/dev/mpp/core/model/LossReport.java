@@ -12,7 +12,12 @@ public record LossReport(
   public enum Verdict {
     /** It is proven that no client saw them succeed. */
     UNACKNOWLEDGED,
-    /** The evidence is missing, for example because the server restarted. */
+    /**
+     * No loss is expected, because the failover was automatic and its server was in sync. The proof
+     * is missing, for example because the old server crashed.
+     */
+    UNVERIFIED,
+    /** The failover does not explain the transactions, or this site has no record of it. */
     UNKNOWN,
     /**
      * The server was acknowledging commits without a semi-sync ACK, or the promoted server was not
@@ -26,11 +31,16 @@ public record LossReport(
     return verdict != Verdict.UNACKNOWLEDGED;
   }
 
+  /** Whether only an operator may revert the errant transactions, under every policy. */
+  public boolean isLossSuspected() {
+    return verdict != Verdict.UNACKNOWLEDGED && verdict != Verdict.UNVERIFIED;
+  }
+
   /** The loss of acknowledged commits: none, unknown, or the transactions concerned. */
   public WriteLoss writeLoss() {
     return switch (verdict) {
       case UNACKNOWLEDGED -> new WriteLoss.None();
-      case UNKNOWN ->
+      case UNVERIFIED, UNKNOWN ->
           new WriteLoss.Unknown(
               "MPP could not observe whether %s acknowledged %s".formatted(server, errant));
       case UNPROTECTED -> new WriteLoss.Known(errant);
@@ -42,7 +52,7 @@ public record LossReport(
     return switch (verdict) {
       case UNACKNOWLEDGED ->
           "no client saw the errant transactions of %s succeed: %s".formatted(server, errant);
-      case UNKNOWN -> writeLoss().describe();
+      case UNVERIFIED, UNKNOWN -> writeLoss().describe();
       case UNPROTECTED ->
           "acknowledged commits may be lost: %s has transactions that semi-sync did not protect and the ACTIVE server lacks: %s"
               .formatted(server, errant);

@@ -24,6 +24,7 @@ import java.util.TreeMap;
  * @param fencePending whether the fence and the operator's hooks are still outstanding for an
  *     unreachable server that may have been writable and whose dead-man timeout has passed
  * @param splitBrain the period of a split brain whose commits on this server are not reconciled yet
+ * @param losses the server's part of the site's evidence; see {@link LossEvidence#storedWith}
  */
 public record PersistentServerState(
     Map<ConsistencyRisk, String> risks,
@@ -33,7 +34,8 @@ public record PersistentServerState(
     boolean positionDurable,
     long positionWallMillis,
     boolean fencePending,
-    Optional<String> splitBrain) {
+    Optional<String> splitBrain,
+    LossEvidence losses) {
   public static final PersistentServerState EMPTY = parse("");
 
   public PersistentServerState {
@@ -56,7 +58,8 @@ public record PersistentServerState(
         positionDurable,
         positionWallMillis,
         fencePending,
-        splitBrain);
+        splitBrain,
+        losses);
   }
 
   public PersistentServerState withUnnotifiedServers(List<ServerAddress> servers) {
@@ -68,7 +71,8 @@ public record PersistentServerState(
         positionDurable,
         positionWallMillis,
         fencePending,
-        splitBrain);
+        splitBrain,
+        losses);
   }
 
   /**
@@ -87,7 +91,8 @@ public record PersistentServerState(
         durable,
         atWallMillis,
         fencePending,
-        splitBrain);
+        splitBrain,
+        losses);
   }
 
   public PersistentServerState withFencePending(boolean pending) {
@@ -99,7 +104,8 @@ public record PersistentServerState(
         positionDurable,
         positionWallMillis,
         pending,
-        splitBrain);
+        splitBrain,
+        losses);
   }
 
   /** Returns a copy with that split-brain period; empty clears the record. */
@@ -112,7 +118,21 @@ public record PersistentServerState(
         positionDurable,
         positionWallMillis,
         fencePending,
-        period);
+        period,
+        losses);
+  }
+
+  public PersistentServerState withLosses(LossEvidence evidence) {
+    return new PersistentServerState(
+        risks,
+        harmlessGtids,
+        unnotifiedServers,
+        lastActivePosition,
+        positionDurable,
+        positionWallMillis,
+        fencePending,
+        splitBrain,
+        evidence);
   }
 
   /** Returns the stored form, with one line per fact. It is empty for {@link #EMPTY}. */
@@ -137,6 +157,7 @@ public record PersistentServerState(
     if (lastActivePosition.orElse(null) instanceof MariaDbGtidSet mariaDbSet) {
       mariaDbSet.gaps().forEach(gap -> lines.add("gap " + gap));
     }
+    losses.serialize().forEach(line -> lines.add("loss " + line));
     return lines.toString();
   }
 
@@ -155,6 +176,7 @@ public record PersistentServerState(
     boolean fencePending = false;
     Optional<String> splitBrain = Optional.empty();
     long atWallMillis = 0;
+    LossEvidence losses = LossEvidence.NONE;
     for (String line : text.lines().toList()) {
       String[] parts = line.split(" ", 3);
       String rest = line.substring(parts[0].length()).strip();
@@ -168,6 +190,7 @@ public record PersistentServerState(
           atWallMillis = Long.parseLong(parts[1]);
           lastActivePosition = GtidSet.parse(parts.length < 3 ? "" : parts[2]);
         }
+        case "loss" -> losses = losses.plus(LossEvidence.parse(rest));
         case "gap" -> gaps.add(GtidGap.parse(rest));
         default -> risks.put(ConsistencyRisk.of(parts[0]), rest);
       }
@@ -184,6 +207,7 @@ public record PersistentServerState(
         durable,
         atWallMillis,
         fencePending,
-        splitBrain);
+        splitBrain,
+        losses);
   }
 }

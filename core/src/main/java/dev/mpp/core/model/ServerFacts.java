@@ -602,6 +602,9 @@ public record ServerFacts(
    *     connection was made
    * @param releasedCommits commits that completed without an ACK ({@code
    *     Rpl_semi_sync_source_no_tx}); read only while {@code sourceEnabled}
+   * @param releasedBeforeDeadMan that count before the dead-man switch killed the waiting commits;
+   *     empty unless the switch recorded it at the server's present position. Not sent to other
+   *     nodes.
    */
   public record SemiSyncStatus(
       boolean sourceEnabled,
@@ -612,8 +615,33 @@ public record ServerFacts(
       int asyncFallbacks,
       String unsafeSettings,
       boolean acknowledging,
-      long releasedCommits) {
+      long releasedCommits,
+      OptionalLong releasedBeforeDeadMan) {
     public static final SemiSyncStatus OFF = new SemiSyncStatus(false, 0, 0, false, false);
+
+    /** Creates a status without a record of the dead-man switch. */
+    public SemiSyncStatus(
+        boolean sourceEnabled,
+        int clients,
+        int waitingSessions,
+        boolean operational,
+        boolean replicaEnabled,
+        int asyncFallbacks,
+        String unsafeSettings,
+        boolean acknowledging,
+        long releasedCommits) {
+      this(
+          sourceEnabled,
+          clients,
+          waitingSessions,
+          operational,
+          replicaEnabled,
+          asyncFallbacks,
+          unsafeSettings,
+          acknowledging,
+          releasedCommits,
+          OptionalLong.empty());
+    }
 
     /** Creates the status of a server that has never fallen back to asynchronous replication. */
     public SemiSyncStatus(

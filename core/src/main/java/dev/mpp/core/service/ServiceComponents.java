@@ -283,6 +283,7 @@ final class ServiceComponents {
     operatorCommands =
         new ServiceRequestHandler(
             context,
+            lossReporter,
             localSwitchover,
             isolation,
             riskTracker,

@@ -33,7 +33,8 @@ final class PersistentServerStateTest {
                 true,
                 7,
                 true,
-                Optional.of("from 12:00:00 to 12:00:09")))) {
+                Optional.of("from 12:00:00 to 12:00:09"),
+                lossEvidence()))) {
       assertEquals(state, PersistentServerState.parse(state.serialize()), state.serialize());
     }
   }
@@ -44,5 +45,22 @@ final class PersistentServerStateTest {
     assertEquals(
         Map.of(ConsistencyRisk.OTHER, "seven"),
         PersistentServerState.parse("MADE_OF_GLASS seven").risks());
+  }
+
+  private static LossEvidence lossEvidence() {
+    ServerAddress server = ServerAddress.parse("[::1]:3306");
+    var open =
+        new CommitAudit(
+            server, GtidSet.parse(""), 3, CommitAudit.Protection.VERIFIED, Optional.empty());
+    return new LossEvidence(
+        List.of(
+            open, open.conclude(GtidSet.parse("0-1-9,0-2-4"), CommitAudit.Protection.UNVERIFIED)),
+        List.of(
+            new LossEvidence.Replacement(
+                ServerAddress.parse("db2:3306"), server, LossEvidence.Basis.IN_SYNC)),
+        List.of(),
+        List.of(
+            new LossEvidence.UnverifiedRevert(
+                server, new Transactions("0-1-5..9", 5), "/my data/errant.sql")));
   }
 }

@@ -16,6 +16,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.PollFailure;
@@ -317,7 +318,8 @@ final class ObservedServiceTest {
             true,
             1,
             false,
-            Optional.empty()));
+            Optional.empty(),
+            LossEvidence.NONE));
     fixture.a.dispatch(
         new SiteEvent.ServerStateRestored(SERVICE, PRIMARY, fixture.disk.get(PRIMARY)));
     fixture.run(5_000);

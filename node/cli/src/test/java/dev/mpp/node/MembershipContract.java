@@ -43,7 +43,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
             List.of(
                 "SET sql_log_bin = 0",
                 "RENAME USER mpp@'%' TO mpp@'127.0.0.1'",
-                "CREATE USER mpp@'127.0.2.1'"));
+                "CREATE USER mpp@'127.0.2.1', mpp_rejoin@'127.0.2.1'"));
       }
     }
     TestProcesses.writeSecret(dir.resolve("root"), "");
@@ -86,7 +86,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     member("replace b --dry-run")
         .assertExit(0)
         .assertOutContains("drop MPP's account for 127.0.2.1");
-    assertAccountHosts("127.0.0.1,127.0.2.1");
+    assertAccountHosts("mpp", "127.0.0.1,127.0.2.1");
     cliAt("a").run("member list").assertOutOmits("127.0.2.2");
 
     member("replace b --wait 1").assertExit(1).assertErrContains("with --join");
@@ -94,7 +94,8 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     startNode("b", NodeProcess.StartMode.JOIN);
     member("replace b --wait 40").assertExit(0).assertOutContains("ns.eraser.test. A 127.0.2.2");
     member("replace b --wait 40").assertExit(0).assertOutContains("already votes");
-    assertAccountHosts("127.0.0.1");
+    assertAccountHosts("mpp", "127.0.0.1");
+    assertAccountHosts("mpp_rejoin", "127.0.0.1");
   }
 
   private void addSite() throws Exception {
@@ -130,7 +131,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     switchOver("b");
   }
 
-  private void assertAccountHosts(String expected) throws Exception {
+  private void assertAccountHosts(String user, String expected) throws Exception {
     for (ServerProcess server : servers.values()) {
       awaitCondition(
           TIMEOUT,
@@ -138,7 +139,8 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
           () ->
               queryReturns(
                   server,
-                  "SELECT GROUP_CONCAT(Host ORDER BY Host) FROM mysql.user WHERE User = 'mpp'",
+                  "SELECT GROUP_CONCAT(Host ORDER BY Host) FROM mysql.user WHERE User = '%s'"
+                      .formatted(user),
                   expected));
     }
   }
@@ -207,6 +209,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
             mysql: {user: mpp, password-file: secret}
             replication: managed
             replication-account: {user: repl, password-file: repl}
+            auto-rejoin: {user: mpp_rejoin, password-file: secret, delete-binary-logs: true}
             sites:
         """
             .formatted(site, nameServerAddress, SERVICE));

@@ -92,6 +92,11 @@ public enum OperatorCommand {
           "--force",
           "Also recover an ACTIVE server. It is fenced first, which may cause a failover. For a Galera member, accept outdated or foreign data."),
       Argument.flag(
+          "acknowledge_loss",
+          "--acknowledge-loss",
+          "Only confirm that you have reviewed the transactions that automatic rejoin reverted"
+              + " on the server, which ends the loss-not-reviewed warning."),
+      Argument.flag(
           "reseeded",
           "--reseeded",
           "Confirm that the server was reseeded, so that MPP disregards previously"
@@ -299,7 +304,8 @@ public enum OperatorCommand {
       Example:
         mpp allow-async db.example.com --reason "site2 is down until Monday"
       """,
-      Argument.SERVICE);
+      Argument.SERVICE),
+  ANNOUNCE_REJOIN(null, true, "Record the deletion of binary logs by mpp rejoin.");
 
   /**
    * A command-line argument and the request field that it sets.
@@ -403,7 +409,7 @@ public enum OperatorCommand {
   }
 
   public boolean supportsDryRun() {
-    return this != ANNOUNCE_DRILL && this != TEST_NOTIFY;
+    return this != ANNOUNCE_DRILL && this != ANNOUNCE_REJOIN && this != TEST_NOTIFY;
   }
 
   /**
@@ -449,6 +455,7 @@ public enum OperatorCommand {
       case REMOVE_MEMBER -> OperatorRequest.CommandCase.REMOVE_MEMBER;
       case REPLACE_MEMBER -> OperatorRequest.CommandCase.REPLACE_MEMBER;
       case DELETE_POOL -> OperatorRequest.CommandCase.DELETE_POOL;
+      case ANNOUNCE_REJOIN -> OperatorRequest.CommandCase.ANNOUNCE_REJOIN;
       case ANNOUNCE_DRILL -> OperatorRequest.CommandCase.ANNOUNCE_DRILL;
       case TEST_NOTIFY -> OperatorRequest.CommandCase.TEST_NOTIFY;
       case ALLOW_ASYNC -> OperatorRequest.CommandCase.ALLOW_ASYNC;
@@ -482,6 +489,7 @@ public enum OperatorCommand {
       case REMOVE_MEMBER -> "remove-member";
       case REPLACE_MEMBER -> "replace-member";
       case DELETE_POOL -> "delete-pool";
+      case ANNOUNCE_REJOIN -> "announce-rejoin";
       case ANNOUNCE_DRILL -> "announce-drill";
       case TEST_NOTIFY -> "test-notify";
       case ALLOW_ASYNC -> "allow-async";

@@ -369,7 +369,8 @@ final class NodeProcess implements AutoCloseable {
     }
     ExternalReplicaMonitor externalReplicas = registerForClose(new ExternalReplicaMonitor(node));
     externalReplicas.start();
-    AutoRejoinWorker rejoins = registerForClose(new AutoRejoinWorker(node));
+    AutoRejoinWorker rejoins =
+        registerForClose(new AutoRejoinWorker(node, store, hooks::archiveBinaryLogs));
     rejoins.start();
     registerForClose(
             new ServiceAddressProber(

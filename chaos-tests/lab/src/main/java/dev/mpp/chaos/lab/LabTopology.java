@@ -134,13 +134,13 @@ public record LabTopology(
    * @param automatic whether the nodes use that account for automatic rejoin
    */
   public LabTopology withRejoinAccount(boolean automatic) {
-    String yaml = "    readiness: {admin-accounts: ['%s@%%']}".formatted(RejoinOperator.ADMIN);
-    if (automatic) {
-      yaml +=
-          "\n    auto-rejoin: {user: %s, password-file: ../secrets/root}"
-              .formatted(RejoinOperator.ADMIN);
+    if (!automatic) {
+      return withSetting(REJOIN, "manual");
     }
-    return withExtraConfig(yaml).withSetting(REJOIN, automatic ? AUTOMATIC : "manual");
+    String yaml =
+        "    auto-rejoin: {user: %s, password-file: ../secrets/root, delete-binary-logs: true,"
+            + " on-unknown-loss: revert}";
+    return withExtraConfig(yaml.formatted(RejoinOperator.ADMIN)).withSetting(REJOIN, AUTOMATIC);
   }
 
   boolean hasRejoinAccount() {

@@ -112,30 +112,41 @@ final class DurabilitySimulationTest {
           active.releaseWaitingCommits();
           world.faults.crash(active);
         };
-    assertEquals(List.of(Verdict.UNKNOWN), verdictsAfterPartition(shutdown), this::trace);
+    assertEquals(List.of(Verdict.UNVERIFIED), verdictsAfterPartition(shutdown), this::trace);
     assertCheckerFoundLoss();
   }
 
   @Test
-  void reportsUnknownWhenMppRestartedAtOldSite() {
+  void reportsUnknownWhenMppMissedTheFence() {
     deploy(3, 1);
     assertEquals(
-        List.of(Verdict.UNKNOWN),
+        List.of(Verdict.UNVERIFIED),
         verdictsAfterPartition(() -> world.sites[active.site].kill(false)),
         this::trace);
   }
 
-  @Test
-  void reportsUnknownWhenMppRestartedAtNewSite() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keepsEvidenceWhenMppRestartsAtBothSites(boolean commitsReleased) {
     deploy(3, 1);
     Runnable restart =
         () -> {
+          if (commitsReleased) {
+            active.releaseWaitingCommits();
+          }
           advanceSeconds(15);
-          SimSite site = world.sites[service.writer().orElseThrow().site];
-          site.kill(false);
-          site.boot(false, false);
+          for (int site : List.of(active.site, service.writer().orElseThrow().site)) {
+            world.sites[site].kill(false);
+            world.sites[site].boot(false, false);
+          }
         };
-    assertEquals(List.of(Verdict.UNKNOWN), verdictsAfterPartition(restart), this::trace);
+    assertEquals(
+        List.of(commitsReleased ? Verdict.UNPROTECTED : Verdict.UNACKNOWLEDGED),
+        verdictsAfterPartition(restart),
+        this::trace);
+    if (commitsReleased) {
+      assertCheckerFoundLoss();
+    }
   }
 
   @Test

@@ -4,14 +4,20 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.CommitAudit;
+import dev.mpp.core.model.CommitAudit.Protection;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.LossEvidence.Basis;
+import dev.mpp.core.model.LossEvidence.Replacement;
+import dev.mpp.core.model.LossEvidence.UnverifiedRevert;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.LossReport.Verdict;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.service.server.ErrantTransactionDetector;
 import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
@@ -19,10 +25,12 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +42,9 @@ import org.jspecify.annotations.Nullable;
  * ------------------------------------------------------------------  --------------
  * the promotion was forced, or its server was not in sync             UNPROTECTED
  * the ACTIVE server lacks a commit that the audit calls unprotected   UNPROTECTED
- * the promotion was made here, and the audit verifies every commit    UNACKNOWLEDGED
+ * the promotion was not made here, or the server wrote after a fence  UNKNOWN
+ * the audit verifies every commit                                     UNACKNOWLEDGED
+ * the promotion was an automatic failover                             UNVERIFIED
  * otherwise                                                           UNKNOWN
  * </pre>
  *
@@ -42,15 +52,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LossReporter {
 
-  /** How a former ACTIVE server was replaced. */
-  private enum Replacement {
-    IN_SYNC,
-    NOT_IN_SYNC,
-    /** Another MPP process made the promotion. */
-    NOT_OBSERVED
-  }
-
-  private record FormerActive(Replacement replacement, ErrantTransactionDetector errantDetector) {}
+  /** Limits the size of a view. The journal has every revert. */
+  private static final int MAX_UNREVIEWED_PER_SERVER = 20;
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
@@ -59,11 +62,14 @@ public final class LossReporter {
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
 
-  private final Map<ServerAddress, FormerActive> formerActives = new LinkedHashMap<>();
+  private final PersistentServerStates persistentStates;
+  private final Map<ServerAddress, ErrantTransactionDetector> formerActives = new LinkedHashMap<>();
   private final Map<ServerAddress, LossReport> reports = new LinkedHashMap<>();
 
-  /** A position whose errant transactions are all unacknowledged, on whichever server they are. */
-  private @Nullable GtidSet unacknowledgedUpTo;
+  /**
+   * The latest report without a suspected loss. It also covers replicas with the same transactions.
+   */
+  private @Nullable LossReport reportForReplicas;
 
   private String atRiskSummary = "";
 
@@ -74,41 +80,60 @@ public final class LossReporter {
     this.journal = context.journal();
     this.localPool = context.localPool();
     this.directory = context.directory();
+    this.persistentStates = context.persistentStates();
   }
 
-  /** Returns the commit audits and loss reports that this site publishes in its view. */
+  /** Returns the evidence that this site publishes in its view. */
   public LossEvidence evidence() {
-    return new LossEvidence(localAudits(), List.copyOf(reports.values()));
+    return stored().withReports(List.copyOf(reports.values()));
   }
 
-  private List<CommitAudit> localAudits() {
-    return localPool.localServers().stream()
-        .filter(server -> !localPool.isActive(server.address))
-        .flatMap(server -> server.auditor.audit().stream())
-        .toList();
+  private LossEvidence stored() {
+    return persistentStates.lossEvidence(localPool.pool());
+  }
+
+  private void saveReplacements(List<Replacement> replacements, StepContext step) {
+    if (!replacements.equals(stored().replacements())) {
+      LossEvidence evidence = stored().withReplacements(replacements);
+      localPool
+          .localServers()
+          .forEach(server -> persistentStates.saveLossEvidence(server.address, evidence, step));
+    }
+  }
+
+  private void forgetFormerActive(ServerAddress server, StepContext step) {
+    formerActives.remove(server);
+    saveReplacements(
+        stored().replacements().stream().filter(item -> !item.former().equals(server)).toList(),
+        step);
   }
 
   /**
    * Records a completed promotion.
    *
    * @param replaced the server that took the last writes before, if known
-   * @param inSync whether the promoted server had every commit for which a replica sent an ACK
    */
   public void onPromotion(
-      ServerAddress promoted, Optional<ServerAddress> replaced, boolean inSync) {
-    Replacement replacement = inSync ? Replacement.IN_SYNC : Replacement.NOT_IN_SYNC;
-    if (!inSync) {
-      formerActives.replaceAll((_, _) -> formerActive(replacement));
-      unacknowledgedUpTo = null;
-      reports.values().removeIf(report -> !report.isPossibleLoss());
+      ServerAddress promoted, Optional<ServerAddress> replaced, Basis basis, StepContext step) {
+    Map<ServerAddress, Basis> bases = new LinkedHashMap<>();
+    stored().replacements().forEach(item -> bases.put(item.former(), item.basis()));
+    if (basis == Basis.NOT_IN_SYNC) {
+      formerActives.keySet().forEach(server -> bases.put(server, basis));
+      formerActives.clear();
+      bases.replaceAll((_, _) -> basis);
+      reportForReplicas = null;
+      reports.values().removeIf(report -> !report.isLossSuspected());
     }
-    replaced.ifPresent(server -> formerActives.put(server, formerActive(replacement)));
+    replaced.ifPresent(server -> bases.put(server, basis));
+    replaced.ifPresent(formerActives::remove);
+    bases.remove(promoted);
     formerActives.remove(promoted);
     reports.remove(promoted);
-  }
-
-  private FormerActive formerActive(Replacement replacement) {
-    return new FormerActive(replacement, new ErrantTransactionDetector(topology::settleTimeNanos));
+    saveReplacements(
+        bases.entrySet().stream()
+            .map(entry -> new Replacement(entry.getKey(), promoted, entry.getValue()))
+            .toList(),
+        step);
   }
 
   /** Updates the reports; called after every event. */
@@ -116,7 +141,10 @@ public final class LossReporter {
     if (ownership.isHeldByOtherSite()) {
       formerActives.clear();
       reports.clear();
-      unacknowledgedUpTo = null;
+      reportForReplicas = null;
+      if (lease.isCaughtUp()) { // After a restart, the lease store first replays earlier holders.
+        saveReplacements(List.of(), step);
+      }
       return;
     }
     LocalServerState active = localPool.activeServer();
@@ -147,20 +175,27 @@ public final class LossReporter {
   private void evaluate(ServerObservation server, LocalServerState active, StepContext step) {
     GtidSet activeExecuted = active.polls.requireFacts().executed();
     CommitAudit audit = findAudit(server, step);
-    if (audit != null && !audit.complete()) {
+    if (audit != null && audit.conclusion().isEmpty()) {
       return;
     }
-    if (audit != null && !activeExecuted.contains(server.requireFacts().executed())) {
-      formerActives.computeIfAbsent(server.address(), _ -> formerActive(Replacement.NOT_OBSERVED));
-    }
-    FormerActive former = formerActives.get(server.address());
-    if (former == null) {
+    Basis basis =
+        stored().replacements().stream()
+            .filter(item -> item.former().equals(server.address()))
+            .map(Replacement::basis)
+            .findFirst()
+            .orElse(null);
+    boolean wasActive =
+        basis != null
+            || formerActives.containsKey(server.address())
+            || (audit != null && !activeExecuted.contains(server.requireFacts().executed()));
+    if (!wasActive) {
       evaluateReplica(server, activeExecuted, step);
       return;
     }
     WriteLoss comparison =
-        former
-            .errantDetector()
+        formerActives
+            .computeIfAbsent(
+                server.address(), _ -> new ErrantTransactionDetector(topology::settleTimeNanos))
             .compare(
                 server.requireFacts(),
                 ServerObservation.ofActive(
@@ -169,17 +204,19 @@ public final class LossReporter {
     if (comparison instanceof WriteLoss.Known errant) {
       atRiskSummary = "";
       GtidSet position = server.requireFacts().executed();
-      Verdict verdict = verdict(former.replacement(), audit, position, activeExecuted);
-      if (verdict == Verdict.UNACKNOWLEDGED) {
-        unacknowledgedUpTo = position;
+      Verdict verdict = verdict(basis, audit, position, activeExecuted);
+      LossReport report =
+          publish(new LossReport(server.address(), position, errant.missing(), verdict), step);
+      if (!report.isLossSuspected()) {
+        reportForReplicas = report;
+      } else if (reportForReplicas != null && reportForReplicas.isPossibleLoss()) {
+        reportForReplicas = null;
       }
-      publish(new LossReport(server.address(), position, errant.missing(), verdict), step);
     } else if (comparison instanceof WriteLoss.None) {
       atRiskSummary = "";
-      formerActives.remove(server.address());
+      forgetFormerActive(server.address(), step);
       // That is no proof that nothing was lost: the server may have come back with other data.
-      if (reports.remove(server.address()) == null
-          && former.replacement() != Replacement.NOT_OBSERVED) {
+      if (reports.remove(server.address()) == null && basis != null) {
         journal.append(
             step,
             JournalKind.AT_RISK,
@@ -191,22 +228,23 @@ public final class LossReporter {
   }
 
   /**
-   * Reports a replica whose errant transactions are all known to be unacknowledged commits of the
-   * former ACTIVE server. Otherwise removes the replica's report.
+   * Reports a replica whose errant transactions are all covered by the report on the former ACTIVE
+   * server. Otherwise removes the replica's report.
    */
   private void evaluateReplica(
       ServerObservation replica, GtidSet activeExecuted, StepContext step) {
     GtidSet position = replica.requireFacts().executed();
-    if (unacknowledgedUpTo != null
-        && unacknowledgedUpTo.contains(position)
+    if (reportForReplicas != null
+        && reportForReplicas.position().contains(position)
         && !activeExecuted.contains(position)) {
-      publish(
-          new LossReport(
-              replica.address(),
-              position,
-              position.transactionsMissingFrom(activeExecuted),
-              Verdict.UNACKNOWLEDGED),
-          step);
+      var _ =
+          publish(
+              new LossReport(
+                  replica.address(),
+                  position,
+                  position.transactionsMissingFrom(activeExecuted),
+                  reportForReplicas.verdict()),
+              step);
     } else {
       reports.remove(replica.address());
     }
@@ -216,23 +254,31 @@ public final class LossReporter {
    * Classifies a former ACTIVE server's errant transactions as not protected by semi-sync, never
    * acknowledged to clients, or unknown.
    *
+   * @param basis how that server was replaced, or null if this site has no record
    * @param audit the evidence from that server's semi-sync counters, or null
    * @param position that server's executed GTIDs
    */
-  private static Verdict verdict(
-      Replacement replacement,
+  static Verdict verdict(
+      @Nullable Basis basis,
       @Nullable CommitAudit audit,
       GtidSet position,
       GtidSet activeExecuted) {
-    if (replacement == Replacement.NOT_IN_SYNC
-        || (audit != null && !activeExecuted.contains(audit.unprotected()))) {
+    CommitAudit.Conclusion end =
+        audit == null
+            ? new CommitAudit.Conclusion(position, Protection.UNVERIFIED)
+            : audit.conclusion().orElseThrow();
+    if (basis == Basis.NOT_IN_SYNC
+        || (audit != null && !activeExecuted.contains(audit.unprotected()))
+        || (end.protection() == Protection.BROKEN && !activeExecuted.contains(end.position()))) {
       return Verdict.UNPROTECTED;
     }
-    boolean verified =
-        audit != null && audit.verifiedUpTo().filter(upTo -> upTo.contains(position)).isPresent();
-    return verified && replacement == Replacement.IN_SYNC
-        ? Verdict.UNACKNOWLEDGED
-        : Verdict.UNKNOWN;
+    if (basis == null || !end.position().contains(position)) {
+      return Verdict.UNKNOWN;
+    }
+    if (end.protection() == Protection.VERIFIED) {
+      return Verdict.UNACKNOWLEDGED;
+    }
+    return basis == Basis.IN_SYNC ? Verdict.UNVERIFIED : Verdict.UNKNOWN;
   }
 
   /**
@@ -240,32 +286,32 @@ public final class LossReporter {
    * local state or its site's view, or null if there is none.
    */
   private @Nullable CommitAudit findAudit(ServerObservation server, StepContext step) {
-    if (server.site().equals(topology.localSite())) {
-      return localPool.localServer(server.address()).auditor.audit().orElse(null);
-    }
-    for (CommitAudit audit :
-        directory
-            .peerPool(server.site(), step)
-            .map(pool -> pool.losses().audits())
-            .orElse(List.of())) {
-      if (audit.server().equals(server.address())) {
-        return audit;
-      }
-    }
-    return null;
+    Optional<LossEvidence> evidence =
+        server.site().equals(topology.localSite())
+            ? Optional.of(stored())
+            : directory.peerPool(server.site(), step).map(pool -> pool.losses());
+    return evidence.flatMap(losses -> losses.findAudit(server.address())).orElse(null);
   }
 
-  /**
-   * Stores the report and journals a new verdict. An UNKNOWN verdict does not replace an earlier
-   * report for the same position.
-   */
-  private void publish(LossReport report, StepContext step) {
+  /** Stores the report and journals a new verdict. Returns the report that is now in force. */
+  private LossReport publish(LossReport report, StepContext step) {
     LossReport previous = reports.get(report.server());
-    // An audit that disappears with a restart of its site's MPP does not undo what it showed.
-    if (previous != null
-        && previous.position().equals(report.position())
-        && (report.verdict() == Verdict.UNKNOWN || report.verdict() == previous.verdict())) {
-      return;
+    if (previous != null && previous.position().equals(report.position())) {
+      // An audit that disappears with its node's data directory does not undo what it showed.
+      boolean lostEvidence =
+          report.verdict() == Verdict.UNVERIFIED
+              || (report.verdict() == Verdict.UNKNOWN && previous.verdict() != Verdict.UNVERIFIED);
+      if (lostEvidence || report.verdict() == previous.verdict()) {
+        return previous;
+      }
+    } else if (previous != null
+        && report.verdict() == Verdict.UNVERIFIED
+        && formerActives.containsKey(report.server())
+        && !previous.position().contains(report.position())) {
+      // The server has written since the last report, which only an audit would show otherwise.
+      return publish(
+          new LossReport(report.server(), report.position(), report.errant(), Verdict.UNKNOWN),
+          step);
     }
     reports.put(report.server(), report);
     if (previous == null || previous.verdict() != report.verdict()) {
@@ -277,6 +323,40 @@ public final class LossReporter {
           "errant",
           report.describe());
     }
+    return report;
+  }
+
+  /** Stores the revert, which every site then reports until {@link #acknowledgeLoss}. */
+  public OperatorResult recordRevert(UnverifiedRevert revert, boolean dryRun, StepContext step) {
+    LossEvidence own = persistentStates.get(revert.server()).losses();
+    List<UnverifiedRevert> reverts = new ArrayList<>(own.unreviewed());
+    reverts.removeIf(earlierAttempt -> earlierAttempt.errant().equals(revert.errant()));
+    reverts.add(revert);
+    if (reverts.size() > MAX_UNREVIEWED_PER_SERVER) {
+      reverts.removeFirst();
+    }
+    if (!dryRun) {
+      persistentStates.saveLossEvidence(revert.server(), own.withUnreviewed(reverts), step);
+    }
+    return OperatorResult.done("recorded");
+  }
+
+  /** Handles {@code mpp recover --acknowledge-loss} for a local server. */
+  public OperatorResult acknowledgeLoss(ServerAddress server, boolean dryRun, StepContext step) {
+    LossEvidence own = persistentStates.get(server).losses();
+    if (own.unreviewed().isEmpty()) {
+      return OperatorResult.refused(
+          server + " has no automatically reverted transactions to acknowledge");
+    }
+    if (!dryRun) {
+      persistentStates.saveLossEvidence(server, own.withUnreviewed(List.of()), step);
+    }
+    return OperatorResult.done(
+        (dryRun ? "would acknowledge" : "acknowledged")
+            + " the possible loss of "
+            + own.unreviewed().stream()
+                .map(revert -> revert.errant() + ", saved in " + revert.file())
+                .collect(Collectors.joining("; ")));
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -221,7 +222,7 @@ public final class PollResultHandler {
     }
     PollResult result = evaluateHealth(server, mayBeWritable, activeServer, step);
     journalErrantTransactions(server, activeServer, step);
-    auditCommits(server, active);
+    auditCommits(server, active, step);
     server.health.recordHealth(result instanceof PollResult.Healthy, step.nowNanos());
     submitToPool(event.server(), result, step);
   }
@@ -232,12 +233,13 @@ public final class PollResultHandler {
    *
    * @param active whether the server is ACTIVE
    */
-  private static void auditCommits(LocalServerState server, boolean active) {
+  private void auditCommits(LocalServerState server, boolean active, StepContext step) {
     ServerFacts facts = server.polls.requireFacts();
+    LossEvidence stored = persistentStates.get(server.address).losses();
+    server.auditor.restore(stored);
     if (server.fence.isPending()) {
-      return; // The fence itself changes the counters.
-    }
-    if (active && !facts.isReadOnly()) {
+      server.auditor.onPollDuringFence(facts); // The fence itself changes the counters.
+    } else if (active && !facts.isReadOnly()) {
       server.auditor.onWritablePoll(facts);
     } else if (!active && facts.isReplicating() && server.errantDetector.isClean()) {
       server.auditor.reset();
@@ -246,6 +248,7 @@ public final class PollResultHandler {
         && server.polls.wasPolledSince(server.writability.fencedAtNanos())) {
       server.auditor.onFencedPoll(facts);
     }
+    persistentStates.saveLossEvidence(server.address, server.auditor.update(stored), step);
   }
 
   /**

@@ -18,6 +18,7 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
+import dev.mpp.core.service.consistency.LossReporter;
 import dev.mpp.core.service.health.HoldDownController;
 import dev.mpp.core.service.health.StallFailoverController;
 import dev.mpp.core.service.network.SiteIsolation;
@@ -51,6 +52,7 @@ public final class ServiceRequestHandler {
   private final LocalSwitchoverController localSwitchover;
   private final ServiceJournal journal;
   private final ServiceOwnership ownership;
+  private final LossReporter lossReporter;
   private final LocalPoolState localPool;
   private final SiteIsolation isolation;
   private final ConsistencyRiskTracker riskTracker;
@@ -64,6 +66,7 @@ public final class ServiceRequestHandler {
 
   public ServiceRequestHandler(
       ServiceContext context,
+      LossReporter lossReporter,
       LocalSwitchoverController localSwitchover,
       SiteIsolation isolation,
       ConsistencyRiskTracker riskTracker,
@@ -80,6 +83,7 @@ public final class ServiceRequestHandler {
     this.localSwitchover = localSwitchover;
     this.journal = context.journal();
     this.ownership = context.ownership();
+    this.lossReporter = lossReporter;
     this.localPool = context.localPool();
     this.isolation = isolation;
     this.riskTracker = riskTracker;
@@ -210,6 +214,17 @@ public final class ServiceRequestHandler {
               command.requestedBy(),
               command.reason(),
               List.of(strictMode.allowAsync(dryRun)),
+              dryRun,
+              step);
+      case SiteEvent.RecordUnverifiedRevert command ->
+          List.of(lossReporter.recordRevert(command.revert(), dryRun, step));
+      case SiteEvent.OperatorAcknowledgeLoss command ->
+          journal.journalCommand(
+              "recover --acknowledge-loss",
+              command.server(),
+              command.requestedBy(),
+              command.reason(),
+              List.of(lossReporter.acknowledgeLoss(command.server(), dryRun, step)),
               dryRun,
               step);
       case SiteEvent.OperatorRecover command -> recover(command, dryRun, step);

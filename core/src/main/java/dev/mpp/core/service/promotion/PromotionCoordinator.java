@@ -337,7 +337,7 @@ public final class PromotionCoordinator {
   private void completePromotion(Promotion current, LocalServerState server, StepContext step) {
     promotionFailures.clear();
     continuity.resetPermit();
-    riskRecorder.onPromoted(current, step.nowNanos());
+    riskRecorder.onPromoted(current, step);
     journal.append(
         step,
         JournalKind.PROMOTION,

@@ -4,6 +4,7 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
@@ -120,12 +121,15 @@ public final class PromotionRiskRecorder {
    * Records a completed promotion. Its possible loss is shown until the former ACTIVE server
    * returns.
    */
-  void onPromoted(Promotion promotion, long nowNanos) {
-    lossReporter.onPromotion(
-        promotion.address(),
-        replacedWriter,
-        promotion.inSync && !lossAcceptance.isLossAccepted(nowNanos));
+  void onPromoted(Promotion promotion, StepContext step) {
     DataAtRisk risk = promotion.risk().orElse(null);
+    LossEvidence.Basis basis =
+        !promotion.inSync || lossAcceptance.isLossAccepted(step.nowNanos())
+            ? LossEvidence.Basis.NOT_IN_SYNC
+            : risk != null && risk.isLossless()
+                ? LossEvidence.Basis.FINAL_POSITION
+                : LossEvidence.Basis.IN_SYNC;
+    lossReporter.onPromotion(promotion.address(), replacedWriter, basis, step);
     if (risk == null || risk.kind() == DataAtRisk.Basis.SAME_SERVER) {
       return; // The risk from this server's earlier promotion is still unresolved.
     }

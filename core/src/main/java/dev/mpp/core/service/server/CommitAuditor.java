@@ -2,11 +2,13 @@ package dev.mpp.core.service.server;
 
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.CommitAudit;
-import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.CommitAudit.Protection;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.SemiSyncStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -17,50 +19,91 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The commits between two observations are verified if semi-sync was in force at both and the
  * server's count of commits without an ACK did not change. A fence raises that count itself, so the
- * last observation is the value that the fence read before. The record is kept in memory: after a
- * restart of MPP there is no evidence. Event-loop thread only. See ADR 33.
+ * last observation is the value that MPP's fence or the dead-man switch read before. The audit is
+ * stored with the server's persistent state. Event-loop thread only. See ADR 33.
  */
 public final class CommitAuditor {
   private final ServerAddress server;
   private @Nullable CommitAudit audit;
-  private SemiSyncStatus lastSeen = SemiSyncStatus.OFF;
-  private boolean lastIntervalVerified;
+  private boolean restored;
+  private int asyncFallbacks;
   private OptionalLong releasedBeforeFence = OptionalLong.empty();
   private boolean missedPoll;
-  private boolean wasDown;
+  private boolean mayHaveRestarted;
+  private boolean seenWritableWithoutSemiSync;
 
   CommitAuditor(ServerAddress server) {
     this.server = server;
   }
 
-  /** Empty if the server was not ACTIVE in this process, or has replicated since. */
-  public Optional<CommitAudit> audit() {
-    return Optional.ofNullable(audit);
+  /** Continues the audit of an earlier process. Only the first call has an effect. */
+  public void restore(LossEvidence stored) {
+    if (!restored) {
+      restored = true;
+      audit = stored.findAudit(server).orElse(null);
+      missedPoll = true;
+      mayHaveRestarted = true;
+    }
+  }
+
+  /**
+   * Returns the evidence with the current audit. While replication stays asynchronous, the stored
+   * audit is kept, because it already puts every later commit in doubt and each poll would
+   * otherwise write to disk.
+   */
+  public LossEvidence update(LossEvidence stored) {
+    boolean stillAsynchronous =
+        audit != null
+            && isAsynchronous(audit)
+            && stored.findAudit(server).filter(CommitAuditor::isAsynchronous).isPresent();
+    return stillAsynchronous
+        ? stored
+        : stored.withAudits(audit == null ? List.of() : List.of(audit));
+  }
+
+  private static boolean isAsynchronous(CommitAudit audit) {
+    return audit.conclusion().isEmpty() && audit.lastInterval() == Protection.BROKEN;
   }
 
   /** Discards the record of an earlier term as ACTIVE. */
   public void reset() {
     audit = null;
-    lastSeen = SemiSyncStatus.OFF;
+    restored = true;
   }
 
   /** Records a poll of the writable ACTIVE server, taken while no fence is pending. */
   public void onWritablePoll(ServerFacts facts) {
-    boolean verified = isUnchanged(facts.semiSync());
+    SemiSyncStatus semiSync = facts.semiSync();
+    boolean verified = isUnchanged(semiSync);
     // A poll reads the position before the counters, so only the next position is an upper bound.
-    if (audit == null || !verified || !lastIntervalVerified) {
-      audit = new CommitAudit(server, facts.executed(), false, Optional.empty());
+    if (audit == null || !verified || audit.lastInterval() != Protection.VERIFIED) {
+      Protection interval =
+          verified
+              ? Protection.VERIFIED
+              : isInForce(semiSync) ? Protection.UNVERIFIED : Protection.BROKEN;
+      audit =
+          new CommitAudit(
+              server, facts.executed(), semiSync.releasedCommits(), interval, Optional.empty());
     }
-    lastIntervalVerified = verified;
-    lastSeen = facts.semiSync();
+    asyncFallbacks = semiSync.asyncFallbacks();
     releasedBeforeFence = OptionalLong.empty();
     missedPoll = false;
-    wasDown = false;
+    mayHaveRestarted = false;
+    seenWritableWithoutSemiSync = false;
+  }
+
+  /**
+   * Records a poll taken while a fence is pending, which can show that the server restarted
+   * writable.
+   */
+  public void onPollDuringFence(ServerFacts facts) {
+    seenWritableWithoutSemiSync |=
+        facts.access() == ServerFacts.WriteAccess.ALL && !facts.semiSync().sourceEnabled();
   }
 
   void onFailedPoll(PollFailure failure) {
     missedPoll = true;
-    wasDown |= failure.indicatesServerDown();
+    mayHaveRestarted |= failure.indicatesServerDown();
   }
 
   /**
@@ -75,21 +118,48 @@ public final class CommitAuditor {
     }
   }
 
-  /** Completes the record with the first poll that began after the fence. */
+  /**
+   * Concludes the audit with the first poll that began after the fence. The dead-man switch writes
+   * its record after the fence, so a later poll can still correct the conclusion.
+   */
   public void onFencedPoll(ServerFacts facts) {
-    if (audit == null || audit.complete()) {
+    if (audit == null) {
       return;
     }
+    CommitAudit.Conclusion conclusion = audit.conclusion().orElse(null);
+    if (conclusion == null) {
+      conclusion = new CommitAudit.Conclusion(facts.executed(), evaluateFence(audit, facts));
+    }
+    Protection protection = conclusion.protection();
+    OptionalLong recorded = facts.semiSync().releasedBeforeDeadMan();
+    if (recorded.isPresent()
+        && protection != Protection.VERIFIED
+        && !seenWritableWithoutSemiSync
+        && conclusion.position().contains(facts.executed())) {
+      protection =
+          recorded.getAsLong() == audit.releasedCommits()
+              ? audit.lastInterval()
+              : Protection.BROKEN;
+    }
+    audit = audit.conclude(conclusion.position(), protection);
+  }
+
+  /** Evaluates the commits since the last writable poll by this process's own observations. */
+  private Protection evaluateFence(CommitAudit open, ServerFacts facts) {
+    // On MySQL, a fence that reads the count also disables semi-sync.
     boolean released =
-        releasedBeforeFence.stream().anyMatch(count -> count != lastSeen.releasedCommits());
+        releasedBeforeFence.isPresent()
+            ? releasedBeforeFence.getAsLong() != open.releasedCommits()
+            : seenWritableWithoutSemiSync;
+    if (released || open.lastInterval() == Protection.BROKEN) {
+      return Protection.BROKEN;
+    }
     // A restart resets the counter, and a shutdown can acknowledge waiting commits.
     boolean observed =
-        releasedBeforeFence.isPresent() ? !wasDown : !missedPoll && isUnchanged(facts.semiSync());
-    GtidSet unprotected = released || !isInForce(lastSeen) ? facts.executed() : audit.unprotected();
-    boolean verified = observed && !released && lastIntervalVerified;
-    audit =
-        new CommitAudit(
-            server, unprotected, true, verified ? Optional.of(facts.executed()) : Optional.empty());
+        releasedBeforeFence.isPresent()
+            ? !mayHaveRestarted
+            : !missedPoll && isUnchanged(facts.semiSync());
+    return observed ? open.lastInterval() : Protection.UNVERIFIED;
   }
 
   /**
@@ -97,10 +167,12 @@ public final class CommitAuditor {
    * and no asynchronous fallback between them.
    */
   private boolean isUnchanged(SemiSyncStatus current) {
-    return isInForce(lastSeen)
+    return audit != null
+        && audit.conclusion().isEmpty()
+        && audit.lastInterval() != Protection.BROKEN
         && isInForce(current)
-        && current.releasedCommits() == lastSeen.releasedCommits()
-        && current.asyncFallbacks() == lastSeen.asyncFallbacks();
+        && current.releasedCommits() == audit.releasedCommits()
+        && current.asyncFallbacks() == asyncFallbacks;
   }
 
   /**

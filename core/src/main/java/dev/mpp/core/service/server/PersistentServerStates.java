@@ -8,11 +8,13 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.pool.PoolState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -302,6 +304,26 @@ public final class PersistentServerStates {
   public void setFencePending(ServerAddress server, boolean pending, StepContext step) {
     if (get(server).fencePending() != pending) {
       states.put(server, get(server).withFencePending(pending));
+      boolean unused = persistIfChanged(server, step);
+    }
+  }
+
+  // Loss evidence
+
+  /** Returns the stored evidence of the pool's servers. */
+  public LossEvidence lossEvidence(PoolState pool) {
+    LossEvidence evidence = LossEvidence.NONE;
+    for (PoolState.Server server : pool.servers()) {
+      evidence = evidence.plus(get(server.address()).losses());
+    }
+    return evidence;
+  }
+
+  /** Persists the part of the evidence that belongs to the server. */
+  public void saveLossEvidence(ServerAddress server, LossEvidence evidence, StepContext step) {
+    LossEvidence own = evidence.storedWith(server);
+    if (!own.equals(get(server).losses())) {
+      states.put(server, get(server).withLosses(own));
       boolean unused = persistIfChanged(server, step);
     }
   }

@@ -105,6 +105,7 @@ public final class OperatorRequests {
   /** Selects the node that can execute a request. */
   private static OperatorClient route(OperatorClient client, OperatorRequest request) {
     return switch (request.getCommandCase()) {
+      case ANNOUNCE_REJOIN -> client.forServer(request.getAnnounceRejoin().getServer());
       case RECOVER ->
           request.getRecover().getServer().isEmpty()
               ? client.routeTo(sites -> sites.findPoolSite(request.getRecover().getPool()))

@@ -105,6 +105,7 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
             false,
             false,
             Optional.empty(),
+            Optional.empty(),
             ServiceKind.CLUSTER,
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,

@@ -266,6 +266,7 @@ record SurveyedTopologyCheck(
         rpoZero,
         false,
         login,
+        Optional.empty(),
         ServiceKind.FAILOVER,
         servers,
         use,

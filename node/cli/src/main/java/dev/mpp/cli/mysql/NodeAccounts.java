@@ -94,11 +94,13 @@ final class NodeAccounts {
     for (Server server : prepared) {
       if (!server.nodeHosts().contains(host) && !server.nodeHosts().contains("%")) {
         try (ServerSession session = open(server)) {
-          apply(
-              server,
-              ServerPreparation.planAccountRemoval(session, server.mppCredentials().user(), host),
-              "drop MPP's account for " + host,
-              dryRun);
+          for (String user : server.service().nodeUsers()) {
+            apply(
+                server,
+                ServerPreparation.planAccountRemoval(session, user, host),
+                "drop MPP's account for %s (%s)".formatted(host, user),
+                dryRun);
+          }
         }
       }
     }

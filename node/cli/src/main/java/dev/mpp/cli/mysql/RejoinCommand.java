@@ -45,6 +45,8 @@ import picocli.CommandLine.Parameters;
           + " exports them and reverts their row changes. Run mpp rejoin for each affected"
           + " server, in any order. If rows still differ from the ACTIVE server, the"
           + " server is held out of service.",
+      "Reverting and reseeding delete all binary logs of the server. Archive them first if"
+          + " point-in-time recovery relies on them.",
       "If reverting is impossible (DDL, purged binary logs), or with --reseed, the"
           + " server is reseeded from a healthy standby or the ACTIVE server. The site's node"
           + " holds the server out of service meanwhile and journals the discarded GTIDs.",
@@ -230,14 +232,12 @@ public final class RejoinCommand extends ReplicaCommand {
             "refused: --same-rows does not apply to recent errant transactions; review them (%s)"
                 .formatted(divergence.exportCommandLine(null)));
       }
-      if (!yes
-          && !confirmByAddress(
-              divergence,
-              "MPP cannot verify that the tables are identical. Any differences will"
-                  + " remain undetected. ")) {
+      String warning =
+          "MPP cannot verify that the tables are identical. Any differences will"
+              + " remain undetected. ";
+      if (!confirmChange(divergence, warning, adminSession.isMariaDb())) {
         return refuse("not confirmed; nothing was done");
       }
-      requireUnchanged(divergence);
       HarmlessErrantTransactions.resolve(adminSession, active, divergence.errant());
     }
     printAndFlush("errant GTIDs cleared without comparing rows (--same-rows)");
@@ -292,8 +292,12 @@ public final class RejoinCommand extends ReplicaCommand {
    */
   private int revertAndRejoin(Divergence divergence, ErrantTransactionReverter plan)
       throws IOException {
-    if (plan.isAlreadyReverted()) {
+    if (!plan.deletesBinaryLogs()) {
       requireUnchanged(divergence);
+    } else if (plan.isAlreadyReverted()) {
+      if (!confirmChange(divergence, "", true)) {
+        return refuse("not confirmed; nothing was done");
+      }
     } else if (!exportAndConfirm(divergence, plan.firstTransaction(), "")) {
       return abortUnconfirmed(divergence);
     }
@@ -367,13 +371,52 @@ public final class RejoinCommand extends ReplicaCommand {
       return false;
     }
     String lossWarning = "These transactions will be discarded; review " + exportFile + " first. ";
-    if (!yes
-        && !confirmByAddress(
-            divergence, (divergence.errant().isEmpty() ? "" : lossWarning) + extraWarning)) {
+    boolean reverts = first.isPresent(); // A reseed has already listed its own consequences.
+    return confirmChange(
+        divergence, (divergence.errant().isEmpty() ? "" : lossWarning) + extraWarning, reverts);
+  }
+
+  /**
+   * Asks for confirmation unless {@code --yes} is given, and verifies that the servers have not
+   * changed meanwhile.
+   *
+   * @param deletesBinaryLogs whether to show and journal the deletion of the server's binary logs
+   */
+  private boolean confirmChange(Divergence divergence, String warning, boolean deletesBinaryLogs)
+      throws IOException {
+    String files = deletesBinaryLogs ? describeBinaryLogs(divergence) : "";
+    if (deletesBinaryLogs) {
+      printAndFlush(
+          ("All binary logs of %s will be deleted (%s). If point-in-time recovery"
+                  + " relies on them, archive them first or take a new backup afterwards.")
+              .formatted(divergence.address(), files));
+    }
+    if (!yes && !confirmByAddress(divergence, warning)) {
       return false;
     }
     requireUnchanged(divergence);
+    if (deletesBinaryLogs) {
+      var server =
+          OperatorRequest.ServerTarget.newBuilder().setServer(divergence.address().toString());
+      try {
+        cli()
+            .executeRequest(
+                OperatorRequest.newBuilder().setAnnounceRejoin(server),
+                "mpp rejoin is deleting the binary logs " + files);
+      } catch (CliFailure e) {
+        printAndFlush("the deletion could not be recorded in the journal: " + e.getMessage());
+      }
+    }
     return true;
+  }
+
+  private String describeBinaryLogs(Divergence divergence) throws IOException {
+    return BinlogReader.describeFiles(
+        administrator.isSpecified()
+            ? ErrantTransactionReverter.runWithRetry(
+                adminSessionFactory(divergence, divergence.address()),
+                session -> BinlogReader.listFiles(session.connection()))
+            : divergence.session().query(BinlogReader::listFiles));
   }
 
   /**
@@ -402,13 +445,13 @@ public final class RejoinCommand extends ReplicaCommand {
     if (!administrator.isSpecified()) {
       return mppSession.isMariaDb()
           && BinlogReader.canReadBinlog(mppSession)
-          && resolveIfHarmless(mppSession, mppSession, divergence.active(), divergence.errant());
+          && resolveIfHarmless(mppSession, mppSession, divergence.active(), divergence);
     }
     try (ServerSession reader = adminSessionFactory(divergence, divergence.address()).open();
         ServerSession writer =
             adminSessionFactory(divergence, divergence.active().address()).open()) {
       return resolveIfHarmless(
-          reader, mppSession.isMariaDb() ? reader : mppSession, writer, divergence.errant());
+          reader, mppSession.isMariaDb() ? reader : mppSession, writer, divergence);
     }
   }
 
@@ -425,13 +468,17 @@ public final class RejoinCommand extends ReplicaCommand {
    * @return whether the transactions were harmless and have been reconciled
    */
   private boolean resolveIfHarmless(
-      ServerSession reader, ServerSession server, ServerSession active, ErrantGtidSet errant)
+      ServerSession reader, ServerSession server, ServerSession active, Divergence divergence)
       throws IOException {
+    ErrantGtidSet errant = divergence.errant();
     Optional<String> harmless = HarmlessErrantTransactions.describeIfHarmless(reader, errant);
     if (harmless.isPresent()) {
-      HarmlessErrantTransactions.resolve(server, active, errant);
       printAndFlush(
           "the errant transactions change no rows, so no reseed is needed: " + harmless.get());
+      if (server.isMariaDb() && !confirmChange(divergence, "", true)) {
+        throw new IOException("not confirmed; nothing was done");
+      }
+      HarmlessErrantTransactions.resolve(server, active, errant);
       if (server.isMariaDb()) {
         printAndFlush("the server's binary logs were deleted to remove the errant GTIDs");
       }

@@ -231,8 +231,7 @@ public final class ReleaseCommand extends DirectSqlCommand {
       boolean onlyWriter)
       throws IOException {
 
-    ServerUninstaller uninstaller =
-        ServerUninstaller.plan(session, server.service().mysql().user());
+    ServerUninstaller uninstaller = ServerUninstaller.plan(session, server.service().nodeUsers());
     if (uninstaller.statements().isEmpty()) {
       printAndFlush("  no MPP objects found");
       return "";

@@ -164,7 +164,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
     try (session) {
       requireReadOnly(session);
       var _ =
-          ServerUninstaller.plan(session, server.service().mysql().user()); // Tests the privileges.
+          ServerUninstaller.plan(session, server.service().nodeUsers()); // Tests the privileges.
       // mpp.yml may list the same server under another address.
       for (ServerAddress address : server.otherServers()) {
         if (canMppLogIn(new Server(address, server.service()))) {
@@ -267,7 +267,7 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
     try (ServerSession session = openAsAdmin(server)) {
       requireReadOnly(session);
       new PoolMembership(session).detach();
-      ServerUninstaller.plan(session, server.service().mysql().user()).apply();
+      ServerUninstaller.plan(session, server.service().nodeUsers()).apply();
       ServerReseeder.ensureReadOnly(session);
     }
   }

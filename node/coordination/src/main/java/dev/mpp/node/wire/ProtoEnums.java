@@ -4,11 +4,13 @@ import dev.mpp.core.check.CheckResult;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeProblem;
@@ -21,11 +23,13 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
+import dev.mpp.proto.v1.CommitProtection;
 import dev.mpp.proto.v1.ConsistencyRiskKind;
 import dev.mpp.proto.v1.LossVerdict;
 import dev.mpp.proto.v1.NetworkAlertKind;
 import dev.mpp.proto.v1.PoolMessageKind;
 import dev.mpp.proto.v1.PromotionBlockerKind;
+import dev.mpp.proto.v1.ReplacementBasis;
 import dev.mpp.proto.v1.ReplicationErrorKind;
 
 /**
@@ -208,7 +212,24 @@ final class ProtoEnums {
     return switch (value) {
       case UNACKNOWLEDGED -> LossVerdict.LOSS_VERDICT_UNACKNOWLEDGED;
       case UNKNOWN -> LossVerdict.LOSS_VERDICT_UNKNOWN;
+      case UNVERIFIED -> LossVerdict.LOSS_VERDICT_UNVERIFIED;
       case UNPROTECTED -> LossVerdict.LOSS_VERDICT_UNPROTECTED;
+    };
+  }
+
+  static CommitProtection encodeProtection(CommitAudit.Protection protection) {
+    return switch (protection) {
+      case VERIFIED -> CommitProtection.COMMIT_PROTECTION_VERIFIED;
+      case UNVERIFIED -> CommitProtection.COMMIT_PROTECTION_UNVERIFIED;
+      case BROKEN -> CommitProtection.COMMIT_PROTECTION_BROKEN;
+    };
+  }
+
+  static ReplacementBasis encodeReplacementBasis(LossEvidence.Basis basis) {
+    return switch (basis) {
+      case FINAL_POSITION -> ReplacementBasis.REPLACEMENT_BASIS_FINAL_POSITION;
+      case IN_SYNC -> ReplacementBasis.REPLACEMENT_BASIS_IN_SYNC;
+      case NOT_IN_SYNC -> ReplacementBasis.REPLACEMENT_BASIS_NOT_IN_SYNC;
     };
   }
 

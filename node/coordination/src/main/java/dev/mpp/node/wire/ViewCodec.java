@@ -49,10 +49,12 @@ import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
+import dev.mpp.proto.v1.CommitProtection;
 import dev.mpp.proto.v1.ConsistencyRiskKind;
 import dev.mpp.proto.v1.LossVerdict;
 import dev.mpp.proto.v1.NetworkAlertKind;
 import dev.mpp.proto.v1.PromotionBlockerKind;
+import dev.mpp.proto.v1.ReplacementBasis;
 import dev.mpp.proto.v1.ReplicationErrorKind;
 import dev.mpp.proto.v1.ServerProfileSection;
 import java.util.EnumMap;
@@ -127,6 +129,18 @@ public final class ViewCodec {
           LossReport.Verdict.UNKNOWN,
           LossVerdict.LOSS_VERDICT_UNSPECIFIED,
           ProtoEnums::encodeLossVerdict);
+
+  private static final WireEnum<CommitAudit.Protection, CommitProtection> PROTECTION =
+      new WireEnum<>(
+          CommitAudit.Protection.BROKEN,
+          CommitProtection.COMMIT_PROTECTION_UNSPECIFIED,
+          ProtoEnums::encodeProtection);
+
+  private static final WireEnum<LossEvidence.Basis, ReplacementBasis> BASIS =
+      new WireEnum<>(
+          LossEvidence.Basis.NOT_IN_SYNC,
+          ReplacementBasis.REPLACEMENT_BASIS_UNSPECIFIED,
+          ProtoEnums::encodeReplacementBasis);
   private static final WireEnum<HoldPurpose, dev.mpp.proto.v1.HoldPurpose> HOLD_PURPOSE =
       new WireEnum<>(
           HoldPurpose.ADD,
@@ -336,6 +350,8 @@ public final class ViewCodec {
     pool.cluster().map(ClusterCodec::encode).ifPresent(builder::setCluster);
     pool.losses().audits().forEach(audit -> builder.addCommitAudits(encode(audit)));
     pool.losses().reports().forEach(report -> builder.addLossReports(encode(report)));
+    pool.losses().replacements().forEach(item -> builder.addReplacements(encode(item)));
+    pool.losses().unreviewed().forEach(revert -> builder.addUnreviewedReverts(encode(revert)));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
     if (assignment != null) {
       builder
@@ -371,7 +387,9 @@ public final class ViewCodec {
             .toList(),
         new LossEvidence(
             pool.getCommitAuditsList().stream().map(ViewCodec::decode).toList(),
-            pool.getLossReportsList().stream().map(ViewCodec::decode).toList()),
+            pool.getReplacementsList().stream().map(ViewCodec::decode).toList(),
+            pool.getLossReportsList().stream().map(ViewCodec::decode).toList(),
+            pool.getUnreviewedRevertsList().stream().map(ViewCodec::decode).toList()),
         FailoverPhase.of(pool.getFailoverPhase()),
         pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty());
   }
@@ -381,19 +399,61 @@ public final class ViewCodec {
         dev.mpp.proto.v1.CommitAudit.newBuilder()
             .setServer(audit.server().toString())
             .setUnprotected(audit.unprotected().toString())
-            .setComplete(audit.complete());
-    audit.verifiedUpTo().ifPresent(position -> builder.setVerifiedUpTo(position.toString()));
+            .setReleasedCommits(audit.releasedCommits())
+            .setLastInterval(PROTECTION.encode(audit.lastInterval()));
+    audit
+        .conclusion()
+        .ifPresent(
+            end ->
+                builder
+                    .setFinalPosition(end.position().toString())
+                    .setConclusion(PROTECTION.encode(end.protection())));
     return builder.build();
   }
 
   private static CommitAudit decode(dev.mpp.proto.v1.CommitAudit audit) {
-    return new CommitAudit(
-        ServerAddress.parse(audit.getServer()),
-        GtidSet.parse(audit.getUnprotected()),
-        audit.getComplete(),
-        audit.hasVerifiedUpTo()
-            ? Optional.of(GtidSet.parse(audit.getVerifiedUpTo()))
-            : Optional.empty());
+    var open =
+        new CommitAudit(
+            ServerAddress.parse(audit.getServer()),
+            GtidSet.parse(audit.getUnprotected()),
+            audit.getReleasedCommits(),
+            PROTECTION.decode(audit.getLastInterval()),
+            Optional.empty());
+    return audit.hasFinalPosition()
+        ? open.conclude(
+            GtidSet.parse(audit.getFinalPosition()), PROTECTION.decode(audit.getConclusion()))
+        : open;
+  }
+
+  private static dev.mpp.proto.v1.Replacement encode(LossEvidence.Replacement replacement) {
+    return dev.mpp.proto.v1.Replacement.newBuilder()
+        .setFormer(replacement.former().toString())
+        .setSuccessor(replacement.successor().toString())
+        .setBasis(BASIS.encode(replacement.basis()))
+        .build();
+  }
+
+  private static LossEvidence.Replacement decode(dev.mpp.proto.v1.Replacement replacement) {
+    return new LossEvidence.Replacement(
+        ServerAddress.parse(replacement.getFormer()),
+        ServerAddress.parse(replacement.getSuccessor()),
+        BASIS.decode(replacement.getBasis()));
+  }
+
+  private static dev.mpp.proto.v1.UnverifiedRevert encode(LossEvidence.UnverifiedRevert revert) {
+    return dev.mpp.proto.v1.UnverifiedRevert.newBuilder()
+        .setServer(revert.server().toString())
+        .setErrant(revert.errant().gtids())
+        .setErrantCount(revert.errant().count())
+        .setFile(revert.file())
+        .build();
+  }
+
+  private static LossEvidence.UnverifiedRevert decode(dev.mpp.proto.v1.UnverifiedRevert revert) {
+    return new LossEvidence.UnverifiedRevert(
+        ServerAddress.parse(revert.getServer()),
+        new Transactions(revert.getErrant(), revert.getErrantCount()),
+        revert.getFile());
   }
 
   private static dev.mpp.proto.v1.LossReport encode(LossReport report) {

@@ -345,11 +345,25 @@ final class RandomViews {
         randomList(
             () ->
                 new CommitAudit(
-                    server, gtids(), random.nextBoolean(), randomOptional(this::gtids))),
+                    server,
+                    gtids(),
+                    random.nextInt(9),
+                    randomElement(CommitAudit.Protection.values()),
+                    randomOptional(
+                        () ->
+                            new CommitAudit.Conclusion(
+                                gtids(), randomElement(CommitAudit.Protection.values()))))),
+        randomList(
+            () ->
+                new LossEvidence.Replacement(
+                    server,
+                    new ServerAddress("10.0.1.1", 3306),
+                    randomElement(LossEvidence.Basis.values()))),
         randomList(
             () ->
                 new LossReport(
-                    server, gtids(), errant, randomElement(LossReport.Verdict.values()))));
+                    server, gtids(), errant, randomElement(LossReport.Verdict.values()))),
+        randomList(() -> new LossEvidence.UnverifiedRevert(server, errant, "/data/errant.sql")));
   }
 
   private TrafficHold hold() {

@@ -199,6 +199,12 @@ final class OperatorRequestHandler {
           changeMember(
               MemberChange.Kind.REPLACE, operatorRequest.getReplaceMember().getSite(), false);
       case DELETE_POOL -> forgetPoolOrServer(operatorRequest.getDeletePool());
+      case ANNOUNCE_REJOIN -> {
+        var arguments = operatorRequest.getAnnounceRejoin();
+        var server = targets.resolveServer(arguments.getServer(), arguments.getPool());
+        control.announceRejoin(server.service(), server.address(), reason, user);
+        yield List.of(OperatorResult.done("recorded in the journal"));
+      }
       case ANNOUNCE_DRILL -> {
         var arguments = operatorRequest.getAnnounceDrill();
         control.announceDrill(
@@ -405,6 +411,13 @@ final class OperatorRequestHandler {
     if (!arguments.getServer().isEmpty()) {
       TargetResolver.LocalServerTarget server =
           targets.resolveServer(arguments.getServer(), arguments.getPool());
+      if (arguments.getAcknowledgeLoss()) {
+        refuseIf(
+            arguments.getForce() || arguments.getReseeded(),
+            "--acknowledge-loss cannot be combined with --force or --reseeded");
+        return new SiteEvent.OperatorAcknowledgeLoss(
+            server.service(), server.address(), user, reason);
+      }
       return new SiteEvent.OperatorRecover(
           server.service(),
           Optional.of(server.address()),
@@ -414,6 +427,8 @@ final class OperatorRequestHandler {
           reason);
     }
     refuseIf(arguments.getPool().isEmpty(), "name a server (HOST:PORT), or a pool with --pool");
+    refuseIf(
+        arguments.getAcknowledgeLoss(), "--acknowledge-loss requires a single server (HOST:PORT)");
     refuseIf(arguments.getReseeded(), "--reseeded requires a single server (HOST:PORT)");
     return new SiteEvent.OperatorRecover(
         targets.resolvePool(arguments.getPool()).service(),

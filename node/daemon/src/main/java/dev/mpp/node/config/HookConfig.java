@@ -24,7 +24,9 @@ public record HookConfig(
     /** After a server of this site has become writable. */
     AFTER_PROMOTION,
     /** After the site's last writable server has stopped accepting writes. */
-    AFTER_DEMOTION
+    AFTER_DEMOTION,
+    /** Before automatic rejoin deletes a server's binary logs, which the hook may veto. */
+    ARCHIVE_BINARY_LOGS
   }
 
   public boolean appliesTo(When change, ServiceName service) {

@@ -767,14 +767,27 @@ final class SchemaKeys {
             Format.TEXT,
             NoDefault.REQUIRED,
             Restart.YES,
-            "an administrative account on every server of the service, separate from "
-                + "`mysql.user`"),
+            "a dedicated account with all privileges, which `mpp mysql prepare` creates"),
         key(
             "services[].auto-rejoin.password",
             SecretType.SECRET,
             NoDefault.REQUIRED,
             Restart.YES,
-            "the password of the auto-rejoin account"));
+            "the password of the auto-rejoin account"),
+        key(
+            "services[].auto-rejoin.delete-binary-logs",
+            Format.FLAG,
+            new Literal("false"),
+            Restart.YES,
+            "allows automatic rejoin to delete the server's binary logs without an archive, which"
+                + " breaks point-in-time recovery from them; required unless an `archive-binary-logs` hook applies"),
+        key(
+            "services[].auto-rejoin.on-unknown-loss",
+            oneOf("wait", "revert"),
+            new Literal("wait"),
+            Restart.YES,
+            "what happens after an automatic failover if no loss is expected but the proof is missing:"
+                + " `wait` for an operator, or save and `revert` the transactions and raise a warning"));
   }
 
   private static List<Key> fenceKeys() {
@@ -1668,7 +1681,7 @@ final class SchemaKeys {
             "commands to run when the ACTIVE server changes (docs/how-to/hooks.md)"),
         key(
             "hooks[].when",
-            oneOf("before-switchover", "after-promotion", "after-demotion"),
+            oneOf("before-switchover", "after-promotion", "after-demotion", "archive-binary-logs"),
             NoDefault.REQUIRED,
             Restart.NO,
             "the event that runs the hook; a `before-switchover` hook can reject the switchover"),

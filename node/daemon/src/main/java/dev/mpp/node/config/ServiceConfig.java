@@ -114,9 +114,22 @@ public record ServiceConfig(
     return sites.stream().flatMap(s -> s.externalReplicas().stream()).toList();
   }
 
-  /** Administrative accounts, and the accounts that a fence locks, as {@code user@host}. */
+  /**
+   * Administrative accounts and the accounts that a fence locks, as {@code user@host}, and the user
+   * name of the rejoin account.
+   */
   public List<String> accountsAllowedToBypassReadOnly() {
-    return Stream.concat(readiness.adminAccounts().stream(), fence.blockAccounts().stream())
+    return Stream.of(
+            readiness.adminAccounts().stream(),
+            fence.blockAccounts().stream(),
+            autoRejoin.map(AutoRejoin::user).stream())
+        .flatMap(accounts -> accounts)
+        .toList();
+  }
+
+  /** Returns the users that only MPP logs in with: its own, and that of automatic rejoin. */
+  public List<String> nodeUsers() {
+    return Stream.concat(Stream.of(mysql.user()), autoRejoin.map(AutoRejoin::user).stream())
         .toList();
   }
 
@@ -157,9 +170,24 @@ public record ServiceConfig(
       @ConfigKey("timeout") Duration timeout,
       @ConfigKey("fast-crash-detection") boolean fastCrashDetection) {}
 
-  /** The administrative account with which MPP reverts unacknowledged errant transactions. */
+  /**
+   * The account and the policy with which MPP reverts errant transactions.
+   *
+   * @param deleteBinaryLogs whether binary logs may be deleted when no archive hook applies
+   */
   public record AutoRejoin(
-      @ConfigKey("user") String user, @ConfigKey("password") Secret password) {}
+      @ConfigKey("user") String user,
+      @ConfigKey("password") Secret password,
+      @ConfigKey("delete-binary-logs") boolean deleteBinaryLogs,
+      @ConfigKey("on-unknown-loss") OnUnknownLoss onUnknownLoss) {}
+
+  /** What automatic rejoin does if no loss is expected, but the proof is missing. */
+  public enum OnUnknownLoss {
+    /** Leaves the server to an operator. */
+    WAIT,
+    /** Saves and reverts the transactions, and warns until an operator acknowledges the loss. */
+    REVERT
+  }
 
   /**
    * The probes of the service addresses.

@@ -216,6 +216,38 @@ public final class RoleHooks extends PeriodicWorker {
         });
   }
 
+  /**
+   * Runs the archive-binary-logs hooks. Blocks for at most the sum of their deadlines.
+   *
+   * @param files the server's closed binary logs, oldest first; at least one
+   * @return false if no such hook applies
+   * @throws IOException if a hook fails; the message omits the hook's output
+   */
+  public boolean archiveBinaryLogs(ServiceName service, ServerAddress server, List<String> files)
+      throws IOException {
+    var env =
+        Map.of(
+            "MPP_SERVER",
+            server.toString(),
+            "MPP_HOST",
+            server.host(),
+            "MPP_PORT",
+            Integer.toString(server.port()),
+            "MPP_FIRST_LOG",
+            files.getFirst(),
+            "MPP_LAST_LOG",
+            files.getLast());
+    List<HookConfig> commands = hooksFor(When.ARCHIVE_BINARY_LOGS, service);
+    for (HookConfig hook : commands) {
+      if (runHook(hook, service, env).isPresent()) {
+        throw new IOException(
+            "the hook %s could not archive its binary logs (mpp journal --kind hook)"
+                .formatted(hook.command().getFirst()));
+      }
+    }
+    return !commands.isEmpty();
+  }
+
   private List<HookConfig> hooksFor(When when, ServiceName service) {
     return hooks.stream().filter(h -> h.appliesTo(when, service)).toList();
   }

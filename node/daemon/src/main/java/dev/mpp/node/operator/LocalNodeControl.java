@@ -311,6 +311,21 @@ public record LocalNodeControl(
   }
 
   @Override
+  public void announceRejoin(
+      ServiceName service, ServerAddress server, String reason, String user) {
+    output.journal(
+        new AppendJournal(
+            service.name(),
+            JournalKind.REJOIN,
+            server.toString(),
+            "",
+            "DELETING_BINARY_LOGS",
+            0,
+            reason,
+            user));
+  }
+
+  @Override
   public void announceDrill(ServiceName service, String headline, String reason, String user) {
     output.journal(
         new AppendJournal(service.name(), JournalKind.DRILL, "", "", headline, 0, reason, user));

@@ -6,39 +6,52 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.UnattendedRejoin;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.store.NodeStore;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Implements {@code auto-rejoin}: reverts the errant transactions of this site's servers when the
- * ACTIVE site reports them as unacknowledged. The controller then restarts replication as it does
- * after {@code mpp rejoin}. Reverts one server at a time, on its own thread. See ADR 33.
+ * ACTIVE site reports them as unacknowledged or, with {@code on-unknown-loss: revert}, as
+ * unverified. The controller then restarts replication as it does after {@code mpp rejoin}. Reverts
+ * one server at a time, on its own thread. See ADR 33.
  */
 public final class AutoRejoinWorker extends PeriodicWorker {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(15);
   private static final Duration MAX_RETRY_DELAY = Duration.ofHours(1);
+  private static final Duration STORE_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofHours(1);
 
   record Job(ServiceConfig service, LossReport report, ServerAddress active) {}
@@ -46,12 +59,22 @@ public final class AutoRejoinWorker extends PeriodicWorker {
   /** The last attempt for a report; {@code problem} is empty if it succeeded. */
   private record Attempt(long endedAtNanos, Duration retryAfter, String problem) {}
 
+  /** Runs the operator's archive hooks; see {@code RoleHooks.archiveBinaryLogs}. */
+  public interface BinaryLogArchiver {
+    boolean archive(ServiceName service, ServerAddress server, List<String> files)
+        throws IOException;
+  }
+
   private final RunningNode node;
+  private final NodeStore store;
+  private final BinaryLogArchiver archiver;
   private final Map<LossReport, Attempt> attempts = new ConcurrentHashMap<>();
 
-  public AutoRejoinWorker(RunningNode node) {
+  public AutoRejoinWorker(RunningNode node, NodeStore store, BinaryLogArchiver archiver) {
     super(Thread.ofVirtual().name("auto-rejoin"));
     this.node = node;
+    this.store = store;
+    this.archiver = archiver;
   }
 
   /** Returns the reasons for failed rejoins, for {@code mpp status}. Thread-safe. */
@@ -126,8 +149,11 @@ public final class AutoRejoinWorker extends PeriodicWorker {
                         && !server.isForcedFailed())
             .map(ServerView::address)
             .toList();
+    boolean needsProof =
+        config.autoRejoin().get().onUnknownLoss() == ServiceConfig.OnUnknownLoss.WAIT;
     return snapshot.lossReports(service).stream()
-        .filter(report -> !report.isPossibleLoss() && errant.contains(report.server()))
+        .filter(report -> errant.contains(report.server()))
+        .filter(report -> needsProof ? !report.isPossibleLoss() : !report.isLossSuspected())
         .map(report -> new Job(config, report, active.server()))
         .toList();
   }
@@ -137,18 +163,21 @@ public final class AutoRejoinWorker extends PeriodicWorker {
     ServerAddress server = job.report().server();
     try {
       Path directory = Files.createDirectories(node.config().dataDir().resolve("errant"));
+      try (FileChannel parent = FileChannel.open(node.config().dataDir())) {
+        parent.force(true); // The export syncs only its files and their own directory.
+      }
       Path file =
           directory.resolve(
               "%s-%d-%d.sql".formatted(server.host(), server.port(), node.time().wallMillis()));
       UnattendedRejoin.Reverted result =
           new UnattendedRejoin(job.report(), job.active(), address -> sessions(job, address))
-              .revert(job.service().servers(), file, () -> findJobs().contains(job));
+              .revert(job.service().servers(), file, new JobSafeguards(job, file));
       if (!result.plan().isAlreadyReverted()) {
         journal(
             job,
             "REVERTED",
-            "reverted the unacknowledged transactions %s and saved them in %s"
-                .formatted(job.report().errant(), file));
+            "reverted the errant transactions and saved them in %s; %s"
+                .formatted(file, job.report().describe()));
         Thread.ofVirtual().name("auto-rejoin-verify").start(() -> verifyRows(job, result.plan()));
       }
       return result.awaited().isEmpty()
@@ -161,6 +190,70 @@ public final class AutoRejoinWorker extends PeriodicWorker {
               .formatted(server, e.getMessage());
       journal(job, "FAILED", problem);
       return problem;
+    }
+  }
+
+  /** Puts on disk what a rejoin is about to remove, so that a crash cannot hide the removal. */
+  private final class JobSafeguards implements UnattendedRejoin.Safeguards {
+    private final Job job;
+    private final Path file;
+    private Optional<String> deletionNote = Optional.empty();
+
+    JobSafeguards(Job job, Path file) {
+      this.job = job;
+      this.file = file;
+    }
+
+    @Override
+    public void releaseBinaryLogs(List<String> files) throws IOException {
+      boolean archived = archiver.archive(job.service().name(), job.report().server(), files);
+      if (!archived && !job.service().autoRejoin().orElseThrow().deleteBinaryLogs()) {
+        throw new IOException(
+            "deleting its binary logs needs an archive-binary-logs hook or delete-binary-logs: true");
+      }
+      deletionNote =
+          Optional.of(
+              "deleting the binary logs "
+                  + BinlogReader.describeFiles(files)
+                  + (archived
+                      ? ", which the hook has archived"
+                      : " without an archive (delete-binary-logs: true); take a new backup if point-in-time recovery relies on them"));
+    }
+
+    @Override
+    public void beforeChange(boolean saved) throws IOException {
+      requireCurrent();
+      LossReport report = job.report();
+      if (saved && report.isPossibleLoss()) {
+        var revert =
+            new LossEvidence.UnverifiedRevert(report.server(), report.errant(), file.toString());
+        if (OperatorResult.noneAccepted(
+            await(
+                node.submitRequest(
+                    new SiteEvent.RecordUnverifiedRevert(job.service().name(), revert))))) {
+          throw new IOException("this node could not record the loss report");
+        }
+      }
+      deletionNote.ifPresent(note -> journal(job, "DELETING_BINARY_LOGS", note));
+      var _ = await(store.flushAsync());
+      requireCurrent();
+    }
+
+    private void requireCurrent() throws IOException {
+      if (!findJobs().contains(job)) {
+        throw new IOException("the state of the service changed");
+      }
+    }
+  }
+
+  private static <T> T await(Future<T> write) throws IOException {
+    try {
+      return write.get(STORE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("this node could not write to its data directory: " + e, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("this node is stopping", e);
     }
   }
 

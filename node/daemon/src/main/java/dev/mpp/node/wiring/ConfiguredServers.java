@@ -146,6 +146,12 @@ public final class ConfiguredServers {
                   r ->
                       new ServerCheck.ReplicationLogin(
                           r.credentials().withEncryption(connectionSecurity()), replicaHosts)),
+          service
+              .autoRejoin()
+              .filter(_ -> !isExternalReplica())
+              .map(
+                  rejoin ->
+                      new Credentials(rejoin.user(), rejoin.password(), connectionSecurity())),
           service.kind(),
           Set.copyOf(service.servers()),
           intendedUse(),

@@ -340,7 +340,13 @@ public final class ServerProfileCollector extends PeriodicWorker {
       ServerSession session = inspected.logins.open();
       try {
         ServerProfile profile =
-            ServerTraitsReader.read(session, inspected.mppCredentials.user(), inspected.service);
+            ServerTraitsReader.read(
+                session,
+                node.config()
+                    .service(inspected.service)
+                    .map(ServiceConfig::nodeUsers)
+                    .orElse(List.of()),
+                inspected.service);
         NodeSnapshot snapshot = node.requireSnapshot();
         // An observed server need not be prepared, and gets no logins besides MPP's own.
         if (!snapshot.isObserveOnly(snapshot.service(inspected.service))) {

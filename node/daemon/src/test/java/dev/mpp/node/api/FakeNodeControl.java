@@ -257,6 +257,10 @@ public final class FakeNodeControl implements NodeControl {
   }
 
   @Override
+  public void announceRejoin(
+      ServiceName service, ServerAddress server, String reason, String user) {}
+
+  @Override
   public void announceDrill(ServiceName service, String message, String reason, String user) {}
 
   @Override

@@ -603,13 +603,13 @@ class NotificationPlannerTest {
             GtidSet.parse("0-1-9"),
             new Transactions("0-1-5..9", 5),
             LossReport.Verdict.UNACKNOWLEDGED);
-    losses = new LossEvidence(List.of(), List.of(report));
+    losses = LossEvidence.NONE.withReports(List.of(report));
     advanceSeconds(20);
     assertEquals(List.of(), events());
 
     losses =
-        new LossEvidence(
-            List.of(), List.of(with(report, "verdict", LossReport.Verdict.UNPROTECTED)));
+        LossEvidence.NONE.withReports(
+            List.of(with(report, "verdict", LossReport.Verdict.UNPROTECTED)));
     advanceSeconds(20);
     assertEquals(List.of("b data-loss BEGINS"), events());
     assertTrue(headlines().getFirst().contains("0-1-5..9"), deliveries::toString);

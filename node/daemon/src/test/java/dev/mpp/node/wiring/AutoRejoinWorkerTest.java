@@ -49,7 +49,7 @@ final class AutoRejoinWorkerTest {
         ConfigFixtures.edit(
             ConfigFixtures.minimal(),
             "mysql: {user",
-            "auto-rejoin: {user: rejoin, password-env: PATH}\n    mysql: {user");
+            "auto-rejoin: {user: rejoin, delete-binary-logs: true, password-env: PATH}\n    mysql: {user");
     config =
         with(
             ConfigFixtures.config(dir, text).services().getFirst(),
@@ -65,6 +65,21 @@ final class AutoRejoinWorkerTest {
   @Test
   void waitsForOperatorWithoutProof() {
     assertEquals(List.of(), selected(snapshot(ERRANT)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNKNOWN)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNPROTECTED)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
+  }
+
+  @Test
+  void policyForUnknownLossDoesNotCoverSuspectedLoss() {
+    config =
+        with(
+            config,
+            "autoRejoin",
+            config
+                .autoRejoin()
+                .map(rejoin -> with(rejoin, "onUnknownLoss", ServiceConfig.OnUnknownLoss.REVERT)));
+    assertEquals(List.of(ERRANT.address()), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
     assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNKNOWN)));
     assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNPROTECTED)));
   }
@@ -120,6 +135,6 @@ final class AutoRejoinWorkerTest {
         snapshot,
         "localView",
         SnapshotFixtures.withPoolChanges(
-            snapshot.localView(), "losses", new LossEvidence(List.of(), reports)));
+            snapshot.localView(), "losses", LossEvidence.NONE.withReports(reports)));
   }
 }

@@ -1,16 +1,21 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@link FenceContract} against MariaDB and adds group commit tests: killing the waiting group
@@ -94,7 +99,9 @@ class MariaDbFenceIT extends FenceContract {
       Thread.startVirtualThread(
           new FutureTask<>(() -> Rows.query(readOnlySession, "CALL mpp.fence_server(1)")));
       await("the flag waits", () -> db.countSessions("STATE = 'Waiting for backup lock'") == 1);
-      var killPass = new FutureTask<>(() -> Rows.query(killSession, "CALL mpp.kill_sessions('0')"));
+      var killPass =
+          new FutureTask<>(
+              () -> Rows.query(killSession, "SET @mpp_is_fencing = 1;CALL mpp.kill_sessions('0')"));
       Thread.startVirtualThread(killPass);
       await("the kills begin", () -> db.countSessions("STATE = 'User lock'") == 1);
       db.execute("KILL QUERY " + readOnlySessionId);
@@ -107,6 +114,57 @@ class MariaDbFenceIT extends FenceContract {
     } finally {
       db.execute(DISABLE_SEMI_SYNC);
       db.prepareAgain();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deadManRecordsCounterUnlessItsTableIsLocked(boolean locked) throws Exception {
+    promoteAndDisarm();
+    db.executeUnlogged("REPLACE INTO mpp.fence_record VALUES (1, 0, '0-1-1')");
+    ManagedServerFixture observer = manage(db).awaitReachable();
+    long before = observer.facts().semiSync().releasedCommits();
+    // The prepared transaction keeps its row lock although the fence kills every client.
+    if (locked) {
+      db.execute(
+          "SET sql_log_bin = 0; XA START 'r'; DELETE FROM mpp.fence_record; XA END 'r'; XA PREPARE 'r'");
+    }
+    try {
+      var commits = List.of(startBlockedCommit(client("app")), startBlockedCommit(client("app")));
+      db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
+      await("the dead-man fences", db::isFenced);
+      assertNoneAcknowledged(commits);
+      assertNotEquals(before, observer.facts().semiSync().releasedCommits());
+      OptionalLong expected = locked ? OptionalLong.empty() : OptionalLong.of(before);
+      await(
+          "polls report the record",
+          () -> observer.facts().semiSync().releasedBeforeDeadMan().equals(expected));
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
+      if (locked) {
+        db.executeUnlogged("XA ROLLBACK 'r'");
+      }
+    }
+  }
+
+  /** MPP kills its hanging heartbeat when the lease ends, at the same time as the fence begins. */
+  @Test
+  void killOfSingleSessionLeavesWaitingCommitsToFence() throws Exception {
+    promoteAndDisarm();
+    try {
+      ManagedServerFixture fencer = manage(db).awaitReachable();
+      long before = fencer.facts().semiSync().releasedCommits();
+      var commits = List.of(startBlockedCommit(client("app")));
+      Connection readOnlySession = closeLater(db.connectAs(MANAGER));
+      Thread.startVirtualThread(
+          new FutureTask<>(() -> Rows.query(readOnlySession, "CALL mpp.fence_server(1)")));
+      await("the flag waits", () -> db.countSessions("STATE = 'Waiting for backup lock'") == 1);
+      Rows.query(closeLater(db.connectAs(MANAGER)), "CALL mpp.kill_sessions('0')");
+      assertEquals(
+          OptionalLong.of(before), fencer.fence(Duration.ofSeconds(30)).releasedBeforeFence());
+      assertNoneAcknowledged(commits);
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
     }
   }
 

@@ -182,14 +182,15 @@ abstract class ObservingContract extends RealServerTestBase {
     for (ServerProcess s : List.of(replica, primary)) {
       try (ServerSession admin = s.openAdminSession()) {
         ServerUninstaller uninstaller =
-            ServerUninstaller.plan(admin, MANAGER.user()).withStaleSourceReset(both);
+            ServerUninstaller.plan(admin, List.of(MANAGER.user())).withStaleSourceReset(both);
         assertEquals(Optional.empty(), ServerUninstaller.savedSemiSyncSettings(admin));
         if (s == replica) {
           assertEquals(primary.name(), ServerUninstaller.runningSource(admin).orElse(""));
           assertTrue(uninstaller.awaitApplied(position, seconds(90)));
         }
         uninstaller.apply();
-        assertEquals(List.of(), ServerUninstaller.plan(admin, MANAGER.user()).statements());
+        assertEquals(
+            List.of(), ServerUninstaller.plan(admin, List.of(MANAGER.user())).statements());
         assertEquals(s == replica, admin.query(c -> admin.defaultChannel()).isPresent());
       }
       assertEquals(0, s.countRows("mysql.user WHERE User IN ('mpp', 'mppfence')"));

@@ -69,6 +69,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             true,
             false,
             Optional.empty(),
+            Optional.empty(),
             ServiceKind.FAILOVER,
             Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA),
             ServerCheck.ServerUsage.CANDIDATE,
@@ -255,6 +256,8 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     assertEquals(List.of(), blockers(), "an unused account");
     String revoke = "REVOKE READ_ONLY ADMIN ON *.* FROM 'shop'@'%'";
     try (Connection session = db.connect("shop", "x")) {
+      adminAccounts = List.of("shop"); // as for the rejoin account
+      assertEquals(List.of(), blockers());
       adminAccounts = List.of("shop@%");
       assertEquals(List.of(), blockers());
       adminAccounts = List.of();

@@ -358,7 +358,7 @@ abstract class ReplicationContract extends RealServerPairTestBase {
     try (ServerSession source = first.openAdminSession();
         ServerSession replica = second.openAdminSession()) {
       assertTrue(ServerUninstaller.isSemiSyncSourceEnabled(source));
-      ServerUninstaller uninstaller = ServerUninstaller.plan(replica, MANAGER.user());
+      ServerUninstaller uninstaller = ServerUninstaller.plan(replica, List.of(MANAGER.user()));
       assertTrue(uninstaller.setSemiSyncReplica(true));
       assertFalse(uninstaller.setSemiSyncReplica(true), "it may be run again");
     }

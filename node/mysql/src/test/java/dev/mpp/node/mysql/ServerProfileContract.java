@@ -21,7 +21,7 @@ abstract class ServerProfileContract extends RealServerTestBase {
 
   static ServerProfile readProfile(ServerProcess server) throws Exception {
     try (ServerSession session = ServerSession.open(server.address(), MANAGER, seconds(5))) {
-      return ServerTraitsReader.read(session, MANAGER.user(), SERVICE);
+      return ServerTraitsReader.read(session, List.of(MANAGER.user()), SERVICE);
     }
   }
 

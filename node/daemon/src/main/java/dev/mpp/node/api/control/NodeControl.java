@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -170,6 +171,9 @@ public interface NodeControl {
    * @param text a one-line announcement
    */
   void announceDrill(ServiceName service, String text, String reason, String user);
+
+  /** Journals that {@code mpp rejoin} is deleting the server's binary logs. Never blocks. */
+  void announceRejoin(ServiceName service, ServerAddress server, String reason, String user);
 
   /** Returns the lease store's voters as known locally. Never blocks. */
   List<RaftVoter> voters();

@@ -12,6 +12,7 @@ import dev.mpp.node.config.CheckpointSpecResolver;
 import dev.mpp.node.config.CheckpointsConfig;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.DnsConfig;
+import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MppConfig.Mode;
 import dev.mpp.node.config.MySqlConfig;
@@ -351,6 +352,21 @@ final class ConfigValidator {
         missingVoters);
   }
 
+  private void validateAutoRejoin(ServiceConfig service, ServiceConfig.AutoRejoin rejoin) {
+    ConfigBlock block = blockOf(service);
+    String user = rejoin.user();
+    reportIf(user.equals(service.mysql().user()), block, ConfigRule.REJOIN_ACCOUNT);
+    reportIf(
+        user.equals("root")
+            || service.replication().filter(account -> account.user().equals(user)).isPresent(),
+        block,
+        ConfigRule.REJOIN_SHARED_ACCOUNT);
+    boolean archived =
+        config.messages().hooks().stream()
+            .anyMatch(hook -> hook.appliesTo(HookConfig.When.ARCHIVE_BINARY_LOGS, service.name()));
+    reportIf(!archived && !rejoin.deleteBinaryLogs(), block, ConfigRule.REJOIN_BINARY_LOGS);
+  }
+
   private void validateService(ServiceConfig s) {
     ConfigBlock block = blockOf(s);
     boolean bounded = s.rpo() == Rpo.BOUNDED;
@@ -363,10 +379,7 @@ final class ConfigValidator {
     boolean replicated = s.rpo() == Rpo.ZERO && s.semiSync() && s.servers().size() > 1;
     reportIf(s.semiSyncStrict() && !replicated, block, ConfigRule.STRICT_SEMI_SYNC);
     reportIf(s.autoRejoin().isPresent() && !replicated, block, ConfigRule.REJOIN_SEMI_SYNC);
-    reportIf(
-        s.autoRejoin().filter(a -> a.user().equals(s.mysql().user())).isPresent(),
-        block,
-        ConfigRule.REJOIN_ACCOUNT);
+    s.autoRejoin().ifPresent(rejoin -> validateAutoRejoin(s, rejoin));
     Duration retry = s.poll().retryInterval();
     Duration interval = s.poll().interval();
     reportIf(

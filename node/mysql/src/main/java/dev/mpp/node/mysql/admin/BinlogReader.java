@@ -198,6 +198,11 @@ public final class BinlogReader {
     throw new SQLException("a file does not begin with a list of GTIDs");
   }
 
+  /** Formats a non-empty result of {@link #listFiles} for operators. */
+  public static String describeFiles(List<String> files) {
+    return files.size() == 1 ? files.getFirst() : files.getFirst() + " to " + files.getLast();
+  }
+
   /** Returns up to {@code limit} rows of SHOW BINLOG EVENTS, starting at a byte offset. */
   public static List<Map<String, String>> readEvents(
       Connection connection, String file, long fromPosition, int limit) throws SQLException {

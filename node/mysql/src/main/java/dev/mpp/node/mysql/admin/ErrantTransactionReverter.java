@@ -41,6 +41,9 @@ import java.util.stream.Stream;
  *       reused. This waits until every server has reverted them, because a server that still had
  *       the rows would then look consistent.
  * </ul>
+ *
+ * <p>A revert deletes all binary logs of the server, because neither flavor can remove only the
+ * newest transactions. The caller must have the operator's consent.
  */
 public final class ErrantTransactionReverter {
 
@@ -70,7 +73,9 @@ public final class ErrantTransactionReverter {
   private final List<RowChange> changes = new ArrayList<>();
   private String formatDescriptionEvent = "";
   private boolean alreadyReverted;
+  private boolean binlogsPurged;
   private Optional<Transaction> firstTransaction = Optional.empty();
+  private boolean endsWithShutdown;
   private Optional<String> revertBlocker = Optional.empty();
 
   private ErrantTransactionReverter(
@@ -127,6 +132,10 @@ public final class ErrantTransactionReverter {
   private ErrantTransactionReverter analyze(ServerSession server) throws IOException, SQLException {
     alreadyReverted = isRecordedAsReverted(server.connection());
     if (alreadyReverted) {
+      binlogsPurged =
+          comparison.errant() instanceof ErrantGtidSet.OfMySql errant
+              && GtidSet.parse(Rows.queryValue(server.connection(), "SELECT @@gtid_purged"))
+                  .contains(errant.set());
       return this;
     }
     List<Transaction> transactions = BinlogReader.readAll(server, comparison.errant());
@@ -135,6 +144,9 @@ public final class ErrantTransactionReverter {
       return this;
     }
     firstTransaction = Optional.of(transactions.getFirst());
+    endsWithShutdown =
+        !server.isMariaDb()
+            && isOwnCommitBeforeShutdown(server.connection(), transactions.getLast());
     BinlogRowChanges rows =
         BinlogRowChanges.read(sessions.open(), comparison.errant(), transactions.getFirst(), null);
     Set<String> previouslyReverted = readRevertedGtids(server.connection());
@@ -153,6 +165,29 @@ public final class ErrantTransactionReverter {
           Optional.of("it may have applied replicated changes since then without logging them");
     }
     return this;
+  }
+
+  /** MySQL ends a binary log with a Stop event only when it shuts down normally. */
+  private static boolean isOwnCommitBeforeShutdown(Connection server, Transaction last)
+      throws SQLException {
+    return last.gtid().startsWith(Rows.queryValue(server, "SELECT @@server_uuid"))
+        && BinlogReader.readEvents(server, last.file(), last.endPosition(), 1).stream()
+            .anyMatch(event -> Rows.text(event, "Event_type").equals("Stop"));
+  }
+
+  /**
+   * Returns whether MySQL shut down after the transactions, which acknowledges commits that wait
+   * for an ACK.
+   */
+  boolean mayBeAcknowledgedByShutdown() {
+    return endsWithShutdown;
+  }
+
+  /**
+   * Returns whether {@link #revert} deletes the binary logs; false if an earlier run has done so.
+   */
+  public boolean deletesBinaryLogs() {
+    return !binlogsPurged;
   }
 
   /**
@@ -296,7 +331,9 @@ public final class ErrantTransactionReverter {
       Rows.query(connection, "CALL mpp.new_relay_log()");
     }
     if (comparison.errant() instanceof ErrantGtidSet.OfMySql errant) {
-      purgeBinlogs(connection);
+      if (deletesBinaryLogs()) {
+        purgeBinlogs(connection);
+      }
       return injectEmptyTransactionsIfSafe(errant.set(), active, otherServers);
     }
     HarmlessErrantTransactions.resolve(server, active, comparison.errant());

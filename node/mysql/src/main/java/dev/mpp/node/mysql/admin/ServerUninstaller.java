@@ -34,12 +34,13 @@ public record ServerUninstaller(ServerSession server, List<String> statements) {
    * Determines what has to be removed, without changing anything.
    *
    * @param administrator a session that may drop accounts and schemas
+   * @param users MPP's users; the administrator's own user is never dropped
    * @throws IOException if the server fails
    */
-  public static ServerUninstaller plan(ServerSession administrator, String managerUser)
+  public static ServerUninstaller plan(ServerSession administrator, List<String> users)
       throws IOException {
     return new ServerUninstaller(
-        administrator, administrator.query(connection -> planStatements(connection, managerUser)));
+        administrator, administrator.query(connection -> planStatements(connection, users)));
   }
 
   /**
@@ -72,7 +73,7 @@ public record ServerUninstaller(ServerSession server, List<String> statements) {
    * Returns, without running them, the statements that unlock accounts blocked by MPP and drop
    * MPP's schema and accounts.
    */
-  private static List<String> planStatements(Connection connection, String managerUser)
+  private static List<String> planStatements(Connection connection, List<String> users)
       throws SQLException {
     List<String> planned = new ArrayList<>();
     for (Map<String, String> row : queryIfTableExists(connection, BLOCKED_ACCOUNTS_QUERY)) {
@@ -85,8 +86,9 @@ public record ServerUninstaller(ServerSession server, List<String> statements) {
       planned.add("DROP DATABASE IF EXISTS mpp");
     }
     String accounts =
-        "SELECT User, Host FROM mysql.user WHERE User = ? OR (User = 'mppfence' AND Host = 'localhost') ORDER BY User, Host";
-    for (Map<String, String> row : Rows.queryRows(connection, accounts, managerUser)) {
+        "SELECT User, Host FROM mysql.user WHERE (FIND_IN_SET(User, ?) AND User <> SUBSTRING_INDEX(CURRENT_USER(), '@', 1))"
+            + " OR (User = 'mppfence' AND Host = 'localhost') ORDER BY User, Host";
+    for (Map<String, String> row : Rows.queryRows(connection, accounts, String.join(",", users))) {
       planned.add("DROP USER IF EXISTS " + account(row));
     }
     return planned;

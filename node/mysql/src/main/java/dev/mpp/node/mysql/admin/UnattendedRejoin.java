@@ -3,20 +3,23 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
  * Saves and reverts errant transactions as {@code mpp rejoin --discard-errant} does, but only those
- * that a {@link LossReport} proves to be unacknowledged. Never reseeds a server. Methods block; use
- * an instance from one thread.
+ * that a {@link LossReport} covers without suspecting a loss. Never reseeds a server. Methods
+ * block; use an instance from one thread.
  */
 public final class UnattendedRejoin {
   private final LossReport report;
@@ -36,6 +39,23 @@ public final class UnattendedRejoin {
     this.administrator = administrator;
   }
 
+  /** The caller's part of a rejoin. An exception stops the rejoin before any data changes. */
+  public interface Safeguards {
+    /**
+     * Archives the binary logs that will be deleted, or checks the consent to lose them.
+     *
+     * @param files the closed binary logs, oldest first; at least one
+     */
+    void releaseBinaryLogs(List<String> files) throws IOException;
+
+    /**
+     * Called immediately before the first change, to check that the rejoin is still allowed.
+     *
+     * @param saved whether this attempt saved transactions and will revert their rows
+     */
+    void beforeChange(boolean saved) throws IOException;
+  }
+
   /**
    * The result of {@link #revert}.
    *
@@ -51,13 +71,12 @@ public final class UnattendedRejoin {
    * @param servers all servers of the service
    * @param file a new file, which is complete and on disk before any row changes; not written if an
    *     earlier call reverted the rows
-   * @param stillAllowed asked immediately before the first change
    * @throws IOException if a server fails or the transactions need an operator; the message says
    *     why
    */
-  public Reverted revert(Collection<ServerAddress> servers, Path file, BooleanSupplier stillAllowed)
+  public Reverted revert(Collection<ServerAddress> servers, Path file, Safeguards safeguards)
       throws IOException {
-    require(!report.isPossibleLoss(), "its errant transactions may have been acknowledged");
+    require(!report.isLossSuspected(), "its errant transactions may have been acknowledged");
     ErrantTransactionReverter.AdminSessionFactory sessions = administrator.apply(report.server());
     try (ServerSession source = administrator.apply(active).open()) {
       ErrantTransactionCheck comparison =
@@ -67,13 +86,20 @@ public final class UnattendedRejoin {
       require(
           plan.revertBlocker().isEmpty(),
           "it has to be reseeded, because " + plan.revertBlocker().orElse(""));
+      require(
+          !report.isPossibleLoss() || !plan.mayBeAcknowledgedByShutdown(),
+          "MySQL was shut down, which may have acknowledged its errant transactions to clients");
+      if (plan.deletesBinaryLogs()) {
+        safeguards.releaseBinaryLogs(
+            ErrantTransactionReverter.runWithRetry(sessions, UnattendedRejoin::closeBinaryLogs));
+      }
       var export =
           new ErrantTransactionExport(
               comparison.errant(), active, new PrintWriter(Writer.nullWriter()));
       require(
           plan.isAlreadyReverted() || export.export(sessions, plan.firstTransaction(), file),
           "its errant transactions could not be saved completely");
-      require(stillAllowed.getAsBoolean(), "the state of the service changed");
+      safeguards.beforeChange(!plan.isAlreadyReverted());
       Map<ServerAddress, ErrantTransactionReverter.AdminSessionFactory> others =
           new LinkedHashMap<>();
       servers.stream()
@@ -81,6 +107,18 @@ public final class UnattendedRejoin {
           .forEach(server -> others.put(server, administrator.apply(server)));
       return new Reverted(plan, plan.revert(source, others));
     }
+  }
+
+  /** Starts a new binary log, and returns the earlier files, which are now complete. */
+  private static List<String> closeBinaryLogs(ServerSession server) throws SQLException {
+    List<String> files = new ArrayList<>(BinlogReader.listFiles(server.connection()));
+    Rows.query(server.connection(), "FLUSH LOCAL BINARY LOGS");
+    // A rotation also deletes expired files.
+    files.retainAll(BinlogReader.listFiles(server.connection()));
+    if (files.isEmpty()) {
+      throw new SQLException("its binary logs were purged during the rejoin");
+    }
+    return files;
   }
 
   private ErrantTransactionCheck compareAndValidate(ServerSession server, ServerSession source)

@@ -83,6 +83,12 @@ final class FenceBypassCheck implements Check {
             .formatted(accounts.accountTable, accounts.lockedExpression);
     for (Map<String, String> row :
         Rows.queryRows(context.connection(), holders + query, accounts.managerUser)) {
+      if (requirements
+          .rejoinAccount()
+          .filter(own -> own.user().equals(Rows.text(row, "user")))
+          .isPresent()) {
+        continue;
+      }
       // These two accounts have the privileges on every MySQL server.
       if (context.isMariaDb()
           || !List.of("root", "mysql.session").contains(Rows.text(row, "user"))) {

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /**
@@ -28,9 +29,9 @@ import java.util.function.Predicate;
 public final class ReadOnlyBypassCheck implements Check {
   private static final String SESSIONS =
       """
-    SELECT ID AS id, USER AS user, HOST AS host FROM information_schema.PROCESSLIST
+    SELECT ID AS id, USER AS user, HOST AS host, IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID AS is_command
+    FROM information_schema.PROCESSLIST
     WHERE HOST LIKE '%:%' AND COMMAND NOT IN ('Binlog Dump', 'Connect', 'Killed')
-      AND NOT IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID
     """;
 
   private static final Set<String> LOCAL_ROOT =
@@ -41,7 +42,13 @@ public final class ReadOnlyBypassCheck implements Check {
 
   private static final long HISTORY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+  private static final long COMMAND_LOGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private record ClientSession(long id, String user, String hostAndPort) {
+    ClientSession(Map<String, String> row) {
+      this(Rows.number(row, "id"), Rows.text(row, "user"), Rows.text(row, "host"));
+    }
+
     String host() {
       return hostAndPort.replaceAll("^\\[|]?:\\d+$", "");
     }
@@ -69,27 +76,35 @@ public final class ReadOnlyBypassCheck implements Check {
   /**
    * Returns one error for each such account.
    *
-   * @param adminAccounts exempt accounts, as {@code user@host}
+   * @param adminAccounts exempt accounts, as {@code user@host}, or as {@code user} for every host
    * @param nowNanos monotonic time
    */
   public synchronized List<Finding> check(
       Connection connection, List<String> adminAccounts, long nowNanos) throws SQLException {
     // Sessions first: one that connects after a REVOKE must not be matched with the old privileges.
-    List<ClientSession> sessions =
-        Rows.queryRows(connection, SESSIONS).stream()
-            .map(
-                row ->
-                    new ClientSession(
-                        Rows.number(row, "id"), Rows.text(row, "user"), Rows.text(row, "host")))
-            .toList();
+    List<ClientSession> sessions = new ArrayList<>(readSessions(connection, false));
     List<Map<String, String>> accounts =
         StoredProcedures.call(connection, "CALL mpp.describe_read_only_bypass()").getFirst();
-    Predicate<String> isExempt = name -> LOCAL_ROOT.contains(name) || adminAccounts.contains(name);
+    Predicate<String> isExempt =
+        name ->
+            LOCAL_ROOT.contains(name)
+                || adminAccounts.contains(name)
+                || adminAccounts.contains(name.substring(0, name.lastIndexOf('@')));
     List<Map<String, String>> privileged =
         accounts.stream()
             .filter(row -> !Rows.text(row, "grantees").isEmpty() && !isExempt.test(nameOf(row)))
             .toList();
 
+    if (sessions.stream()
+        .anyMatch(
+            session ->
+                !privilegedSessions.containsKey(session)
+                    && findPossibleAccounts(session, accounts).stream()
+                        .anyMatch(privileged::contains))) {
+      // An mpp command may have logged in and not yet have taken its lock.
+      LockSupport.parkNanos(COMMAND_LOGIN_NANOS);
+      sessions.removeAll(readSessions(connection, true));
+    }
     Set<String> connected = new TreeSet<>();
     for (ClientSession session : sessions) {
       Optional<String> account =
@@ -136,6 +151,14 @@ public final class ReadOnlyBypassCheck implements Check {
                   + SqlQuoting.literal(account.substring(0, account.lastIndexOf('@')))));
     }
     return findings;
+  }
+
+  private static List<ClientSession> readSessions(Connection connection, boolean ofCommands)
+      throws SQLException {
+    return Rows.queryRows(connection, SESSIONS).stream()
+        .filter(row -> Rows.isOn(row, "is_command") == ofCommands)
+        .map(ClientSession::new)
+        .toList();
   }
 
   /**

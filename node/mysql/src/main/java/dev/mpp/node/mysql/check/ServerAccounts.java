@@ -132,6 +132,11 @@ final class ServerAccounts {
         false, () -> Rows.exists(connection, "SELECT 1 FROM " + accountTable + " LIMIT 1"));
   }
 
+  /** Returns whether the connection is logged in as that user, for any host. */
+  static boolean isSessionUser(Connection connection, String user) throws SQLException {
+    return Rows.queryValue(connection, "SELECT CURRENT_USER()").startsWith(user + "@");
+  }
+
   /** Returns the host parts of the user's accounts. Requires an administrator's session. */
   List<String> accountHosts(String user) throws SQLException {
     String sql = "SELECT Host AS host FROM " + accountTable + " WHERE User = ? ORDER BY Host";

@@ -38,6 +38,7 @@ public final class ServerCheck {
    * @param rpoZero whether no acknowledged commit may be lost
    * @param blocksAccounts whether a fence locks accounts
    * @param replication the replication account, if MPP configures replication
+   * @param rejoinAccount the account of automatic rejoin, if the server needs one
    * @param kind the kind of the server's service
    * @param servers all servers in the service's pools
    * @param allowedUntestedSeries the untested release series to accept, such as {@code 12.3}
@@ -48,6 +49,7 @@ public final class ServerCheck {
       boolean rpoZero,
       boolean blocksAccounts,
       Optional<ReplicationLogin> replication,
+      Optional<Credentials> rejoinAccount,
       ServiceKind kind,
       Set<ServerAddress> servers,
       ServerUsage usage,

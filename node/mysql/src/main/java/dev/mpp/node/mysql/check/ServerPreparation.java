@@ -136,8 +136,8 @@ public final class ServerPreparation {
 
   /**
    * Plans the accounts and objects that a prepared server needs after a change of sites. New
-   * accounts get the optional privileges of the existing accounts. Server settings and existing
-   * passwords are not changed.
+   * accounts get the optional privileges of the existing accounts. Server settings and MPP's own
+   * password are not changed.
    *
    * @return empty if the server has never been prepared, or has an incomplete copy
    */
@@ -168,11 +168,16 @@ public final class ServerPreparation {
         });
   }
 
-  /** Plans to drop MPP's account for exactly this host. The plan is empty if there is none. */
+  /**
+   * Plans to drop one of MPP's accounts for exactly this host. The plan is empty if there is none,
+   * or if the administrator is that user.
+   */
   public static ServerPreparation planAccountRemoval(
       ServerSession administrator, String managerUser, String host) throws IOException {
     ServerPreparation preparation = new ServerPreparation(administrator, managerUser);
-    if (administrator.query(_ -> preparation.accounts.accountHosts(managerUser)).contains(host)) {
+    if (administrator.query(_ -> preparation.accounts.accountHosts(managerUser)).contains(host)
+        && !administrator.query(
+            connection -> ServerAccounts.isSessionUser(connection, managerUser))) {
       preparation.sessionSetup.add("SET SESSION sql_log_bin = 0");
       preparation.addObjectStep("DROP USER IF EXISTS " + SqlQuoting.account(managerUser, host));
     }
@@ -232,6 +237,11 @@ public final class ServerPreparation {
     boolean externalReplica = requirements.usage() == ServerCheck.ServerUsage.EXTERNAL_REPLICA;
     for (String host : externalReplica ? List.<String>of() : hosts) {
       accounts.planOptionalGrants(host, choices, this::addObjectStep);
+    }
+    if (requirements.rejoinAccount().isPresent()) {
+      objectSteps.addAll(
+          new RejoinAccountPlanner(server, requirements.rejoinAccount().get())
+              .plan(hosts, choices));
     }
     // Require TLS only if it is already in use. Existing accounts are changed only when narrowing.
     for (String host : server.isEncrypted() ? hosts : List.<String>of()) {

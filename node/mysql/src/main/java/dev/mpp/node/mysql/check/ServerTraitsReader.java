@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,28 +77,28 @@ public final class ServerTraitsReader {
 
   private final Connection connection;
   private final boolean mariaDb;
-  private final String managerUser;
+  private final List<String> nodeUsers;
   private final Map<Kind, Map<String, String>> traitsByKind = new EnumMap<>(Kind.class);
   private @Nullable Boolean cachedCanSwitchEvents;
 
-  private ServerTraitsReader(ServerSession server, String managerUser) {
+  private ServerTraitsReader(ServerSession server, List<String> nodeUsers) {
     this.connection = server.connection();
     this.mariaDb = server.isMariaDb();
-    this.managerUser = managerUser;
+    this.nodeUsers = nodeUsers;
   }
 
   /**
    * Reads the traits, blocking for at most a minute. The session stays open.
    *
-   * @param managerUser MPP's account, which is defined separately on each server and is not
+   * @param nodeUsers MPP's users, whose accounts are defined separately on each server and are not
    *     compared
    * @throws IOException if the server fails; the message names it
    */
-  public static ServerProfile read(ServerSession session, String managerUser, ServiceName service)
-      throws IOException {
+  public static ServerProfile read(
+      ServerSession session, List<String> nodeUsers, ServiceName service) throws IOException {
     ServerAddress server = session.address();
     try {
-      ServerTraitsReader reader = new ServerTraitsReader(session, managerUser);
+      ServerTraitsReader reader = new ServerTraitsReader(session, nodeUsers);
       String version = reader.readSettingsAndVersion(session);
       reader.readPlugins();
       reader.readNamedChannels();
@@ -283,7 +284,7 @@ public final class ServerTraitsReader {
 
   /** Returns whether the quoted account name belongs to MPP or a system user. */
   private boolean isInternalAccount(String name) {
-    return name.startsWith("'" + managerUser + "'@")
-        || SYSTEM_USERS.stream().anyMatch(user -> name.startsWith("'" + user + "'@"));
+    return Stream.concat(nodeUsers.stream(), SYSTEM_USERS.stream())
+        .anyMatch(user -> name.startsWith("'" + user + "'@"));
   }
 }

@@ -182,7 +182,7 @@ public record FenceStatements(Dialect dialect) {
       List<List<Map<String, String>>> rows =
           StoredProcedures.call(
               connection,
-              "SET @mpp_commits_without_ack = NULL;"
+              "SET @mpp_is_fencing = 1, @mpp_commits_without_ack = NULL;"
                   + killSql
                   + statusQuery(sessions, ", @mpp_commits_without_ack AS released"));
       return toStatus(

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -158,7 +159,10 @@ public record SemiSyncVariables(String sourcePrefix, String replicaPrefix) {
         (int) Math.max(0, Rows.number(values, sourcePrefix + "_no_times")),
         sourceEnabled && row.containsKey("semi_timeout") ? describeUnsafeSettings(row) : "",
         Rows.isOn(row, "replica_enabled") || Rows.isOn(values, replicaPrefix + "_status"),
-        Math.max(0, Rows.number(values, sourcePrefix + "_no_tx")));
+        Math.max(0, Rows.number(values, sourcePrefix + "_no_tx")),
+        row.containsKey("commits_without_ack")
+            ? OptionalLong.of(Rows.number(row, "commits_without_ack"))
+            : OptionalLong.empty());
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.node.mysql.sql.BinlogEngineCheck;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import java.net.SocketTimeoutException;
@@ -259,6 +260,12 @@ public final class ServerPoller {
       readOnlyProof = "";
       harmlessGtids = "";
     }
+    if (prepared
+        && mariaDb
+        && readOnly
+        && source.filter(ReplicationChannel::isIoThreadStarted).isEmpty()) {
+      row.putAll(readFenceRecord(connection));
+    }
     ServerFacts facts =
         toFacts(row, source, counters)
             .withApplicationsRefused(!mariaDb && ReadOnlyFlag.isOn(row, "refuses"));
@@ -279,6 +286,23 @@ public final class ServerPoller {
     return mariaDb
         ? gaps.addGapsTo(connection, newSession, facts)
         : facts.withHarmlessGtids(harmlessGtids);
+  }
+
+  /**
+   * Reads what the dead-man switch recorded at the present position; empty if that is unavailable.
+   */
+  private static Map<String, String> readFenceRecord(Connection connection) throws SQLException {
+    try {
+      return Rows.queryRow(
+          connection,
+          "SET STATEMENT lock_wait_timeout = 0 FOR SELECT commits_without_ack"
+              + " FROM mpp.fence_record WHERE BINARY gtid_position = @@global.gtid_binlog_pos");
+    } catch (SQLException e) {
+      if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
+        throw e;
+      }
+      return Map.of();
+    }
   }
 
   /**

@@ -83,6 +83,7 @@ class ServerSupportCheckIT {
             true,
             false,
             Optional.empty(),
+            Optional.empty(),
             ServiceKind.FAILOVER,
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,

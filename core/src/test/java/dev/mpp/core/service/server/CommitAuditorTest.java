@@ -1,0 +1,89 @@
+package dev.mpp.core.service.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.core.model.CommitAudit.Protection;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.SemiSyncStatus;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Each test starts with a verified audit and a count of 4 commits without an ACK. */
+final class CommitAuditorTest {
+  private static final ServerAddress SERVER = ServerAddress.parse("db1:3306");
+  private CommitAuditor auditor = new CommitAuditor(SERVER);
+
+  @BeforeEach
+  void observeWritableServer() {
+    auditor.onWritablePoll(facts(false, "0-1-2", counters(4, OptionalLong.empty())));
+    auditor.onWritablePoll(facts(false, "0-1-3", counters(4, OptionalLong.empty())));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, 0-1-9, VERIFIED", "5, 0-1-9, BROKEN", "4, 0-1-10, UNVERIFIED"})
+  void usesLateRecordOfDeadManSwitchAfterRestart(
+      long recorded, String position, Protection expected) {
+    restartNode();
+    auditor.onFencedPoll(facts(true, "0-1-9", counters(7, OptionalLong.empty())));
+    assertEquals(Protection.UNVERIFIED, conclusion());
+    auditor.onFencedPoll(facts(true, position, counters(7, OptionalLong.of(recorded))));
+    assertEquals(expected, conclusion());
+  }
+
+  @Test
+  void unchangedCounterProvesNothingAfterRestart() {
+    restartNode();
+    auditor.onFencedPoll(facts(true, "0-1-9", counters(4, OptionalLong.empty())));
+    assertEquals(Protection.UNVERIFIED, conclusion());
+  }
+
+  @Test
+  void suspectsLossWhenServerReturnsWritable() {
+    auditor.onPollDuringFence(facts(false, "0-1-8", SemiSyncStatus.OFF));
+    auditor.onFencedPoll(facts(true, "0-1-9", SemiSyncStatus.OFF));
+    assertEquals(Protection.BROKEN, conclusion());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void steadyWritesDoNotChangeStoredAudit(boolean semiSync) {
+    SemiSyncStatus status = semiSync ? counters(4, OptionalLong.empty()) : SemiSyncStatus.OFF;
+    auditor.onWritablePoll(facts(false, "0-1-4", status));
+    LossEvidence stored = auditor.update(LossEvidence.NONE);
+    auditor.onWritablePoll(facts(false, "0-1-5", status));
+    assertEquals(stored, auditor.update(stored));
+  }
+
+  private void restartNode() {
+    LossEvidence stored = auditor.update(LossEvidence.NONE);
+    auditor = new CommitAuditor(SERVER);
+    auditor.restore(stored);
+  }
+
+  private Protection conclusion() {
+    return auditor
+        .update(LossEvidence.NONE)
+        .audits()
+        .getFirst()
+        .conclusion()
+        .orElseThrow()
+        .protection();
+  }
+
+  private static SemiSyncStatus counters(long released, OptionalLong recorded) {
+    return new SemiSyncStatus(true, 1, 0, true, false, 0, "", false, released, recorded);
+  }
+
+  private static ServerFacts facts(boolean readOnly, String executed, SemiSyncStatus semiSync) {
+    return new ServerFacts(
+        "11.4.5-MariaDB", readOnly, GtidSet.parse(executed), Optional.empty(), semiSync, true);
+  }
+}

@@ -1,0 +1,153 @@
+package dev.mpp.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.TestProcesses;
+import dev.mpp.cli.CliRunner;
+import dev.mpp.node.mysql.MariaDbProcess;
+import dev.mpp.node.mysql.MySqlProcess;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.server.MySqlServers;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests automatic rejoin after a crash, with a real node and two real servers. */
+final class AutoRejoinIT extends LoopbackSitesTestBase {
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final String WARNING = "loss-not-reviewed";
+
+  @Test
+  void rejoinsMariaDbAndWarnsUntilLossIsAcknowledged() throws Exception {
+    rejoinAfterCrash(
+        register(MariaDbProcess.start(63, "--ssl")), register(MariaDbProcess.start(64, "--ssl")));
+  }
+
+  @Test
+  @Tag("nightly")
+  void rejoinsMySqlAndWarnsUntilLossIsAcknowledged() throws Exception {
+    rejoinAfterCrash(register(MySqlProcess.start(63)), register(MySqlProcess.start(64)));
+  }
+
+  private void rejoinAfterCrash(ServerProcess first, ServerProcess second) throws Exception {
+    Path config = configure(first, second);
+    CliRunner.of()
+        .run(
+            "mysql prepare --all --admin root --admin-password-file %s --config %s",
+            dir.resolve("root"), config)
+        .assertExit(0);
+    // Each server has a rejoin account for its own address, so the accounts differ.
+    try (ServerSession admin = first.openAdminSession()) {
+      admin.runMaintenance(List.of("CREATE USER mpp_rejoin@'192.0.2.1'"));
+    }
+    NodeProcess node = startNode(config);
+    awaitOk();
+    ServerProcess old = isWritable(first) ? first : second;
+    ServerProcess successor = old == first ? second : first;
+
+    crashDuringCommit(old, successor);
+    awaitCondition(TIMEOUT, "the failover", () -> isWritable(successor));
+    old.restart();
+    awaitCondition(
+        TIMEOUT, "the failed hook is reported", () -> status().contains("auto-rejoin-failed"));
+    assertEquals(1, old.countRows("app.t WHERE v = 4711"), "nothing changes without an archive");
+    assertEquals("", journal(), "no deletion is announced");
+
+    // The restart shows that the evidence is on disk, and retries at once.
+    Files.createDirectory(dir.resolve("archive"));
+    resources.remove(node);
+    node.close();
+    startNode(config);
+    awaitCondition(TIMEOUT, "the loss is reported", () -> status().contains(WARNING));
+    awaitOk();
+    assertEquals(0, old.countRows("app.t WHERE v = 4711"));
+    assertTrue(
+        journal().contains(Files.readString(dir.resolve("archive/last")).strip()), journal());
+    try (Stream<Path> files = Files.walk(dir)) {
+      Path saved = files.filter(file -> file.toString().endsWith(".sql")).findFirst().orElseThrow();
+      assertTrue(Files.readString(saved).contains("4711"));
+    }
+
+    assertTrue(status().contains(WARNING));
+    cliAt("a").run("recover " + old.address() + " --acknowledge-loss").assertExit(0);
+    awaitCondition(TIMEOUT, "the warning ends", () -> !status().contains(WARNING));
+  }
+
+  /** Kills the ACTIVE server while a commit that the replica never receives waits for its ACK. */
+  private void crashDuringCommit(ServerProcess active, ServerProcess replica) throws Exception {
+    // The audit needs two polls with semi-sync in force. The dead-man switch runs once a second.
+    for (int run = 0; run < 3; run++) {
+      String last = active.lastDeadManRun();
+      awaitCondition(TIMEOUT, "the next run", () -> !active.lastDeadManRun().equals(last));
+    }
+    try (Connection app = active.connectAsApp()) {
+      replica.freeze();
+      FormerActiveContract.killBinlogDumpThreads(active);
+      Thread.startVirtualThread(
+          new FutureTask<>(() -> Rows.query(app, "INSERT INTO app.t (v) VALUES (4711)")));
+      Awaitility.await("the commit waits")
+          .pollInterval(Duration.ofMillis(10))
+          .atMost(TIMEOUT)
+          .until(() -> active.countSessions("USER = 'app' AND STATE LIKE '%ACK%'") == 1);
+      active.kill();
+    } finally {
+      replica.thaw();
+    }
+  }
+
+  private String status() {
+    return cliAt("a").run("status").out();
+  }
+
+  /** Returns the journal if it records a deletion of binary logs, and otherwise an empty string. */
+  private String journal() {
+    String entries = cliAt("a").run("journal --kind rejoin").assertExit(0).out();
+    return entries.contains("DELETING_BINARY_LOGS") ? entries : "";
+  }
+
+  private void awaitOk() throws Exception {
+    awaitCondition(TIMEOUT, "the status is OK", () -> status().startsWith("OK"));
+  }
+
+  private NodeProcess startNode(Path config) throws Exception {
+    NodeProcess node =
+        startInProcess(config, Optional.of("a"), MySqlServers::open, violations::add);
+    resources.addFirst(node);
+    return node;
+  }
+
+  private Path configure(ServerProcess first, ServerProcess second) throws Exception {
+    ServerProcess.trustServers(dir, List.of(first.address(), second.address()));
+    TestProcesses.writeSecret(dir.resolve("root"), "\n");
+    String service =
+        """
+        site: a
+        hooks:
+          - {when: archive-binary-logs, command: [/bin/sh, -c, "printenv MPP_LAST_LOG >%s/archive/last"]}
+        services:
+          - name: db.example.com
+            rpo: zero
+            hold-down: 1s
+            heartbeat: {interval: 0s}
+            poll: {interval: 500ms, timeout: 4s}
+            mysql: {user: mpp, password-file: secret}
+            replication-account: {user: repl, password-file: repl}
+            auto-rejoin: {user: mpp_rejoin, password-file: secret, on-unknown-loss: revert}
+            sites:
+              - {site: a, addresses: servers, pool: "name:p;primary:%s;secondary:%s"}
+        """
+            .formatted(dir, first.address(), second.address());
+    return writeConfig(commonYaml("solo") + "sites:\n" + siteYaml("a", "127.0.0.1", "") + service);
+  }
+}

@@ -1,10 +1,20 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.mpp.core.model.BinlogProblem;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MySqlGtidSet;
+import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link ReplicationIntegrityContract} against MySQL. */
@@ -48,6 +58,53 @@ class MySqlReplicationIntegrityIT extends ReplicationIntegrityContract {
             f.integrity()
                 .binlogProblem()
                 .equals(Optional.of(BinlogProblem.of(BinlogProblem.Kind.GTID_MODE_OFF))));
+  }
+
+  /**
+   * Strict mode keeps the promoted server read-only until the former ACTIVE server has rejoined.
+   */
+  @Test
+  void emptyTransactionsOfRejoinAreNotSkips() throws Exception {
+    replicateFirstRow();
+    server.assertSucceeds(new ServerCommand.PreparePromotion());
+    assertEquals("", pollRowLossReason());
+    String errant = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-300";
+    try (ServerSession admin =
+        ServerSession.openProtected(
+            replica.address(), ServerProcess.ROOT, Duration.ofSeconds(60))) {
+      var rejoin =
+          new FutureTask<>(
+              () -> {
+                HarmlessErrantTransactions.resolve(
+                    admin, admin, new ErrantGtidSet.OfMySql((MySqlGtidSet) GtidSet.parse(errant)));
+                return true;
+              });
+      Thread.ofPlatform().start(rejoin);
+      server.awaitFacts(
+          "the empty transactions are committed",
+          facts -> {
+            assertEquals(Map.of(), facts.integrity().risks());
+            assertTrue(facts.isReadOnly(), "a writable server would be fenced");
+            return facts.executed().contains(GtidSet.parse(errant));
+          });
+      assertTrue(rejoin.get());
+    }
+    startReplicationAndWait();
+    assertTrue(server.replication().usesGtid(), "the channel keeps its settings");
+  }
+
+  @Test
+  void oldSkipIsNotReportedAgainAfterDemotion() throws Exception {
+    replicateFirstRow();
+    assertEquals("", pollRowLossReason());
+    skipRowAndInsertNext(3);
+    server.awaitFacts("the skip is reported", facts -> !facts.integrity().risks().isEmpty());
+    replica.execute("SET GLOBAL read_only = 0");
+    for (int poll = 0; poll < 5; poll++) {
+      assertEquals("", pollRowLossReason());
+    }
+    replica.execute("SET GLOBAL super_read_only = 1");
+    assertEquals("", pollRowLossReason());
   }
 
   @Override

@@ -53,11 +53,11 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
     startReplicationAndWait();
   }
 
-  private String pollRowLossReason() throws Exception {
+  String pollRowLossReason() throws Exception {
     return server.integrity().causeOf(ConsistencyRisk.FILTERING_CHANGES);
   }
 
-  private void startReplicationAndWait() throws Exception {
+  void startReplicationAndWait() throws Exception {
     replica.executeInDialect("START SLAVE");
     await(
         "both threads run",
@@ -185,7 +185,7 @@ abstract class ReplicationIntegrityContract extends RealServerTestBase {
     }
   }
 
-  private void skipRowAndInsertNext(int row) throws Exception {
+  void skipRowAndInsertNext(int row) throws Exception {
     replica.executeInDialect("STOP SLAVE");
     source.execute("INSERT INTO a.t VALUES (" + row + ")");
     skipLastTransaction();

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet.Range;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
@@ -133,6 +134,7 @@ public final class HarmlessErrantTransactions {
             active.execute(connection -> injectEmptyTransactions(connection, range));
           } else {
             // Strict mode keeps the ACTIVE server read-only until this replica is back.
+            active.execute(connection -> discardAppliedRelayLog(connection, active.dialect()));
             String commits =
                 expandRange(range)
                     .map(gtid -> "SET gtid_next = " + SqlQuoting.literal(gtid) + ";BEGIN;COMMIT;")
@@ -147,6 +149,22 @@ public final class HarmlessErrantTransactions {
           }
         }
       }
+    }
+  }
+
+  /**
+   * Clears the received GTIDs that the ACTIVE server has kept from its time as a replica. Every MPP
+   * process that polls the read-only server would otherwise report the empty transactions, which
+   * are executed but were never received, as skipped. The source settings are kept.
+   */
+  private static void discardAppliedRelayLog(Connection connection, Dialect dialect)
+      throws SQLException {
+    ReplicationChannel channel = ReplicationChannel.readDefault(connection, dialect).orElse(null);
+    if (channel != null
+        && !channel.receivedGtids().isEmpty()
+        && !channel.isIoThreadStarted()
+        && dialect.readExecutedGtids(connection).contains(GtidSet.parse(channel.receivedGtids()))) {
+      Rows.query(connection, "STOP REPLICA SQL_THREAD FOR CHANNEL '';RESET REPLICA FOR CHANNEL ''");
     }
   }
 

@@ -237,7 +237,8 @@ final class ManagedServer implements MySqlServer {
    * Reports a MySQL standby as read-only while {@code mpp mysql prepare} has switched {@code
    * super_read_only} off, because a fence would leave the schema half installed. The dead-man
    * switch makes the same exception. {@code read_only} stays on, and the session holds the lock
-   * that a promotion needs. See ADR 36.
+   * that a promotion needs. The same applies when a rejoin commits empty transactions on an ACTIVE
+   * server that strict mode keeps read-only. See ADR 36.
    */
   private ServerFacts allowMaintenance(Connection connection, ServerFacts facts, long nowNanos)
       throws SQLException {
@@ -245,7 +246,7 @@ final class ManagedServer implements MySqlServer {
       lastReadOnlyNanos = nowNanos;
     }
     if (facts.access() != ServerFacts.WriteAccess.ADMINISTRATORS
-        || !context.isStandby()
+        || !context.readOnly
         || nowNanos - lastReadOnlyNanos > MAINTENANCE_LIMIT_NANOS) {
       return facts;
     }

@@ -116,7 +116,7 @@ public final class ReplicaIntegrityMonitor {
   private boolean connected;
   private boolean threadIdsRequested;
   private String skipped = "";
-  private int skipReportCount;
+  private long skipReportCount;
   private long ignoreErrorUntilNanos = System.nanoTime();
 
   ReplicaIntegrityMonitor(Dialect dialect, boolean observed) {
@@ -317,6 +317,7 @@ public final class ReplicaIntegrityMonitor {
       }
     }
     if (!replica && (!observed || status.isEmpty() || isCircularReplication(variables, status))) {
+      skipReportCount++; // An old report must not reappear when the server is demoted.
       skipDetector.reset();
       return status.isEmpty() ? "" : describeLossySettings(variables, status);
     }

@@ -62,6 +62,7 @@ public final class CustomOperatorCommands {
             APPLY          The target applies the remaining transactions.
             HANDOVER       The lease moves to the target. This cannot be rolled back.
             TAKE_OVER      The target becomes writable.
+            RESUME         In strict mode, the target waits for a semi-sync replica.
             ACKNOWLEDGE    All sites update their DNS answers and health checks.
 
           The switchover continues if this command is interrupted or the contacted node fails. \

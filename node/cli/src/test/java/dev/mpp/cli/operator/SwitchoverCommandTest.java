@@ -49,8 +49,16 @@ final class SwitchoverCommandTest extends CliTestBase {
   private static NodeSnapshot snapshot(LeaseEntry entry, String phase, long acknowledgedEpoch) {
     NodeSnapshot base =
         SnapshotFixtures.withServiceChanges(SnapshotFixtures.standard(), "entry", entry);
+    ServerState state = entry.isHeldBySite(SITE2) ? ServerState.ACTIVE : ServerState.STANDBY;
+    var servers = List.of(SnapshotFixtures.healthyServer(SnapshotFixtures.SITE2_PRIMARY, state));
     var peers =
         base.peers().stream()
+            .map(
+                p ->
+                    with(
+                        p,
+                        "view",
+                        p.view().map(w -> SnapshotFixtures.withPoolChanges(w, "servers", servers))))
             .map(p -> with(p, "view", p.view().map(w -> withPhase(w, "", acknowledgedEpoch))))
             .toList();
     return with(

@@ -70,8 +70,10 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   /** How long to wait for all sites to see the new epoch, or for a site to serve after an abort. */
   private static final long ACKNOWLEDGE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final Set<String> PHASES_BEFORE_FENCE =
-      Set.of("REQUESTED", "CATCH_UP", "DRAIN_TRAFFIC");
+  /** How long to wait for the promoted server, which strict mode keeps read-only at first. */
+  private static final long WRITABLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  private static final Set<String> PHASES_BEFORE_PAUSE = Set.of("REQUESTED", "CATCH_UP");
   private static final String DRAIN_TRAFFIC_TEXT =
       "routers are holding new work while open transactions finish";
 
@@ -93,7 +95,11 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   private final LinkedBlockingQueue<NodeSnapshot> snapshots = new LinkedBlockingQueue<>(256);
   private final long startNanos;
   private String lastPhase = "";
-  private long fencedAtNanos = Long.MIN_VALUE;
+
+  /** When clients began to wait: at the drain or, without routers, at the fence. */
+  private long pausedAtNanos = Long.MIN_VALUE;
+
+  private long writableAtNanos = Long.MIN_VALUE;
   private long endedAtNanos = Long.MIN_VALUE;
   private boolean seenInLeaseStore;
 
@@ -105,9 +111,6 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   /** Whether the role moves between servers of one site. */
   private boolean withinSite;
-
-  /** Whether a switchover within the site was seen in its drain phase. */
-  private boolean sawLocalDrain;
 
   /** The last switchover that had finished before this request. */
   private String previousSwitchoverId = "";
@@ -204,9 +207,8 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
       }
     }
     if (lease.switchover().isEmpty() && targetIsServing) {
-      return endWith(
-          Result.NOTHING_TO_DO,
-          "%s is ACTIVE already, in epoch %d".formatted(target, lease.epoch()));
+      return endWithoutChange(
+          snapshot, "%s is ACTIVE already, in epoch %d".formatted(target, lease.epoch()));
     }
     if (lease.switchover().filter(running -> running.target().equals(target)).isPresent()
         && !request.getDryRun()) {
@@ -254,7 +256,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     }
     String steps = String.join("; ", preview.stream().map(OperatorResult::describe).toList());
     if (preview.stream().allMatch(OperatorResult.Done.class::isInstance)) {
-      return endWith(Result.NOTHING_TO_DO, steps);
+      return endWithoutChange(control.snapshot(), steps);
     }
     SwitchoverPrecondition readiness =
         checkReadiness(s -> s.server().address().equals(targetServer.orElseThrow()));
@@ -296,13 +298,12 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     boolean targetHoldsLease = lease.holder().equals(Optional.of(target));
     Optional<TrafficHold> hold = snapshot.localView().traffic().findHold(service);
     if (hold.filter(TrafficHold::draining).isPresent()) {
-      sawLocalDrain = true;
+      pausedAtNanos = submittedAtNanos;
       emitPhase("DRAIN_TRAFFIC", target, DRAIN_TRAFFIC_TEXT);
       return Optional.empty();
     }
-    if (fencedAtNanos == Long.MIN_VALUE
-        && (sawLocalDrain || active.isEmpty() || active.equals(targetServer))) {
-      fencedAtNanos = sawLocalDrain ? snapshot.takenAtNanos() : submittedAtNanos;
+    if (active.isEmpty() || active.equals(targetServer)) {
+      pausedAtNanos = submittedAtNanos;
     }
     if (active.isEmpty() && targetHoldsLease) {
       emitPhase(
@@ -312,11 +313,16 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
       return Optional.empty();
     }
     if (active.isPresent() && active.equals(targetServer)) {
-      long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - fencedAtNanos);
+      endedAtNanos = endedAtNanos == Long.MIN_VALUE ? nanoClock.getAsLong() : endedAtNanos;
+      Optional<String> obstacle = findWriteObstacle(snapshot);
+      if (obstacle.isPresent()) {
+        return awaitWrites(snapshot, obstacle.get());
+      }
+      long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - pausedAtNanos);
       return endWith(
           Result.DONE, active.get() + " is ACTIVE", kind.usesFencing() ? pauseMillis : 0);
     }
-    if ((fencedAtNanos == Long.MIN_VALUE || hold.isPresent()) && targetHoldsLease) {
+    if ((pausedAtNanos == Long.MIN_VALUE || hold.isPresent()) && targetHoldsLease) {
       return Optional.empty();
     }
     Optional<String> other = active.map(a -> a + " is ACTIVE; see mpp journal for the reason");
@@ -490,7 +496,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     seenInLeaseStore = true;
     endedAtNanos = endedAtNanos == Long.MIN_VALUE ? nanoClock.getAsLong() : endedAtNanos;
     if (ended.get().succeeded()) {
-      return checkAllSitesAcknowledged(snapshot, lease);
+      return checkTargetAcceptsWrites(snapshot, lease);
     }
     boolean atSource = source.isPresent() && source.equals(lease.holder());
     // The lease store still shows a source as serving while its fence hangs.
@@ -532,8 +538,8 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
         switchover.position().isPresent()
             ? "TAKE_OVER"
             : reportedPhase.isEmpty() ? "REQUESTED" : reportedPhase;
-    if (!PHASES_BEFORE_FENCE.contains(name) && fencedAtNanos == Long.MIN_VALUE) {
-      fencedAtNanos = nanoClock.getAsLong();
+    if (!PHASES_BEFORE_PAUSE.contains(name) && pausedAtNanos == Long.MIN_VALUE) {
+      pausedAtNanos = nanoClock.getAsLong();
     }
     String text =
         switch (name) {
@@ -548,6 +554,63 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
           default -> "";
         };
     emitPhase(name, site, text);
+  }
+
+  /**
+   * Continues after the lease store has confirmed the target, whose server may still be read-only.
+   */
+  private Optional<SwitchoverEnd> checkTargetAcceptsWrites(
+      NodeSnapshot snapshot, LeaseEntry lease) {
+    if (!lease.isHeldBySite(target)) {
+      return endWith(
+          Result.FAILED_OVER,
+          target + " became ACTIVE but no longer holds the lease; see mpp status");
+    }
+    Optional<String> obstacle = findWriteObstacle(snapshot);
+    if (obstacle.isPresent()) {
+      return awaitWrites(snapshot, obstacle.get());
+    }
+    writableAtNanos = writableAtNanos == Long.MIN_VALUE ? nanoClock.getAsLong() : writableAtNanos;
+    return checkAllSitesAcknowledged(snapshot, lease);
+  }
+
+  /** Returns why the target site is not known to accept writes, or empty if it accepts them. */
+  private Optional<String> findWriteObstacle(NodeSnapshot snapshot) {
+    PoolView pool = snapshot.freshPool(target, service, snapshot.takenAtNanos()).orElse(null);
+    if (pool == null) {
+      return Optional.of("this node cannot reach " + target);
+    }
+    if (pool.isWriteSuspended()) {
+      return Optional.of("semi-sync-strict keeps the server read-only until a replica is in sync");
+    }
+    return pool.isAcceptingWrites()
+        ? Optional.empty()
+        : Optional.of(target + " has not reported a writable server");
+  }
+
+  /** Returns empty while the target still has time to accept writes, and UNKNOWN afterwards. */
+  private Optional<SwitchoverEnd> awaitWrites(NodeSnapshot snapshot, String obstacle) {
+    if (nanoClock.getAsLong() - endedAtNanos < WRITABLE_TIMEOUT_NANOS) {
+      if (snapshot
+          .freshPool(target, service, snapshot.takenAtNanos())
+          .filter(PoolView::isWriteSuspended)
+          .isPresent()) {
+        emitPhase("RESUME", target, obstacle);
+      }
+      return Optional.empty();
+    }
+    return endWith(
+        Result.UNKNOWN,
+        "%s has the ACTIVE role, but writes were not seen to resume within %d s: %s; see mpp status"
+            .formatted(target, TimeUnit.NANOSECONDS.toSeconds(WRITABLE_TIMEOUT_NANOS), obstacle));
+  }
+
+  /** Ends a request whose target is ACTIVE already, which succeeds only if it accepts writes. */
+  private Optional<SwitchoverEnd> endWithoutChange(NodeSnapshot snapshot, String text) {
+    return findWriteObstacle(snapshot)
+        .flatMap(
+            obstacle -> endWith(Result.REFUSED, text + ", but " + obstacle + "; see mpp status"))
+        .or(() -> endWith(Result.NOTHING_TO_DO, text));
   }
 
   /**
@@ -572,16 +635,16 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     }
     if (missing.isEmpty()) {
       long pauseMillis =
-          fencedAtNanos == Long.MIN_VALUE
+          pausedAtNanos == Long.MIN_VALUE
               ? 0
-              : TimeUnit.NANOSECONDS.toMillis(endedAtNanos - fencedAtNanos);
+              : TimeUnit.NANOSECONDS.toMillis(writableAtNanos - pausedAtNanos);
       return endWith(
           Result.DONE,
           active + "; all reachable sites have updated DNS and health checks",
           pauseMillis);
     }
     emitPhase("ACKNOWLEDGE", target, "waiting for " + missing + " to update DNS and health checks");
-    if (nanoClock.getAsLong() - endedAtNanos < ACKNOWLEDGE_TIMEOUT_NANOS) {
+    if (nanoClock.getAsLong() - writableAtNanos < ACKNOWLEDGE_TIMEOUT_NANOS) {
       return Optional.empty();
     }
     return endWith(

@@ -99,7 +99,7 @@ public final class FailoverTimingRecorder {
         recordStage(
             timeline,
             "switchover",
-            startingAt(FailoverPhase.FENCE),
+            startingAt(FailoverPhase.DRAIN),
             "writes paused until ACTIVE at " + timeline.to());
       }
       return;

@@ -94,7 +94,7 @@ class FailoverTimingRecorderTest {
   }
 
   @Test
-  void writePauseExcludesDrainAndRolledBackSwitchover() {
+  void writePauseIncludesDrainButNotRolledBackSwitchover() {
     confirm(0, LOCAL);
     report(100, LOCAL, FailoverPhase.FENCE);
     endSwitchover("first", false);
@@ -108,7 +108,7 @@ class FailoverTimingRecorderTest {
     assertEquals(
         List.of("switchover took 920 ms: drain 500 ms, fence 100 ms, replica-connect 320 ms"),
         journal());
-    assertEquals(Map.of("switchover", 420L), stages());
+    assertEquals(Map.of("switchover", 920L), stages());
   }
 
   @Test

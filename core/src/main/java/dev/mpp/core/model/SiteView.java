@@ -163,6 +163,8 @@ public record SiteView(
    * @param losses what past failovers may have lost
    * @param failoverPhase the site's current part in a failover or switchover, if any
    * @param cluster present if the service is a Galera cluster
+   * @param stoppedReplicas the replicas whose I/O threads must stay stopped while the lease holder
+   *     changes the semi-sync replica (ADR 25)
    */
   public record PoolView(
       ServiceName service,
@@ -179,7 +181,8 @@ public record SiteView(
       List<NetworkAlert> alerts,
       LossEvidence losses,
       Optional<FailoverPhase> failoverPhase,
-      Optional<ClusterView> cluster) {
+      Optional<ClusterView> cluster,
+      List<ServerAddress> stoppedReplicas) {
     /** Blockers beyond this limit are counted but not listed. */
     public static final int MAX_BLOCKERS = 16;
 
@@ -187,6 +190,7 @@ public record SiteView(
       servers = List.copyOf(servers);
       blockers = List.copyOf(blockers);
       alerts = List.copyOf(alerts);
+      stoppedReplicas = List.copyOf(stoppedReplicas);
     }
 
     /** Creates a view without alerts. */
@@ -250,7 +254,8 @@ public record SiteView(
           alerts,
           losses,
           failoverPhase,
-          Optional.empty());
+          Optional.empty(),
+          List.of());
     }
 
     public PoolView withCluster(Optional<ClusterView> newCluster) {
@@ -269,7 +274,8 @@ public record SiteView(
           alerts,
           losses,
           failoverPhase,
-          newCluster);
+          newCluster,
+          stoppedReplicas);
     }
 
     /** Returns the kind of the service according to the reporting site. */

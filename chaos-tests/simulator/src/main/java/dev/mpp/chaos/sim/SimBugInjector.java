@@ -119,7 +119,9 @@ final class SimBugInjector {
                         p.assignment(),
                         p.alerts().stream().filter(alert -> alert.kind() != kind).toList(),
                         p.losses(),
-                        p.failoverPhase()))
+                        p.failoverPhase(),
+                        p.cluster(),
+                        p.stoppedReplicas()))
             .toList();
     return SimSite.copyView(view, view.checkpoints(), pools, view.links());
   }

@@ -17,6 +17,44 @@ final class SimDurabilityFaults {
     this.random = world.randomStream("durability faults");
   }
 
+  /** Takes one server or one site down for a while, and checks the effect of its return. */
+  void loseAndRestoreServers(SimServer active) {
+    world.exercised.add(Feature.RETURNING_SERVERS);
+    SimServer victim = random.pick(active.service.servers);
+    if (world.deployment.dataSites() == 1 || random.oneIn(3)) {
+      world.faults.logFault("crash", victim.address);
+      world.faults.crash(victim);
+    } else {
+      world.faults.loseSite(world.sites[victim.site], true);
+    }
+    world.advance(30_000 * MS);
+    restoreAndExpectNoFence(active.service);
+  }
+
+  /**
+   * Restores all nodes and servers. Records a violation if the writable server is then fenced,
+   * unless a failback may have been the reason.
+   */
+  void restoreAndExpectNoFence(SimService service) {
+    Optional<SimServer> writer = service.writer().filter(this::isExemptFromFailback);
+    long healedAtNanos = world.time.now();
+    world.faults.heal();
+    world.advance(30_000 * MS + world.deployment.holdDownNanos());
+    writer
+        .filter(active -> !active.isWritable() || active.promotedAtNanos() > healedAtNanos)
+        .ifPresent(
+            active ->
+                world.checker.recordClientViolation(
+                    "the healthy ACTIVE server "
+                        + active.address
+                        + " was fenced after a server or site returned"));
+  }
+
+  private boolean isExemptFromFailback(SimServer active) {
+    return !world.deployment.siteFailback()
+        && world.sites[active.site].pool(active.service.name).getFirst().equals(active.address);
+  }
+
   /** Rejects MPP's connections to the ACTIVE server for 40 s, while its clients pause at first. */
   void rejectMpp(SimServer active) {
     world.faults.logFault("a firewall rejects MPP at", active.address);

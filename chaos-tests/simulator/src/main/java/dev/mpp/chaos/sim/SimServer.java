@@ -110,6 +110,12 @@ final class SimServer {
   private long ackSessionContactNanos;
   private long ackSessionStartNanos;
 
+  /** The source's log position when the ACK session began. Only later transactions trigger ACKs. */
+  private long ackSessionStartPosition;
+
+  /** Whether attempts to connect as the semi-sync replica fail, which polls do not reveal. */
+  boolean ackSessionFails;
+
   /** Whether the server reports its I/O thread as stopped while the thread is still running. */
   private boolean falselyReportsStopped;
 
@@ -1026,7 +1032,10 @@ final class SimServer {
     long n = (now - nextWriteNanos) / intervalNanos + 1;
     nextWriteNanos += n * intervalNanos;
     if (isWaitingForAcks() && !promptAcks) {
-      n = Math.min(n, CLIENTS - (log.total() - acked));
+      // New commits cannot unblock the server once two commit groups are waiting.
+      int limit =
+          service.servers.stream().anyMatch(SimServer::hasMissedWaitingCommits) ? 2 : CLIENTS;
+      n = Math.clamp(limit - (log.total() - acked), 0, n);
     }
     log.add(writePeriod, n);
     applied = log.total();
@@ -1127,8 +1136,12 @@ final class SimServer {
     ackSessionSource = ackMode == SemiSyncAckMode.UNCHANGED ? ackSessionSource : null;
     startThreads.run();
     SimServer from = source;
-    if (ackMode == SemiSyncAckMode.ONCE && from != null && isConnectedToSource()) {
+    if (ackMode == SemiSyncAckMode.ONCE
+        && !ackSessionFails
+        && from != null
+        && isConnectedToSource()) {
       ackSessionSource = from;
+      ackSessionStartPosition = from.log.positionOf(log);
       ackSessionBootCount = from.bootCount;
       ackSessionStartNanos = world.time.now();
 
@@ -1176,6 +1189,14 @@ final class SimServer {
     return ioThreadConnected
         && (acksEnabledAtConnect || ackSessionSource == other)
         && source == other;
+  }
+
+  /**
+   * Returns whether all waiting commits arrived before the ACK session, so that none gets an ACK.
+   */
+  boolean hasMissedWaitingCommits() {
+    SimServer s = ackSessionSource;
+    return s != null && s.acked < s.log.total() && s.log.total() <= ackSessionStartPosition;
   }
 
   boolean hasFastLinkToSource() {
@@ -1226,7 +1247,10 @@ final class SimServer {
     } else {
       received = Math.max(from, 0);
     }
-    if (sendsAcksTo(s) && s.semiSync && s.isWritable()) {
+    if (sendsAcksTo(s)
+        && s.semiSync
+        && s.isWritable()
+        && (ackSessionSource == null || received > ackSessionStartPosition)) {
       s.knownReplicaAckNanos = world.time.now();
       s.acknowledgeCommits(Math.min(received - (random.oneIn(4) ? 1 : 0), s.log.total()));
     }

@@ -45,7 +45,12 @@ final class SimService {
     for (SimServer server : servers) {
       server.simulateClientWrites(
           server.hasUnknownReplica()
-              || servers.stream().anyMatch(r -> r.sendsAcksTo(server) && r.hasFastLinkToSource()));
+              || servers.stream()
+                  .anyMatch(
+                      r ->
+                          r.sendsAcksTo(server)
+                              && r.hasFastLinkToSource()
+                              && !r.hasMissedWaitingCommits()));
     }
     for (SimServer server : servers) {
       server.replicate();

@@ -124,6 +124,95 @@ final class MultiServerSimulationTest {
     assertEquals(List.of(inSyncReplica().orElseThrow()), ackingReplicas());
   }
 
+  /**
+   * Leaves a strict deployment writable, with a local semi-sync replica and the other site down.
+   */
+  private void loseStandbySiteInStrictMode(long seed) {
+    deploy(2, 2, seed);
+    world.configureStrict(true);
+    world.faults.loseSite(world.sites[initialReplica.site], true);
+    advanceMillis(20_000);
+    assertTrue(active.isWritable(), this::traceText);
+    initialReplica = inSyncReplica().orElseThrow();
+    trace.clear();
+  }
+
+  /**
+   * Runs until the condition holds, without a fence, asynchronous commits or a second ACK sender.
+   */
+  private void runUndisturbedUntil(BooleanSupplier condition) {
+    runUntil(
+        120_000,
+        () -> {
+          assertTrue(active.isWritable() && active.semiSync, this::traceText);
+          assertTrue(ackingReplicas().size() <= 1, this::traceText);
+          return condition.getAsBoolean();
+        });
+  }
+
+  private boolean hasRemoteInSyncReplica() {
+    return inSyncReplica().filter(s -> s.site != active.site).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void returningSiteDoesNotFenceActiveServerInStrictMode(long seed) {
+    loseStandbySiteInStrictMode(seed);
+    new SimDurabilityFaults(world).restoreAndExpectNoFence(service);
+    assertTrue(hasRemoteInSyncReplica(), this::traceText);
+    assertTrue(initialReplica.isConnectedToSource(), this::traceText);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void returnsToFormerReplicaWhenSuccessorCannotSendAcks(long seed) {
+    loseStandbySiteInStrictMode(seed);
+    serversAt(1 - active.site).forEach(s -> s.ackSessionFails = true);
+    world.faults.heal();
+    runUndisturbedUntil(() -> inSyncReplica().isEmpty());
+    runUndisturbedUntil(() -> inSyncReplica().isPresent());
+    assertEquals(Optional.of(initialReplica), inSyncReplica(), this::traceText);
+    service.servers.forEach(s -> s.ackSessionFails = false);
+    runUndisturbedUntil(this::hasRemoteInSyncReplica);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PREPARING", "DROPPED", "ASSIGNED"})
+  void staysWritableWhenReturningSiteIsLostDuringReplacement(String stage) {
+    loseStandbySiteInStrictMode(1);
+    world.faults.heal();
+    runUndisturbedUntil(() -> traceText().contains(stage));
+    world.faults.loseSite(world.sites[1 - active.site], true);
+    long endNanos = world.time.now() + 20_000 * MS;
+    runUndisturbedUntil(() -> world.time.now() >= endNanos);
+    assertEquals(Optional.of(initialReplica), inSyncReplica(), this::traceText);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PREPARING", "DROPPED"})
+  void pauseDuringReplacementLeavesNoReplicaStopped(String stage) {
+    loseStandbySiteInStrictMode(1);
+    world.faults.heal();
+    runUndisturbedUntil(() -> traceText().contains(stage));
+    world.sites[active.site].dispatch(
+        new SiteEvent.OperatorPause(service.name, true, "ann", "work"));
+    runUndisturbedUntil(this::hasRemoteInSyncReplica);
+    runUndisturbedUntil(initialReplica::isConnectedToSource);
+  }
+
+  @Test
+  void losesNothingWhenActiveCrashesDuringPlannedReplacement() {
+    for (long delayMillis = 0; delayMillis <= 1_200; delayMillis += 200) {
+      loseStandbySiteInStrictMode(delayMillis);
+      world.faults.heal();
+      runUndisturbedUntil(() -> traceText().contains("PREPARING"));
+      advanceMillis(delayMillis);
+      world.faults.crashFor(active, () -> 10_000 * MS);
+      runUntil(40_000, () -> writableServer().isPresent());
+      assertNoViolations();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void fallsBackToAsyncWhenAllReplicasFreeze(long seed) {

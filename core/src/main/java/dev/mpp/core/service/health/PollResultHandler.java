@@ -520,8 +520,8 @@ public final class PollResultHandler {
 
   /**
    * Polls a local server quickly for a while if the holder may be waiting for its position. That
-   * applies to an assigned replica that is not in the in-sync set yet, and to the in-sync replica
-   * once its ACTIVE server is lost.
+   * applies to an assigned or stopped replica that is not in the in-sync set yet, and to the
+   * in-sync replica once its ACTIVE server is lost.
    */
   public void pollQuicklyIfAwaited(StepContext step) {
     pollReplicasOfRefusingServer(step);
@@ -537,6 +537,7 @@ public final class PollResultHandler {
                 .filter(
                     pool -> pool.servers().stream().noneMatch(PollResultHandler::isHealthyActive))
                 .isPresent();
+    List<ServerAddress> stopped = replicaSelector.activeSiteStoppedReplicas(step);
     Optional<ServerAddress> assigned =
         replicaSelector
             .activeSiteAssignment(step)
@@ -544,16 +545,19 @@ public final class PollResultHandler {
             .filter(address -> !entry.relayLog().belongsTo(address));
     fastPollSinceNanos =
         LeaseClock.trackTrueSince(
-            activeMissing || assigned.isPresent(), fastPollSinceNanos, step.nowNanos());
+            activeMissing || assigned.isPresent() || !stopped.isEmpty(),
+            fastPollSinceNanos,
+            step.nowNanos());
     positionAwaited = false;
     if (fastPollSinceNanos == LeaseClock.NEVER
-        || step.nowNanos() - fastPollSinceNanos >= FAST_POLL_DURATION_NANOS) {
+        || (stopped.isEmpty()
+            && step.nowNanos() - fastPollSinceNanos >= FAST_POLL_DURATION_NANOS)) {
       return;
     }
     for (LocalServerState server : localPool.localServers()) {
       if (activeMissing
           ? entry.relayLog().belongsTo(server.address)
-          : assigned.equals(Optional.of(server.address))) {
+          : assigned.equals(Optional.of(server.address)) || stopped.contains(server.address)) {
         positionAwaited = true;
         localPool.pollWithin(
             server.address,

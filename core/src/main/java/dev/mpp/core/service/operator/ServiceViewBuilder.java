@@ -203,7 +203,9 @@ public final class ServiceViewBuilder {
         replicaSelector.currentAssignment(),
         alerts(),
         lossReporter.evidence(),
-        phaseReporter.currentPhase(decision.role(), servers, nowNanos));
+        phaseReporter.currentPhase(decision.role(), servers, nowNanos),
+        Optional.empty(),
+        replicaSelector.stoppedReplicas());
   }
 
   private List<NetworkAlert> alerts() {

@@ -139,13 +139,16 @@ public record DesiredReplication(
    * Returns whether the replica only needs a new connection to acknowledge: it was not stopped
    * manually and keeps its relay log. MySQL's I/O thread stops by itself when its acknowledging
    * connection is lost.
+   *
+   * @param stoppedByMpp whether the I/O thread was stopped for a {@link PlannedReplacement}
    */
-  static boolean canResumeFrom(ServerFacts replica, ServerAddress active) {
+  static boolean canResumeFrom(ServerFacts replica, ServerAddress active, boolean stoppedByMpp) {
     ServerFacts.ReplicationStatus status = replica.replication().orElse(null);
     return status != null
         && replica.hasSource(active)
         && status.applierRunning()
         && (status.ioThreadStarted()
+            || stoppedByMpp
             || !(status.error().isEmpty() || status.hasDiverged() || status.needsPurgedBinlogs()));
   }
 

@@ -85,6 +85,7 @@ public final class InSyncSetController {
   private final ConsistencyRiskTracker riskTracker;
   private final AcknowledgedWriteEvidence writeEvidence;
   private final SemiSyncReplicaSelector replicaSelector;
+  private final PlannedReplacement plannedReplacement;
   private final StrictSemiSync strictMode;
   private final SiteId localSite;
   private final InSyncSetProposer proposer;
@@ -132,6 +133,7 @@ public final class InSyncSetController {
     this.riskTracker = riskTracker;
     this.writeEvidence = writeEvidence;
     this.replicaSelector = replicaSelector;
+    this.plannedReplacement = replicaSelector.plannedReplacement();
     this.strictMode = strictMode;
     this.localSite = topology.localSite();
     this.proposer = new InSyncSetProposer(context, inSyncSet);
@@ -151,11 +153,12 @@ public final class InSyncSetController {
   }
 
   /**
-   * Returns whether a semi-sync command may still take effect or commits are waiting for a new
-   * replica.
+   * Returns whether a semi-sync command may still take effect or the semi-sync replica is being
+   * changed.
    */
   public boolean hasChangeInProgress(long nowNanos) {
     return commands.mayStillTakeEffect(nowNanos)
+        || plannedReplacement.isInProgress()
         || (enabledByMpp
             && noReplicaSinceNanos != LeaseClock.NEVER
             && localPool.activeServer() != null);
@@ -192,6 +195,7 @@ public final class InSyncSetController {
         && localPool.pool().writesAllowed()
         && ((!ownership.isPaused() && writeEvidence.isWriterFenceUnanswered())
             || replicaStopRequested)) {
+      plannedReplacement.end();
       directory
           .findObservation(
               server ->
@@ -200,7 +204,7 @@ public final class InSyncSetController {
               step)
           .ifPresent(server -> replicaSelector.requestIoThreadStop(server, step));
     } else {
-      replicaSelector.withdrawAssignment();
+      withdrawRequests();
     }
     // A promotion records the in-sync set itself and would mistake the result of this proposal for
     // its own.
@@ -214,6 +218,7 @@ public final class InSyncSetController {
    */
   public boolean hasInSyncReplica(LocalServerState active, long nowNanos) {
     if (!inSyncSet.isReplicaRecorded()
+        || plannedReplacement.isPrepared()
         || inSyncSet.isInvalid()
         || commands.validityOf(active.polls, nowNanos) != PollValidity.CURRENT
         || !active.polls.wasPolledSince(active.writability.promotedAtNanos())) {
@@ -260,7 +265,7 @@ public final class InSyncSetController {
    * proposals are kept.
    */
   public void resetForNewActiveServer() {
-    replicaSelector.withdrawAssignment();
+    withdrawRequests();
     inSyncSet.reset();
     commands.reset();
     proposer.forgetJournaledReason();
@@ -274,6 +279,11 @@ public final class InSyncSetController {
     needsQuickEvaluation = false;
   }
 
+  private void withdrawRequests() {
+    replicaSelector.withdrawAssignment();
+    plannedReplacement.end();
+  }
+
   private void maintainSemiSync(LocalServerState active, StepContext step) {
     Observation observation = observe(active, step);
     Decision decision = decide(active, observation, step);
@@ -281,7 +291,8 @@ public final class InSyncSetController {
         decision.action() instanceof FenceUnprotectedServer
             || decision.action() instanceof VerifyActiveServer;
     if (!suspendsMaintenance) {
-      if (decision.assessment().poll() != PollValidity.CURRENT) {
+      if (decision.assessment().poll() != PollValidity.CURRENT
+          || plannedReplacement.isInProgress()) {
         pollSoon(active, step);
       }
       if (decision.action() instanceof DropAssignment) {
@@ -298,7 +309,7 @@ public final class InSyncSetController {
   /** Ends semi-sync for a service that no longer has a managed semi-sync replica. */
   private void phaseOutSemiSync(LocalServerState active, StepContext step) {
     ServerFacts.SemiSyncStatus semiSync = active.polls.requireFacts().semiSync();
-    replicaSelector.withdrawAssignment();
+    withdrawRequests();
     catchUpTarget = null;
     noReplicaSinceNanos = LeaseClock.NEVER;
     needsQuickEvaluation = inSyncSet.mayReplicaBeRecorded();
@@ -334,7 +345,7 @@ public final class InSyncSetController {
     boolean moreThanTwo = topology.hasMoreThanTwoServers();
     boolean semiSyncOn = facts.semiSync().sourceEnabled();
     if (!moreThanTwo) {
-      replicaSelector.withdrawAssignment();
+      withdrawRequests();
     } else if (!lease.entry().relayLog().server().isEmpty()) {
       replicaSelector.adoptInSyncReplica(lease.entry().relayLog());
     }
@@ -367,8 +378,11 @@ public final class InSyncSetController {
       replicaProblem =
           replicaMonitor.findReplicaProblem(facts, replica, active.polls.factsAtNanos());
     }
+    // The command that resumes writes fails unless its own commits receive ACKs promptly.
     boolean betterReplicaAvailable =
-        moreThanTwo && replicaSelector.shouldReplaceAssigned(assigned, active.address, facts, step);
+        moreThanTwo
+            && !strictMode.isResuming()
+            && replicaSelector.prepareReplacement(assigned, active.address, facts, step);
     if (moreThanTwo && replicaProblem.isNone()) {
       boolean replaced =
           betterReplicaAvailable
@@ -396,7 +410,8 @@ public final class InSyncSetController {
     boolean semiSyncOn = facts.semiSync().sourceEnabled();
     Optional<ServerObservation> ackingReplica =
         replica.filter(observed -> replicaMonitor.isHealthySemiSyncReplica(observed, facts));
-    if (replicaSelector.confirmOrExpireAssignment(ackingReplica, semiSyncOn, step)) {
+    if (replicaSelector.confirmOrExpireAssignment(
+        ackingReplica, semiSyncOn, strictMode.forbidsAsync(), step)) {
       // The ACTIVE server counts the new client a moment later.
       restartCatchUp(step.nowNanos() + QUICK_POLL_NANOS);
       replicaMonitor.onAssignmentConfirmed(step.nowNanos());
@@ -416,6 +431,9 @@ public final class InSyncSetController {
     }
     if (commands.mayCountKilledSession(nowNanos) && semiSync.clients() < 2) {
       active.unknownReplicas.clear(); // The extra client was a killed session.
+    }
+    if (active.unknownReplicas.isSuspected()) {
+      catchUpTarget = null; // Later commits may have had only the unknown replica's ACK.
     }
     sourceMonitor.detectAsyncFallback(
         semiSync,
@@ -480,7 +498,8 @@ public final class InSyncSetController {
                 phase == SemiSyncPhase.UNBLOCKING
                     ? replicaMonitor.assessBlockedCommits(active.polls, replica)
                     : BlockedCommits.COMPLETED,
-                nowNanos - replacingSinceNanos),
+                nowNanos - replacingSinceNanos,
+                plannedReplacement.isSwitching()),
             !semiSyncOn && replica.isPresent() && isReadyToEnable(replica.get(), facts, nowNanos),
             phase == SemiSyncPhase.IN_SYNC
                 ? CatchUp.WAITING
@@ -573,8 +592,12 @@ public final class InSyncSetController {
     if (phase == SemiSyncPhase.ASYNCHRONOUS && pollCurrent) {
       enableGate.recordAsyncProgress(facts.executed().progress());
     }
+    if (plannedReplacement.isSwitching() && inSyncSet.mayReplicaBeRecorded()) {
+      plannedReplacement.end();
+    }
     needsQuickEvaluation =
         !pollCurrent
+            || plannedReplacement.isInProgress()
             || catchUpTarget != null
             || inSyncSet.hasPendingAddition()
             || facts.semiSync().waitingSessions() > 0
@@ -668,10 +691,8 @@ public final class InSyncSetController {
   }
 
   private void removeReplica(RemoveReplica removal, StepContext step) {
-    if (removal.cause().kind() == Kind.EXTRA_CLIENT) {
-      catchUpTarget = null;
-    }
     if (removal.mayLackCommits()) {
+      catchUpTarget = null;
       inSyncSet.invalidateKeepingReason();
     }
     proposer.proposeReplicaRemoval(removal.cause().message(), step);
@@ -693,17 +714,14 @@ public final class InSyncSetController {
   }
 
   private void dropAssignedReplica(SemiSyncProblem reason, StepContext step) {
-    journal.append(
-        step,
-        JournalKind.IN_SYNC,
-        replicaSelector.currentAssignment().orElseThrow().server(),
-        "DROPPED",
-        reason.message());
+    ServerAddress replica = replicaSelector.currentAssignment().orElseThrow().server();
+    journal.append(step, JournalKind.IN_SYNC, replica, "DROPPED", reason.message());
     if (reason.kind() == Kind.REPLACED) {
       replicaSelector.withdrawAssignment();
     } else {
       replicaSelector.onReplicaLost(reason.kind() == Kind.COMMITS_STALLED, step);
     }
+    plannedReplacement.onAssignmentDropped(replica, step);
     replicaMonitor.onAssignmentDropped();
     catchUpTarget = null;
     commands.markAckSessionPossible();

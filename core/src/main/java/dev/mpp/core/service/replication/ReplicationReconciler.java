@@ -26,7 +26,10 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +73,9 @@ public final class ReplicationReconciler {
   /** Ensures that no assignment is executed twice. */
   private @Nullable SemiSyncAssignment lastExecutedAssignment;
 
+  /** The local replicas that are kept stopped for the holder's {@link PlannedReplacement}. */
+  private final Set<ServerAddress> stoppedForReplacement = new HashSet<>();
+
   public ReplicationReconciler(
       ServiceContext context,
       PromotionProgress promotionProgress,
@@ -98,6 +104,14 @@ public final class ReplicationReconciler {
     assignment
         .filter(request -> request.acknowledges() && isExecutable(request, step))
         .ifPresent(request -> executeAckAssignment(request, step));
+    List<ServerAddress> toStop = replicaSelector.activeSiteStoppedReplicas(step);
+    for (LocalServerState server : localPool.localServers()) {
+      if (toStop.contains(server.address) && !localPool.isActive(server.address)) {
+        keepStopped(server, step);
+      } else if (stoppedForReplacement.contains(server.address) && isIdle(server)) {
+        resumeAfterReplacement(server, step);
+      }
+    }
     if (ownership.isPaused()) {
       // An operator may be working on a paused service.
       return;
@@ -115,7 +129,7 @@ public final class ReplicationReconciler {
           && !server.divergence.isErrant()) {
         // Fast path for the common case, because this runs after every event.
         server.replicationRetry.recordPoll(true, step.nowNanos());
-      } else if (isIdle(server)) {
+      } else if (isIdle(server) && !toStop.contains(server.address)) {
         active =
             active == null
                 ? directory.findActiveOtherThan(server.address, step).orElse(null)
@@ -124,6 +138,40 @@ public final class ReplicationReconciler {
           reconcileReplica(server, active, assignment, step);
         }
       }
+    }
+  }
+
+  /** Keeps a replica from receiving commits that it may have to acknowledge later. */
+  private void keepStopped(LocalServerState server, StepContext step) {
+    // The interruption must neither fail the replica nor delay its restart.
+    server.health.resetReplicationGrace();
+    server.replicationRetry.reset();
+    if (!isIdle(server) || lease.entry().relayLog().belongsTo(server.address)) {
+      return;
+    }
+    if (stoppedForReplacement.add(server.address)
+        || (server.polls.isIoThreadStarted()
+            && isRetryDue(server.replicationChanges.lastCommandAtNanos(), step))) {
+      stopIoThread(server, "the semi-sync replica is being changed", step);
+    }
+  }
+
+  /**
+   * Undoes {@link #keepStopped}. The repair rule restarts the replica unless the service is paused.
+   */
+  private void resumeAfterReplacement(LocalServerState server, StepContext step) {
+    stoppedForReplacement.remove(server.address);
+    if (ownership.isPaused()
+        && server
+            .polls
+            .facts()
+            .flatMap(ServerFacts::replication)
+            .filter(ServerFacts.ReplicationStatus::applierRunning)
+            .isPresent()
+        && !server.divergence.isErrant()
+        && directory.findActiveOtherThan(server.address, step).isPresent()) {
+      startReplication(
+          server, SemiSyncAckMode.NEVER, 0, "the change of the semi-sync replica has ended", step);
     }
   }
 
@@ -160,11 +208,10 @@ public final class ReplicationReconciler {
         && !server.replicationChanges.hasPendingCommand()
         && !promotionProgress.isPromoting(server.address)) {
       lastExecutedAssignment = assignment;
-      step.emit(
-          new SiteCommand.StopIoThread(
-              topology.name(), server.address, beginReplicationCommand(server, step)));
-      String reason = "the ACTIVE server is unreachable and must not acknowledge further commits";
-      journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
+      stopIoThread(
+          server,
+          "the ACTIVE server is unreachable and must not acknowledge further commits",
+          step);
     }
   }
 
@@ -186,9 +233,14 @@ public final class ReplicationReconciler {
             .facts()
             .filter(
                 facts ->
-                    facts.isReadOnly() && DesiredReplication.canResumeFrom(facts, active.address()))
+                    facts.isReadOnly()
+                        && DesiredReplication.canResumeFrom(
+                            facts,
+                            active.address(),
+                            stoppedForReplacement.contains(server.address)))
             .isPresent()) {
       lastExecutedAssignment = assignment;
+      stoppedForReplacement.remove(server.address);
       String reason = "it is now the semi-sync replica";
       startReplication(server, SemiSyncAckMode.ONCE, assignment.budgetNanos(), reason, step);
     }
@@ -565,11 +617,15 @@ public final class ReplicationReconciler {
       stopReplication(server, reason, step);
     } else if (!server.replicationChanges.hasPendingCommand()
         && isRetryDue(server.replicationChanges.lastCommandAtNanos(), step)) {
-      step.emit(
-          new SiteCommand.StopIoThread(
-              topology.name(), server.address, beginReplicationCommand(server, step)));
-      journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
+      stopIoThread(server, reason, step);
     }
+  }
+
+  private void stopIoThread(LocalServerState server, String reason, StepContext step) {
+    step.emit(
+        new SiteCommand.StopIoThread(
+            topology.name(), server.address, beginReplicationCommand(server, step)));
+    journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
   }
 
   /**

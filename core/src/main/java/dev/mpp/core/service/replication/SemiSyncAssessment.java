@@ -50,7 +50,7 @@ record SemiSyncAssessment(
    * @param replica why this replica is unsuitable, or {@link SemiSyncProblem#NONE}
    * @param awaitsActivePoll whether an assigned replica's problem is newer than the ACTIVE server's
    *     last poll
-   * @param betterReplicaAvailable whether another replica should replace the assigned replica
+   * @param betterReplicaAvailable whether a better replica is ready to replace the assigned replica
    * @param unknownReplicas whether a replica that MPP does not know may be sending ACKs
    */
   record Problems(
@@ -70,9 +70,14 @@ record SemiSyncAssessment(
    *
    * @param killDue whether the rate limit allows another attempt to kill the old sessions
    * @param elapsedNanos the time since the change began; 0 if none is in progress
+   * @param planned whether the change is a {@link PlannedReplacement}
    */
   record Replacement(
-      Candidate candidate, boolean killDue, BlockedCommits blockedCommits, long elapsedNanos) {}
+      Candidate candidate,
+      boolean killDue,
+      BlockedCommits blockedCommits,
+      long elapsedNanos,
+      boolean planned) {}
 
   /** The availability of a next semi-sync replica. */
   enum Candidate {

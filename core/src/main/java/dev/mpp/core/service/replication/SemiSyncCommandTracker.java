@@ -39,6 +39,9 @@ final class SemiSyncCommandTracker {
   }
 
   void recordSent(long id, Action action, long nowNanos) {
+    if (isPending() && lastAction != Action.DISCONNECT_REPLICAS) {
+      recordUnknownResult(nowNanos); // The superseded command's answer will be ignored.
+    }
     commandId = id;
     lastAction = action;
     lastCommandAtNanos = nowNanos;

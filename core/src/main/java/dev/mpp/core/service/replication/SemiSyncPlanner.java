@@ -43,15 +43,22 @@ import java.util.Optional;
  *   <li>When the replica is lost or no longer wanted: remove it from the set, then disable
  *       semi-sync.
  *   <li>To replace it: remove it from the set, kill its session on the ACTIVE server, assign the
- *       next replica while commits wait for at most 3 s, then add that replica (R19).
+ *       next replica while commits wait for at most 3 s, then add that replica (R19). If the old
+ *       replica still works, a {@link PlannedReplacement} prepares the next replica first.
  * </ul>
  */
 final class SemiSyncPlanner {
   /** How long commits wait for the next semi-sync replica before they continue without one. */
   private static final long REPLACEMENT_WAIT_NANOS = 3_000_000_000L;
 
+  /**
+   * The same limit for a planned replacement in strict mode, where it ends in a fence. Allows for a
+   * failed assignment and the return to the former replica.
+   */
+  static final long PLANNED_STRICT_WAIT_NANOS = 10_000_000_000L;
+
   /** Allows for one more poll, which may show that the new replica has unblocked the commits. */
-  private static final long UNBLOCKING_WAIT_NANOS = REPLACEMENT_WAIT_NANOS + 200_000_000L;
+  private static final long UNBLOCKING_MARGIN_NANOS = 200_000_000L;
 
   private SemiSyncPlanner() {}
 
@@ -135,7 +142,7 @@ final class SemiSyncPlanner {
     Replacement replacement = assessment.replacement();
     boolean hasCandidate =
         phase == SemiSyncPhase.ASSIGNED || replacement.candidate() != Candidate.NONE;
-    return hasCandidate && replacement.elapsedNanos() < REPLACEMENT_WAIT_NANOS
+    return hasCandidate && replacement.elapsedNanos() < waitLimitNanos(assessment)
         ? Optional.empty()
         : Optional.of(disable(SemiSyncProblem.NO_CANDIDATE, assessment));
   }
@@ -188,13 +195,27 @@ final class SemiSyncPlanner {
   private static SemiSyncAction resolveBlockedCommits(SemiSyncAssessment assessment) {
     return switch (assessment.replacement().blockedCommits()) {
       case COMPLETED -> new CompleteReplacement();
-      case ACK_WILL_NOT_COME -> releaseOrFence(new RestartSemiSync(), assessment.strictness());
-      case WAITING ->
-          assessment.replacement().elapsedNanos() < UNBLOCKING_WAIT_NANOS
-              ? new AwaitProgress()
-              : releaseOrFence(
-                  new AbandonReplacement(SemiSyncProblem.COMMITS_STALLED), assessment.strictness());
+      // A prepared replica received the commits on its new connection, so the ACK is on its way.
+      case ACK_WILL_NOT_COME ->
+          assessment.replacement().planned()
+              ? awaitAck(assessment)
+              : releaseOrFence(new RestartSemiSync(), assessment.strictness());
+      case WAITING -> awaitAck(assessment);
     };
+  }
+
+  private static SemiSyncAction awaitAck(SemiSyncAssessment assessment) {
+    return assessment.replacement().elapsedNanos()
+            < waitLimitNanos(assessment) + UNBLOCKING_MARGIN_NANOS
+        ? new AwaitProgress()
+        : releaseOrFence(
+            new AbandonReplacement(SemiSyncProblem.COMMITS_STALLED), assessment.strictness());
+  }
+
+  private static long waitLimitNanos(SemiSyncAssessment assessment) {
+    return assessment.replacement().planned() && assessment.strictness() != Strictness.ASYNC_ALLOWED
+        ? PLANNED_STRICT_WAIT_NANOS
+        : REPLACEMENT_WAIT_NANOS;
   }
 
   private static SemiSyncAction addOnceCaughtUp(CatchUp catchUp) {

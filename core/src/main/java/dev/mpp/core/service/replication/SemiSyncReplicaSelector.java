@@ -82,6 +82,9 @@ public final class SemiSyncReplicaSelector {
    */
   private static final long ASSIGNMENT_TIMEOUT_NANOS = 4_000_000_000L;
 
+  /** Leaves time to assign the former replica again before strict mode fences the server. */
+  private static final long MAX_PLANNED_ASSIGNMENT_TIMEOUT_NANOS = 7_000_000_000L;
+
   /**
    * How long a more suitable replica must have been available before it replaces the assigned one.
    */
@@ -123,6 +126,7 @@ public final class SemiSyncReplicaSelector {
   private final ServiceOwnership ownership;
   private final ServerDirectory directory;
   private final ConsistencyRiskTracker riskTracker;
+  private final PlannedReplacement replacement;
 
   /**
    * Keyed by server address, and by site for the site's last server that failed without
@@ -149,6 +153,24 @@ public final class SemiSyncReplicaSelector {
     this.ownership = context.ownership();
     this.directory = context.directory();
     this.riskTracker = riskTracker;
+    this.replacement = new PlannedReplacement(directory, context.journal());
+  }
+
+  PlannedReplacement plannedReplacement() {
+    return replacement;
+  }
+
+  /** Returns the replicas whose I/O threads are to stay stopped, to publish in this site's view. */
+  public List<ServerAddress> stoppedReplicas() {
+    return replacement.stoppedReplicas();
+  }
+
+  /** Returns the lease holder's {@link #stoppedReplicas}; empty if that site is unreachable. */
+  public List<ServerAddress> activeSiteStoppedReplicas(StepContext step) {
+    SiteId holder = lease.entry().holder().orElse(topology.localSite());
+    return holder.equals(topology.localSite())
+        ? stoppedReplicas()
+        : directory.peerPool(holder, step).map(PoolView::stoppedReplicas).orElse(List.of());
   }
 
   /** Returns the assignment to publish in this site's view. */
@@ -252,6 +274,7 @@ public final class SemiSyncReplicaSelector {
             assignment.budgetNanos(),
             step.nowNanos() < unconfirmedExpiryNanos() ? longestBudgetNanos : 0);
     assignedAtNanos = step.nowNanos();
+    replacement.onAssigned(server.address());
     step.emit(new SiteCommand.PublishSnapshot());
   }
 
@@ -268,10 +291,14 @@ public final class SemiSyncReplicaSelector {
    *
    * @param ackingReplica the assigned replica, if it is acknowledging
    * @param commitsBlocked whether commits are waiting for an ACK; shortens the timeout
+   * @param strict whether strict mode fences the server if no replica takes over
    * @return true only on the call that confirms the assignment
    */
   boolean confirmOrExpireAssignment(
-      Optional<ServerObservation> ackingReplica, boolean commitsBlocked, StepContext step) {
+      Optional<ServerObservation> ackingReplica,
+      boolean commitsBlocked,
+      boolean strict,
+      StepContext step) {
     if (assignment == null || confirmed) {
       return false;
     }
@@ -280,10 +307,12 @@ public final class SemiSyncReplicaSelector {
     penalizedUntilNanos.remove(assignment.server());
 
     long distanceAllowanceNanos = 2 * (assignment.budgetNanos() - CHANGE_SOURCE_BUDGET_NANOS);
-    if (!confirmed
-        && step.nowNanos() - assignedAtNanos
-            >= (commitsBlocked ? BLOCKED_ASSIGNMENT_TIMEOUT_NANOS : ASSIGNMENT_TIMEOUT_NANOS)
-                + distanceAllowanceNanos) {
+    long timeoutNanos =
+        strict && replacement.isSwitching()
+            ? Math.min(assignment.budgetNanos(), MAX_PLANNED_ASSIGNMENT_TIMEOUT_NANOS)
+            : (commitsBlocked ? BLOCKED_ASSIGNMENT_TIMEOUT_NANOS : ASSIGNMENT_TIMEOUT_NANOS)
+                + distanceAllowanceNanos;
+    if (!confirmed && step.nowNanos() - assignedAtNanos >= timeoutNanos) {
       penalizedUntilNanos.put(assignment.server(), step.nowNanos() + UNRESPONSIVE_PENALTY_NANOS);
       onReplicaLost(true, step);
     }
@@ -360,7 +389,10 @@ public final class SemiSyncReplicaSelector {
         .filter(
             replica ->
                 !ownership.isPaused()
-                    || DesiredReplication.canResumeFrom(replica.requireFacts(), active))
+                    || DesiredReplication.canResumeFrom(
+                        replica.requireFacts(),
+                        active,
+                        stoppedReplicas().contains(replica.address())))
         .sorted(
             Comparator.comparing((ServerObservation replica) -> suitability(replica, step))
                 .thenComparingInt(
@@ -467,6 +499,10 @@ public final class SemiSyncReplicaSelector {
     long waitForBestNanos =
         activeFacts.semiSync().sourceEnabled() ? BLOCKED_VIEW_WAIT_NANOS : ASSIGNMENT_TIMEOUT_NANOS;
     List<ServerObservation> candidates = rankedCandidates(active, step);
+    Optional<ServerObservation> stopped = replacement.findNextStopped(candidates);
+    if (stopped.isPresent()) {
+      return stopped.filter(_ -> !replacement.isFormerReplicaStopping(candidates, step.nowNanos()));
+    }
     for (ServerObservation replica : candidates) {
       boolean isLocal = replica.site().equals(topology.localSite());
       if (suitability(replica, step) != suitability(candidates.getFirst(), step)
@@ -476,11 +512,23 @@ public final class SemiSyncReplicaSelector {
       if ((isLocal || replica.receivedAtNanos() >= unacknowledgedSinceNanos)
           && replica.polledAfterNanos() >= backoffFor(replica.address()).lastFailureAtNanos()
           && (topology.managesReplication() || topology.isDirectSourceOf(active, replica))
+          && !mayBeErrant(replica.requireFacts(), active, activeFacts)
           && isNearlyCaughtUp(replica, activeFacts)) {
         return Optional.of(replica);
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns whether a server that has not resumed replication has transactions that the ACTIVE
+   * server lacks. Its site needs several polls to fail such a server, but would not start it.
+   */
+  private static boolean mayBeErrant(
+      ServerFacts replica, ServerAddress active, ServerFacts activeFacts) {
+    return !replica.isReplicating()
+        && !DesiredReplication.canResumeFrom(replica, active, false)
+        && !activeFacts.executed().contains(replica.significantExecuted());
   }
 
   /**
@@ -496,40 +544,57 @@ public final class SemiSyncReplicaSelector {
   }
 
   /**
-   * Tracks whether a more suitable replica is available, and returns true once that has lasted for
-   * {@link #REPLACEMENT_DELAY_NANOS}.
+   * Begins or advances a {@link PlannedReplacement}. It begins when a more suitable replica has
+   * been available for {@link #REPLACEMENT_DELAY_NANOS}.
+   *
+   * @return whether the successor is ready, so that the assigned replica is to be dropped
    */
-  boolean shouldReplaceAssigned(
+  boolean prepareReplacement(
       Optional<ServerObservation> assigned,
       ServerAddress active,
       ServerFacts activeFacts,
       StepContext step) {
-    Suitability current =
-        assigned.map(replica -> suitability(replica, step)).orElse(Suitability.SWITCHOVER_TARGET);
-    boolean betterExists =
-        current.compareTo(
-                    lease.entry().switchover().isPresent()
-                        ? Suitability.SWITCHOVER_TARGET
-                        : Suitability.FAILOVER_TARGET)
-                > 0
-            && !ownership.isPaused()
-            && rankedCandidates(active, step).stream()
-                .filter(replica -> suitability(replica, step).compareTo(current) < 0)
-                .filter(
-                    replica ->
-                        topology.isDirectSourceOf(active, replica)
-                            || (topology.managesReplication()
-                                && current != Suitability.LOCAL_OR_FAILED))
-                .filter(
-                    replica ->
-                        current == Suitability.LOCAL_OR_FAILED
-                            || !isPenalized(replica, step.nowNanos()))
-                .anyMatch(
-                    replica ->
-                        replica.requireFacts().isReplicating()
-                            && isNearlyCaughtUp(replica, activeFacts));
+    if (replacement.isInProgress()) {
+      replacement.update(rankedCandidates(active, step), activeFacts, step);
+      return replacement.isPrepared();
+    }
+    Optional<ServerObservation> better =
+        assigned
+            .filter(_ -> confirmed)
+            .flatMap(
+                replica ->
+                    findBetterReplica(suitability(replica, step), active, activeFacts, step));
     betterReplicaSinceNanos =
-        LeaseClock.trackTrueSince(betterExists, betterReplicaSinceNanos, step.nowNanos());
-    return betterExists && step.nowNanos() - betterReplicaSinceNanos >= REPLACEMENT_DELAY_NANOS;
+        LeaseClock.trackTrueSince(better.isPresent(), betterReplicaSinceNanos, step.nowNanos());
+    if (better.isPresent()
+        && step.nowNanos() - betterReplicaSinceNanos >= REPLACEMENT_DELAY_NANOS) {
+      betterReplicaSinceNanos = LeaseClock.NEVER;
+      replacement.begin(better.get().address(), step);
+    }
+    return false;
+  }
+
+  private Optional<ServerObservation> findBetterReplica(
+      Suitability current, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+    Suitability best =
+        lease.entry().switchover().isPresent()
+            ? Suitability.SWITCHOVER_TARGET
+            : Suitability.FAILOVER_TARGET;
+    if (current.compareTo(best) <= 0 || ownership.isPaused()) {
+      return Optional.empty();
+    }
+    boolean currentIsRemote = current != Suitability.LOCAL_OR_FAILED;
+    return rankedCandidates(active, step).stream()
+        .filter(replica -> suitability(replica, step).compareTo(current) < 0)
+        .filter(
+            replica ->
+                topology.isDirectSourceOf(active, replica)
+                    || (topology.managesReplication() && currentIsRemote))
+        .filter(replica -> !(currentIsRemote && isPenalized(replica, step.nowNanos())))
+        .filter(replica -> replacement.isAttemptDue(replica.address(), step.nowNanos()))
+        .filter(
+            replica ->
+                replica.requireFacts().isReplicating() && isNearlyCaughtUp(replica, activeFacts))
+        .findFirst();
   }
 }

@@ -95,6 +95,11 @@ public final class StrictSemiSync {
     return suspended != null && suspended.address.equals(server);
   }
 
+  /** Whether the command that makes the suspended server writable is unanswered. */
+  boolean isResuming() {
+    return resumeCommandId != 0;
+  }
+
   /** Whether clients may be committing, so that semi-sync must not be switched off. */
   boolean forbidsAsync() {
     return isEnforced() && (suspended == null || resumeCommandId != 0);

@@ -57,6 +57,15 @@ final class SemiSyncCommandTrackerTest {
   }
 
   @Test
+  void waitsForSupersededCommand() {
+    commands.recordSent(1, Action.OFF, 0);
+    commands.recordSent(2, Action.ON, 4 * SECOND);
+    commands.recordResult(2, true, 4 * SECOND);
+    assertEquals(PollValidity.UNSETTLED, pollAt(8));
+    assertEquals(PollValidity.CURRENT, pollAt(9));
+  }
+
+  @Test
   void allowsAssignmentOnlyAfterSuccessfulKill() {
     commands.recordSent(1, Action.DISCONNECT_REPLICAS, 0);
     commands.recordResult(1, false, 1);

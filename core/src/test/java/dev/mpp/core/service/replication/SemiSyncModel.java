@@ -207,7 +207,7 @@ record SemiSyncModel(int facts, Assignment assignment, Command command, Lag lag)
         has(Fact.STRICT) ? Strictness.SEMI_SYNC_REQUIRED : Strictness.ASYNC_ALLOWED,
         new Problems(
             SemiSyncProblem.NONE, replicaProblem, false, false, has(Fact.SAW_EXTRA_CLIENT)),
-        new Replacement(Candidate.READY, true, commits, elapsedNanos),
+        new Replacement(Candidate.READY, true, commits, elapsedNanos, false),
         replicaProblem.isNone(),
         has(Fact.HAS_TARGET) ? withTarget : withoutTarget);
   }

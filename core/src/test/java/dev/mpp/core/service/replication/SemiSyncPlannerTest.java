@@ -61,7 +61,8 @@ import org.junit.jupiter.api.Test;
 final class SemiSyncPlannerTest {
   private static final boolean[] BOTH = {false, true};
   private static final long WAIT_LIMIT_NANOS = 3_000_000_000L;
-  private static final long UNBLOCK_LIMIT_NANOS = 3_200_000_000L;
+  private static final long PLANNED_LIMIT_NANOS = 10_000_000_000L;
+  private static final long UNBLOCK_MARGIN_NANOS = 200_000_000L;
   private static final SemiSyncProblem NONE = SemiSyncProblem.NONE;
   private static final SemiSyncProblem FELL_BACK = Kind.FELL_BACK_TO_ASYNC.withMessage("fell back");
   private static final SemiSyncProblem DOWN = Kind.REPLICA_DOWN.withMessage("down");
@@ -136,7 +137,7 @@ final class SemiSyncPlannerTest {
           // Selecting the next replica
           new Row(
               SELECTING,
-              a -> a.semiSyncOn() && a.replacement().elapsedNanos() >= WAIT_LIMIT_NANOS,
+              a -> a.semiSyncOn() && a.replacement().elapsedNanos() >= waitLimitNanos(a),
               a -> disable(a, SemiSyncProblem.NO_CANDIDATE)),
           new Row(
               EnumSet.of(UNASSIGNED, SESSIONS_KILLED),
@@ -159,11 +160,14 @@ final class SemiSyncPlannerTest {
               UNBLOCKING,
               a ->
                   isCurrent(a)
-                      && a.replacement().blockedCommits() == BlockedCommits.ACK_WILL_NOT_COME,
+                      && a.replacement().blockedCommits() == BlockedCommits.ACK_WILL_NOT_COME
+                      && !a.replacement().planned(),
               a -> release(a.strictness(), new RestartSemiSync())),
           new Row(
               UNBLOCKING,
-              a -> isCurrent(a) && a.replacement().elapsedNanos() >= UNBLOCK_LIMIT_NANOS,
+              a ->
+                  isCurrent(a)
+                      && a.replacement().elapsedNanos() >= waitLimitNanos(a) + UNBLOCK_MARGIN_NANOS,
               a ->
                   release(a.strictness(), new AbandonReplacement(SemiSyncProblem.COMMITS_STALLED))),
           new Row(UNBLOCKING, a -> isCurrent(a), _ -> new AwaitProgress()),
@@ -302,6 +306,12 @@ final class SemiSyncPlannerTest {
     }
   }
 
+  private static long waitLimitNanos(SemiSyncAssessment input) {
+    return input.replacement().planned() && input.strictness() != Strictness.ASYNC_ALLOWED
+        ? PLANNED_LIMIT_NANOS
+        : WAIT_LIMIT_NANOS;
+  }
+
   private static boolean isStrict(SemiSyncAssessment input) {
     return input.strictness() == Strictness.SEMI_SYNC_REQUIRED;
   }
@@ -403,6 +413,7 @@ final class SemiSyncPlannerTest {
   /** Uses the times on both sides of each limit. */
   private static List<Replacement> possibleReplacements(SemiSyncPhase phase) {
     List<Replacement> all = new ArrayList<>();
+    long marginNanos = phase == UNBLOCKING ? UNBLOCK_MARGIN_NANOS : 0;
     for (Candidate candidate :
         SELECTING.contains(phase) ? EnumSet.allOf(Candidate.class) : EnumSet.of(Candidate.NONE)) {
       for (BlockedCommits commits :
@@ -410,9 +421,12 @@ final class SemiSyncPlannerTest {
               ? EnumSet.allOf(BlockedCommits.class)
               : EnumSet.of(BlockedCommits.COMPLETED)) {
         for (boolean killDue : BOTH) {
-          for (long limitNanos : List.of(WAIT_LIMIT_NANOS, UNBLOCK_LIMIT_NANOS)) {
-            all.add(new Replacement(candidate, killDue, commits, limitNanos - 1));
-            all.add(new Replacement(candidate, killDue, commits, limitNanos));
+          for (long limitNanos :
+              List.of(WAIT_LIMIT_NANOS + marginNanos, PLANNED_LIMIT_NANOS + marginNanos)) {
+            for (boolean planned : BOTH) {
+              all.add(new Replacement(candidate, killDue, commits, limitNanos - 1, planned));
+              all.add(new Replacement(candidate, killDue, commits, limitNanos, planned));
+            }
           }
         }
       }

@@ -352,6 +352,7 @@ public final class ViewCodec {
     pool.losses().reports().forEach(report -> builder.addLossReports(encode(report)));
     pool.losses().replacements().forEach(item -> builder.addReplacements(encode(item)));
     pool.losses().unreviewed().forEach(revert -> builder.addUnreviewedReverts(encode(revert)));
+    pool.stoppedReplicas().forEach(replica -> builder.addStoppedReplicas(replica.toString()));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
     if (assignment != null) {
       builder
@@ -391,7 +392,8 @@ public final class ViewCodec {
             pool.getLossReportsList().stream().map(ViewCodec::decode).toList(),
             pool.getUnreviewedRevertsList().stream().map(ViewCodec::decode).toList()),
         FailoverPhase.of(pool.getFailoverPhase()),
-        pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty());
+        pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty(),
+        pool.getStoppedReplicasList().stream().map(ServerAddress::parse).toList());
   }
 
   private static dev.mpp.proto.v1.CommitAudit encode(CommitAudit audit) {

@@ -144,7 +144,8 @@ final class RandomViews {
         randomOptional(
             () ->
                 new ClusterView(
-                    text(), randomList(() -> serverView().address()), clusterHistory())));
+                    text(), randomList(() -> serverView().address()), clusterHistory())),
+        randomList(() -> serverView().address()));
   }
 
   private SiteView.ServerView serverView() {

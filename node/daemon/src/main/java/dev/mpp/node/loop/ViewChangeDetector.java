@@ -75,6 +75,7 @@ final class ViewChangeDetector {
                 && a.progress() == b.progress()))
         && a.service().equals(b.service())
         && a.assignment().equals(b.assignment())
+        && a.stoppedReplicas().equals(b.stoppedReplicas())
         && a.isWriteSuspended() == b.isWriteSuspended()
         && a.losses().equals(b.losses())
         && equivalent(a.cluster(), b.cluster(), ViewChangeDetector::sameCluster)

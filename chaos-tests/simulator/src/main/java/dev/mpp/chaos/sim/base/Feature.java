@@ -74,6 +74,11 @@ public enum Feature {
       Kind.FAULT,
       10,
       "the ACTIVE server crashes while other promotions fail"),
+  RETURNING_SERVERS(
+      "returning-servers",
+      Kind.FINALE,
+      4,
+      "a server or site returns, and the ACTIVE server must stay writable"),
   FIREWALL("firewall", Kind.FINALE, 10, "a firewall rejects MPP at the ACTIVE server"),
   ALL_SERVERS_CRASH(
       "all-servers-crash", Kind.FINALE, 6, "all servers crash, and replication must resume"),

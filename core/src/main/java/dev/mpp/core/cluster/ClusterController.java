@@ -206,11 +206,35 @@ public final class ClusterController implements RunningService {
           new SiteCommand.PollWithin(service.name(), poll.server(), service.pollIntervalNanos()));
     } else if (event instanceof SiteEvent.PollFailed poll) {
       pool.findMember(poll.server())
-          .ifPresent(member -> member.recordFailure(poll, service.pool()));
+          .ifPresent(
+              member ->
+                  member.recordFailure(
+                      poll, service.pool(), mayBeServing(poll.server()), step.nowNanos()));
       step.emit(
           new SiteCommand.PollWithin(service.name(), poll.server(), service.retryIntervalNanos()));
     }
     requestEvaluation(step.nowNanos());
+  }
+
+  /** Returns whether clients may still use the member, according to the other members' polls. */
+  private boolean mayBeServing(ServerAddress member) {
+    List<GaleraStatus> answers =
+        allMembers().stream().flatMap(view -> view.galera().stream()).toList();
+    // Without any answer, the delay is probably this process's own.
+    boolean mayBeWriter =
+        answers.isEmpty()
+            || !lease.isCaughtUp()
+            || lease.entry().writer().equals(Optional.of(member));
+    int configured = service.pools().values().stream().mapToInt(List::size).sum();
+    return mayBeWriter
+        && answers.stream()
+            .filter(GaleraStatus::primary)
+            .map(GaleraStatus::memberAddresses)
+            .allMatch(
+                component ->
+                    component.size() >= configured
+                        || component.stream()
+                            .anyMatch(address -> address.startsWith(member.host() + ":")));
   }
 
   /** Executes an operator command. After a dry run, discard the commands in {@code step}. */

@@ -1,6 +1,7 @@
 package dev.mpp.core.cluster;
 
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -20,6 +21,9 @@ import java.util.Optional;
 
 /** Derives the state of one local cluster member from its polls. Event-loop thread only. */
 final class LocalMember {
+  /** How long a restarted node waits for the first answer of a busy writer. */
+  private static final long FIRST_ANSWER_TIMEOUT_NANOS = 30_000_000_000L;
+
   private final ServerAddress address;
   private final MemberProgressMonitor progressMonitor = new MemberProgressMonitor();
 
@@ -29,6 +33,7 @@ final class LocalMember {
   private int consecutiveFailures;
   private String message;
   private long lastWallMillis;
+  private long firstFailureAtNanos = LeaseClock.NEVER;
   private Optional<ServerFacts> facts = Optional.empty();
   private Optional<PollFailure> pollFailure = Optional.empty();
 
@@ -78,15 +83,37 @@ final class LocalMember {
     }
   }
 
-  /** Records a failed poll. The member fails when the pool's failure limit is reached. */
-  void recordFailure(SiteEvent.PollFailed poll, PoolConfig config) {
+  /**
+   * Records a failed poll. The member fails when the pool's failure limit is reached.
+   *
+   * <p>A new process polls slowly and needs a free connection, neither of which affects the
+   * clients' sessions. A member that may be serving therefore gets more time for its first answer.
+   *
+   * @param mayBeServing whether the member may be a writer that is still part of the cluster
+   */
+  void recordFailure(
+      SiteEvent.PollFailed poll, PoolConfig config, boolean mayBeServing, long nowNanos) {
     pollFailure = Optional.of(poll.failure());
     lastWallMillis = poll.wallMillis();
     message = poll.error();
+    firstFailureAtNanos = LeaseClock.trackTrueSince(true, firstFailureAtNanos, nowNanos);
+    if (mayBeServing
+        && facts.isEmpty()
+        && isOverload(poll.failure())
+        && nowNanos - firstFailureAtNanos < FIRST_ANSWER_TIMEOUT_NANOS) {
+      return;
+    }
     consecutiveFailures = Math.max(consecutiveFailures, 0) + 1;
     if (consecutiveFailures >= config.failureLimit()) {
       health = ServerState.FAILED_OFFLINE;
     }
+  }
+
+  private static boolean isOverload(PollFailure failure) {
+    return switch (failure) {
+      case CONNECT_TIMEOUT, NO_GREETING, NO_ANSWER, TOO_MANY_CONNECTIONS, ACCOUNT_LIMIT -> true;
+      default -> false;
+    };
   }
 
   /** Fails the member because it is not part of the service's cluster. */

@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.SiteId;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -233,5 +235,33 @@ class ClusterControllerTest {
         0,
         "dba",
         "");
+  }
+
+  private static ClusterFixture restartWithBusyWriter(PollFailure failure) {
+    var busy = new ClusterFixture(1, 1, "a1", "a2", "a3");
+    busy.assertWriters("a1");
+    busy.failPolls(failure, "a1");
+    busy.startNode("a");
+    busy.runSeconds(10);
+    return busy;
+  }
+
+  @Test
+  void restartedNodeKeepsWriterThatAnswersLate() {
+    for (PollFailure failure : List.of(PollFailure.NO_ANSWER, PollFailure.TOO_MANY_CONNECTIONS)) {
+      ClusterFixture busy = restartWithBusyWriter(failure);
+      busy.setState(SYNCED, "a1");
+      busy.assertWriters("a1");
+    }
+  }
+
+  @Test
+  void restartedNodeReplacesWriterThatIsEvictedOrNeverAnswers() {
+    ClusterFixture evicted = restartWithBusyWriter(PollFailure.NO_ANSWER);
+    evicted.formComponent("original", "a2", "a3");
+    evicted.assertWriters("a2");
+    ClusterFixture full = restartWithBusyWriter(PollFailure.TOO_MANY_CONNECTIONS);
+    full.runSeconds(20);
+    full.assertWriters("a2");
   }
 }

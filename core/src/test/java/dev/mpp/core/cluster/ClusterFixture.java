@@ -62,6 +62,7 @@ final class ClusterFixture {
   private final Map<SiteId, Boolean> loadBalancerWorks = new LinkedHashMap<>();
   private final List<String> names;
   private LeaseStoreState store = LeaseStoreState.EMPTY;
+  private PollFailure pollFailure = PollFailure.REFUSED;
   private long nowNanos = STEP_NANOS;
 
   ClusterFixture(int minWriters, int maxWriters, String... members) {
@@ -161,6 +162,12 @@ final class ClusterFixture {
     for (int i = 0; i < 4 * seconds; i++) {
       step();
     }
+  }
+
+  /** Lets the members' polls fail in this way, as well as those of killed members. */
+  void failPolls(PollFailure failure, String... members) {
+    pollFailure = failure;
+    kill(members);
   }
 
   void kill(String... members) {
@@ -294,7 +301,7 @@ final class ClusterFixture {
             ServerFacts.SemiSyncStatus.OFF,
             false);
     return status == null
-        ? new SiteEvent.PollFailed(SERVICE, member, PollFailure.REFUSED, "refused", 1)
+        ? new SiteEvent.PollFailed(SERVICE, member, pollFailure, "failed", 1)
         : new SiteEvent.PollSucceeded(SERVICE, member, facts.withGalera(status), nowNanos, 1);
   }
 }

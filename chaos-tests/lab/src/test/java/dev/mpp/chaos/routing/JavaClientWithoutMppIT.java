@@ -137,6 +137,7 @@ class JavaClientWithoutMppIT {
             .formatted(driver, RoutingDeployment.CLOSED_ADDRESS, sslMode));
     MppDataSource pool =
         resources.add(deployment.client().nodes(startNode(200, report::get)).build(config));
+    resources.add(link); // After a failure, the pool cannot close before the link does.
     List<Future<Boolean>> statements = new ArrayList<>();
     for (Connection connection : List.of(pool.getConnection(), pool.getConnection())) {
       link.stall();

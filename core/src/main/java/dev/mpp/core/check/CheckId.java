@@ -48,6 +48,7 @@ public record CheckId(String name) {
   public static final CheckId SERVER_ID = new CheckId("SERVER_ID");
   public static final CheckId SERVER_SERIES = new CheckId("SERVER_SERIES");
   public static final CheckId SERVER_UUID = new CheckId("SERVER_UUID");
+  public static final CheckId SERVICE_ADDRESS = new CheckId("SERVICE_ADDRESS");
   public static final CheckId SETTINGS = new CheckId("SETTINGS");
   public static final CheckId SOURCE = new CheckId("SOURCE");
   public static final CheckId TWO_WRITERS = new CheckId("TWO_WRITERS");

@@ -3,6 +3,7 @@ package dev.mpp.core.readiness;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
@@ -116,9 +117,24 @@ public record Readiness(
     }
     List<Finding> activeFindings = new ArrayList<>(findingsOf(activeProfile));
     activeFindings.addAll(profiles.listDisabledChecks(service));
+    views.forEach(view -> findUncheckedAddress(service, view).ifPresent(activeFindings::add));
     reference.ifPresent(
         profile -> activeFindings.addAll(ExternalChannelCheck.run(profile, promotable, members)));
     return new Readiness(active, filterAndSort(activeFindings, service, profiles), standbys);
+  }
+
+  /**
+   * A failing address is a fault instead, because an ERROR would block the switchover away from it.
+   */
+  private static Optional<Finding> findUncheckedAddress(ServiceName service, SiteView view) {
+    return view.pool(service)
+        .flatMap(pool -> pool.findAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED))
+        .map(
+            alert ->
+                Finding.notChecked(
+                    CheckId.SERVICE_ADDRESS,
+                    view.site() + "'s service address is not checked: " + alert.detail(),
+                    alert.remedy()));
   }
 
   private static List<Finding> findingsOf(Optional<ServerProfile> profile) {

@@ -127,7 +127,7 @@ public record ServiceVerdict(
     Evaluator evaluator = new Evaluator(snapshot, service, outageHistory, readiness, nowNanos);
     ServiceVerdict verdict =
         evaluator.withUntestedSeries(
-            evaluator.withHeadlines(evaluator.withAddressProbes(evaluator.evaluate())));
+            evaluator.withHeadlines(evaluator.withFailingAddress(evaluator.evaluate())));
     return VerdictCaveats.withSkippedChecks(
         VerdictCaveats.withNodeProblems(verdict, snapshot, service.name(), nowNanos), readiness);
   }
@@ -221,11 +221,8 @@ public record ServiceVerdict(
           : evaluateWritable(active.get());
     }
 
-    /**
-     * Reports a writable service as DOWN if its published address fails, and names unchecked
-     * addresses.
-     */
-    private ServiceVerdict withAddressProbes(ServiceVerdict base) {
+    /** Reports a writable service as DOWN if its published address fails. */
+    private ServiceVerdict withFailingAddress(ServiceVerdict base) {
       if (base.level() == Level.DOWN) {
         return base;
       }
@@ -248,26 +245,7 @@ public record ServiceVerdict(
             base.dataImpact(),
             remedyFor(fault));
       }
-      String unchecked =
-          service.addresses().stream()
-              .map(NodeSnapshot.SiteAddress::site)
-              .filter(
-                  site ->
-                      snapshot
-                          .findAlert(
-                              site, service.name(), NetworkAlert.Kind.ADDRESS_NOT_CHECKED, nowNanos)
-                          .isPresent())
-              .map(SiteId::name)
-              .collect(Collectors.joining(", "));
-      return unchecked.isEmpty()
-          ? base
-          : new ServiceVerdict(
-              base.level(),
-              base.code(),
-              base.text().withDetail("service address not checked: " + unchecked),
-              base.durationMillis(),
-              base.dataImpact(),
-              base.remedy());
+      return base;
     }
 
     /**

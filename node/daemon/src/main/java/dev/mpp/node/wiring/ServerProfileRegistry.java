@@ -15,6 +15,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.http.MetricSamples;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -200,15 +201,27 @@ public final class ServerProfileRegistry implements StandbyReadiness.ProfileSour
   @Override
   public List<Finding> listDisabledChecks(ServiceName service) {
     ServiceConfig config = node.settings().services().get(service);
-    return config != null
-            && config.kind().usesBinlogReplication()
-            && config.heartbeat().interval().isZero()
-        ? List.of(
-            Finding.notChecked(
-                CheckId.COMMIT,
-                "MPP does not test whether commits complete, because the heartbeat is off",
-                "set heartbeat.interval in mpp.yml"))
-        : List.of();
+    if (config == null) {
+      return List.of();
+    }
+    List<Finding> disabled = new ArrayList<>();
+    if (config.kind().usesBinlogReplication() && config.heartbeat().interval().isZero()) {
+      disabled.add(
+          Finding.notChecked(
+              CheckId.COMMIT,
+              "MPP does not test whether commits complete, because the heartbeat is off",
+              "set heartbeat.interval in mpp.yml"));
+    }
+    if (config.addressProbe().interval().isZero()
+        && config.sites().stream()
+            .anyMatch(site -> !config.loadBalancerAddresses(site).isEmpty())) {
+      disabled.add(
+          Finding.notChecked(
+              CheckId.SERVICE_ADDRESS,
+              "the load balancers are not probed",
+              "set address-probe.interval in mpp.yml"));
+    }
+    return disabled;
   }
 
   /** Drops the data of servers and services that a reload has removed. */

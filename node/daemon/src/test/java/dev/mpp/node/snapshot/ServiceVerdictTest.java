@@ -973,11 +973,16 @@ public class ServiceVerdictTest {
 
   @Test
   void uncheckedAddressIsNamedButIsNoFault() {
-    assertVerdict(
-        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over; "
-            + "service address not checked: site2",
+    NodeSnapshot snapshot =
         withSite2Pool(
-            healthySnapshot(), "alerts", alert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, "")));
+            healthySnapshot(), "alerts", alert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, ""));
+    NodeSnapshot.Service service = snapshot.services().getFirst();
+    long nowNanos = SnapshotFixtures.NOW_NANOS;
+    var readiness = snapshot.readiness(service.name(), nowNanos, (_, _, _) -> Optional.empty());
+    var verdict =
+        ServiceVerdict.of(snapshot, service, new OutageHistory(_ -> {}), readiness, nowNanos);
+    assertEquals(ServiceVerdict.Level.OK, verdict.level());
+    assertContains(verdict.toSingleLine(), "not checked: ", "SERVICE_ADDRESS");
   }
 
   @Test

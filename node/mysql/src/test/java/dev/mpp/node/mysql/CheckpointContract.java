@@ -103,8 +103,10 @@ abstract class CheckpointContract extends RealServerTestBase {
         Files.readString(Path.of("/etc/hosts")).contains("127.0.1.1"),
         "servers count errors only for a resolvable address; add 127.0.1.1 to /etc/hosts");
     ServerProcess server =
-        mariaDb ? startUnprepared(22, "--skip-name-resolve=OFF", "--ssl") : closeLater(MySqlProcess.startResolvingNames(22));
-server.executeLocally("SET GLOBAL max_connect_errors = 2");
+        mariaDb
+            ? startUnprepared(22, "--skip-name-resolve=OFF", "--ssl")
+            : closeLater(MySqlProcess.startResolvingNames(22));
+    server.executeLocally("SET GLOBAL max_connect_errors = 2");
     server.executeLocally("CREATE USER anyone@'%' IDENTIFIED BY 'secret'");
     var balancer = closeLater(new SourceNatRelay(server.address().port()));
     var probe = closeLater(new HandshakeProbe(balancer.address(), TIMEOUT));
@@ -118,18 +120,17 @@ server.executeLocally("SET GLOBAL max_connect_errors = 2");
     balancer.release();
     assertNeverBlocked(probe);
 
-    
     if (Files.exists(Path.of(server.queryValue("SELECT @@plugin_dir"), "auth_ed25519.so"))) {
       // MariaDB authenticates an unknown user with the plugin of an arbitrary account.
       server.executeLocally("INSTALL SONAME 'auth_ed25519'");
       server.executeLocally(
           "CREATE USER 'mpp-checkpoint'@'%' IDENTIFIED VIA ed25519 USING PASSWORD('secret')");
       assertNeverBlocked(probe);
-}
-server.executeLocally("SET GLOBAL require_secure_transport = ON");
+    }
+    server.executeLocally("SET GLOBAL require_secure_transport = ON");
     assertNeverBlocked(probe);
 
-await(
+    await(
         seconds(30),
         "bare TCP connections get the address blocked",
         () -> {

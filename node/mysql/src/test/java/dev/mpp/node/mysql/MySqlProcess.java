@@ -76,14 +76,18 @@ public final class MySqlProcess extends ServerProcess {
         new MySqlProcess(serverId, plain, initializedTemplate(), DataDirectories.newPath()));
   }
 
-  /** Starts a new server that resolves host names. MySQL does not if skip-name-resolve has any value. */
-static MySqlProcess startResolvingNames(int serverId) throws Exception {
-List<String> command = serverCommand();
-command.remove("--skip-name-resolve");
-return awaitStarted(new MySqlProcess(serverId, command, initializedTemplate(), DataDirectories.newPath()));
-}
+  /**
+   * Starts a new server that resolves host names. MySQL does not if skip-name-resolve has any
+   * value.
+   */
+  static MySqlProcess startResolvingNames(int serverId) throws Exception {
+    List<String> command = serverCommand();
+    command.remove("--skip-name-resolve");
+    return awaitStarted(
+        new MySqlProcess(serverId, command, initializedTemplate(), DataDirectories.newPath()));
+  }
 
-@Override
+  @Override
   public PrepareSql prepareSql() {
     return PREPARE;
   }

@@ -49,7 +49,7 @@ final class RecoverCommandTest {
       fixture.control.nextResults = FakeNodeControl.started("rows are lost");
       StringWriter out = new StringWriter();
       Terminal terminal = with(TestTerminals.withInput(out, out, "no\n"), "interactive", true);
-      String line = "--node " + fixture.address() + " " + command + " --reason test";
+      String line = "--timeout 60 --node " + fixture.address() + " " + command + " --reason test";
       assertEquals(
           destructive ? 1 : 0, TestTerminals.run(terminal, line.split(" ")), out::toString);
       assertEquals(destructive, out.toString().contains("rows are lost\nType yes"), out::toString);

@@ -80,7 +80,7 @@ public final class CommitAuditor {
       Protection interval =
           verified
               ? Protection.VERIFIED
-              : isInForce(semiSync) ? Protection.UNVERIFIED : Protection.BROKEN;
+              : semiSync.isInForce() ? Protection.UNVERIFIED : Protection.BROKEN;
       audit =
           new CommitAudit(
               server, facts.executed(), semiSync.releasedCommits(), interval, Optional.empty());
@@ -170,19 +170,8 @@ public final class CommitAuditor {
     return audit != null
         && audit.conclusion().isEmpty()
         && audit.lastInterval() != Protection.BROKEN
-        && isInForce(current)
+        && current.isInForce()
         && current.releasedCommits() == audit.releasedCommits()
         && current.asyncFallbacks() == asyncFallbacks;
-  }
-
-  /**
-   * Returns whether commits reliably wait for an ACK from a single replica. With a second semi-sync
-   * client, an ACK may come from a replica that is never promoted.
-   */
-  private static boolean isInForce(SemiSyncStatus semiSync) {
-    return semiSync.sourceEnabled()
-        && semiSync.operational()
-        && semiSync.unsafeSettings().isEmpty()
-        && semiSync.clients() <= 1;
   }
 }

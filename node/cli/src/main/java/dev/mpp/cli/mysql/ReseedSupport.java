@@ -122,6 +122,9 @@ final class ReseedSupport {
         if (!ErrantTransactionCheck.of(session, active).errant().isEmpty()) {
           throw new IOException(standby + " has errant transactions");
         }
+        if (!ServerReseeder.isSameSeries(session, active)) {
+          throw new IOException(standby + " runs another release series than the ACTIVE server");
+        }
         return standby;
       } catch (IOException e) {
         cli.terminal().out().println("not used as the donor: " + e.getMessage());

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * #describeProgress} is thread-safe.
  */
 public final class PhysicalCopy {
+  private static final int MAX_VERIFY_ATTEMPTS = 4;
   private static final Pattern PROGRAM = Pattern.compile("^[\\w./-]+(?= |$)");
   private static final Pattern POSITION =
       Pattern.compile("\\d{1,10}-\\d{1,10}-\\d{1,18}(,\\d{1,10}-\\d{1,10}-\\d{1,18})*");
@@ -69,7 +70,7 @@ public final class PhysicalCopy {
     try (ServerSession donor = reseeder.openAdminSession(reseeder.donor())) {
       ServerReseeder.requireUsableDonor(donor);
       ServerReseeder.requirePrivilege(donor, "PROCESS");
-      if (!series(recipient).equals(series(donor))) {
+      if (!ServerReseeder.isSameSeries(recipient, donor)) {
         throw new IOException(
             "a physical copy needs the same release series, but %s runs %s and %s runs %s: omit --seed-command"
                 .formatted(
@@ -80,10 +81,6 @@ public final class PhysicalCopy {
         ServerReseeder.requireSameSetting(recipient, donor, variable);
       }
     }
-  }
-
-  private static String series(ServerSession server) {
-    return server.version().replaceFirst("^(\\d+\\.\\d+).*", "$1");
   }
 
   /** Returns the command's last line of output after a colon, or an empty string. */
@@ -121,31 +118,7 @@ public final class PhysicalCopy {
       history.check(donor);
       String position = runCommand(donor, history, recipientFacts, timeout);
       reseeder.awaitReadOnly(restartTimeout).close();
-      try (ServerSession copy = reseeder.openAdminSession(reseeder.server())) {
-        if (IncompleteCopyMarker.isSet(copy)) {
-          throw new IOException("the seed command did not replace the server's data directory");
-        }
-        IncompleteCopyMarker.set(copy);
-        copy.execute(connection -> Rows.query(connection, "SET GLOBAL event_scheduler = OFF"));
-        try {
-          verifyIdentity(copy, donor, Rows.text(recipientFacts, "SERVER_ID"));
-          verifyUnchanged(copy);
-          verifyPosition(copy, donor, history, position);
-        } catch (IOException e) {
-          // Without MPP's procedures, the rejected copy cannot be promoted.
-          copy.execute(_ -> copy.runMaintenance(List.of("DROP DATABASE IF EXISTS mpp")));
-          throw e;
-        }
-        copy.execute(
-            connection ->
-                Rows.query(connection, "RESET MASTER;SET GLOBAL gtid_slave_pos = ?", position));
-        var _ = ReplicaSetup.initializeBinlogState(copy, donor, ReplicaSetup.SET_STATE_AS_ADMIN);
-        copy.execute(
-            connection ->
-                Rows.query(
-                    connection, "CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON"));
-        IncompleteCopyMarker.clear(copy);
-      }
+      verifyWithRetries(donor, history, Rows.text(recipientFacts, "SERVER_ID"), position);
       return "has a verified copy of %s at GTID position %s".formatted(reseeder.donor(), position);
     } catch (IOException e) {
       throw new IOException(
@@ -153,6 +126,57 @@ public final class PhysicalCopy {
               .formatted(reseeder.server(), reseeder.donor(), e.getMessage()),
           e);
     }
+  }
+
+  /** Retries if the session is killed, because MPP may fence the server after its restart. */
+  private void verifyWithRetries(
+      ServerSession donor, DonorHistory history, String formerId, String position)
+      throws IOException {
+    boolean replaced = false;
+    for (int attempt = 1; ; attempt++) {
+      try (ServerSession copy = reseeder.openAdminSession(reseeder.server())) {
+        try {
+          if (!replaced && IncompleteCopyMarker.isSet(copy)) {
+            throw new IOException("the seed command did not replace the server's data directory");
+          }
+          replaced = true;
+          verifyAndSetPosition(copy, donor, history, formerId, position);
+          return;
+        } catch (IOException e) {
+          if (attempt == MAX_VERIFY_ATTEMPTS || copy.query(connection -> connection.isValid(0))) {
+            throw e;
+          }
+        }
+      }
+    }
+  }
+
+  private static void verifyAndSetPosition(
+      ServerSession copy,
+      ServerSession donor,
+      DonorHistory history,
+      String formerId,
+      String position)
+      throws IOException {
+    IncompleteCopyMarker.set(copy);
+    copy.execute(connection -> Rows.query(connection, "SET GLOBAL event_scheduler = OFF"));
+    try {
+      verifyIdentity(copy, donor, formerId);
+      verifyUnchanged(copy);
+      verifyPosition(copy, donor, history, position);
+    } catch (IOException e) {
+      // Without MPP's procedures, the rejected copy cannot be promoted.
+      copy.execute(_ -> copy.runMaintenance(List.of("DROP DATABASE IF EXISTS mpp")));
+      throw e;
+    }
+    copy.execute(
+        connection ->
+            Rows.query(connection, "RESET MASTER;SET GLOBAL gtid_slave_pos = ?", position));
+    var _ = ReplicaSetup.initializeBinlogState(copy, donor, ReplicaSetup.SET_STATE_AS_ADMIN);
+    copy.execute(
+        connection ->
+            Rows.query(connection, "CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON"));
+    IncompleteCopyMarker.clear(copy);
   }
 
   /** Keeps the new data from replicating with the old position, and marks the old data. */

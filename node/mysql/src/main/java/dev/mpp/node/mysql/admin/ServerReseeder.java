@@ -299,6 +299,11 @@ public record ServerReseeder(
     requirePrivilege(donorSession, "BACKUP ADMIN");
   }
 
+  /** Returns whether both servers have the same major and minor version. */
+  public static boolean isSameSeries(ServerSession first, ServerSession second) {
+    return second.version().startsWith(first.version().replaceFirst("^(\\d+\\.\\d+\\.).*", "$1"));
+  }
+
   static void requireSameSetting(ServerSession recipient, ServerSession donor, String variable)
       throws IOException {
     ServerSession.Query<String> read =

@@ -15,7 +15,8 @@
 --      while this run waits for read_only. The pending statement also blocks the scheduler, so that run
 --      starts after the first 1 s timeout. Meanwhile no commit succeeds without an ACK.
 --   4. Disable application events, because events defined by root bypass read_only.
---   5. If this run killed waiting commits, save the evidence for the loss report (mpp.record_fence).
+--   5. Save the evidence for the loss report (mpp.record_fence). The run that killed the waiting commits
+--      does so, or this run if there were none.
 --
 -- Fencing on MySQL, where a failed attempt costs the whole fence budget of 1 s:
 --   1. Kill the clients that are running a statement, and set super_read_only.
@@ -54,7 +55,8 @@ DO BEGIN
   DECLARE grace_session_id BIGINT UNSIGNED DEFAULT 0;
   /*!80000 DECLARE is_preparing, killed_after_fence INT DEFAULT 0; */
   DECLARE is_sleeping, pauses INT DEFAULT 0;
-  /*M! DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled; */
+  /*M! DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled;
+  DECLARE fenced_without_waiting INT DEFAULT 0; */
   DECLARE clients CURSOR FOR
     SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
@@ -240,6 +242,7 @@ DO BEGIN
         /*M! SET SESSION lock_wait_timeout = 1; */
         /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
       END WHILE;
+      /*M! SET fenced_without_waiting = rounds <= 1; */
     END fence; END IF;
     DO RELEASE_LOCK('mpp_lease');
   END IF;
@@ -249,7 +252,7 @@ DO BEGIN
       CALL mpp.switch_events(0);
     END IF;
   END IF;
-  IF @mpp_commits_without_ack IS NOT NULL THEN
+  IF @mpp_commits_without_ack IS NOT NULL OR (semi_sync_on AND fenced_without_waiting) THEN
     CALL mpp.record_fence();
   END IF; */
   /*!80000 SET more = 0;

@@ -62,30 +62,35 @@ BEGIN
   END FOR;
 END */;;
 
--- Internal, MariaDB: saves the count that mpp.kill_waiting_commits read in this session, for the loss
--- report. The dead-man event calls this procedure last, without a lock. The procedure writes only when the
--- server is already read-only, so it cannot delay a fence.
+-- Internal, MariaDB: saves the count of commits without an ACK for the loss report. That is the count that
+-- mpp.kill_waiting_commits read in this session or, if it killed nothing, the current count. The dead-man
+-- event calls this procedure last, without a lock. The procedure writes only when the server is already
+-- read-only, so it cannot delay a fence.
 --
 -- It writes nothing if the count would prove nothing: if the pending statement failed, so that clients
--- could write again, or if a restart has reset the counter since the promotion.
+-- could write again, if a second replica sends ACKs, or if a restart has reset the counter since the
+-- promotion.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_fence()
 MODIFIES SQL DATA
 SQL SECURITY INVOKER
 COMMENT 'MPP: saves the count of commits without an ACK after a fence'
 BEGIN
   DECLARE polls INT DEFAULT 0;
-  DECLARE server_started_at DATETIME;
+  DECLARE uptime, acking_replicas, current_count BIGINT UNSIGNED;
+  DECLARE checked_at DATETIME;
   WHILE polls < 250 AND ${read-only} <> 1 AND EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
       WHERE QUERY_ID = @mpp_fence_query_id AND INFO LIKE 'SET GLOBAL read_only%') DO
     SET polls = polls + 1 + SLEEP(0.02);
   END WHILE;
   IF ${read-only} = 1 THEN
-    SELECT NOW() - INTERVAL VARIABLE_VALUE SECOND INTO server_started_at
-    FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'UPTIME';
+    SELECT NOW(), MAX(IF(VARIABLE_NAME = 'UPTIME', VARIABLE_VALUE, NULL)),
+      MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL)),
+      MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX', VARIABLE_VALUE, NULL))
+    INTO checked_at, uptime, acking_replicas, current_count FROM information_schema.GLOBAL_STATUS;
     SET SESSION sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
-    IF EXISTS (SELECT 1 FROM mpp.armed WHERE at >= server_started_at) THEN
+    IF acking_replicas <= 1 AND EXISTS (SELECT 1 FROM mpp.armed WHERE at >= checked_at - INTERVAL uptime SECOND) THEN
       REPLACE INTO mpp.fence_record (id, commits_without_ack, gtid_position)
-      VALUES (1, @mpp_commits_without_ack, @@GLOBAL.gtid_binlog_pos);
+      VALUES (1, COALESCE(@mpp_commits_without_ack, current_count), @@GLOBAL.gtid_binlog_pos);
     END IF;
   END IF;
 END */;;

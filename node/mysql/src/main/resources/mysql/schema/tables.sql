@@ -48,9 +48,8 @@ CREATE TABLE IF NOT EXISTS mpp.fence_exemption (
   last_verified_at DATETIME(6) NULL COMMENT 'UTC'
 ) ENGINE = InnoDB;
 
--- MariaDB: the evidence that the dead-man switch left when it last killed commits that waited for a
--- semi-sync ACK (see mpp.record_fence). The row is valid only while gtid_binlog_pos is unchanged. Not
--- replicated.
+-- MariaDB: the evidence that the dead-man switch left when it last fenced the server (see
+-- mpp.record_fence). The row is valid only while gtid_binlog_pos is unchanged. Not replicated.
 /*M! CREATE TABLE IF NOT EXISTS mpp.fence_record (
   id TINYINT NOT NULL PRIMARY KEY,
   commits_without_ack BIGINT UNSIGNED NOT NULL,

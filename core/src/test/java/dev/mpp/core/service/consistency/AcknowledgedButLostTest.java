@@ -958,7 +958,8 @@ final class AcknowledgedButLostTest extends ControllerFixture {
       pollBothSites(1000, "0-1-" + (1000 + i), inSyncReplica());
     }
     List<PersistServerState> persisted = take(PersistServerState.class);
-    assertEquals(3, persisted.size(), persisted::toString);
+    // Three positions, and the commit audit before and after its first verified interval.
+assertEquals(5, persisted.size(), persisted::toString);
     GtidSet last = persisted.getLast().state().lastActivePosition().orElseThrow();
     assertTrue(last.contains(GtidSet.parse("0-1-1050")), last::toString);
 
@@ -967,11 +968,9 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     makeActive(nextOriginOfB());
     tick();
     assertEquals(
-        List.of(new PersistServerState(SERVICE, FIRST_SERVER, PersistentServerState.EMPTY)),
-        take(PersistServerState.class));
-  }
+        List.of(new PersistServerState(SERVICE, FIRST_SERVER, PersistentServerState.EMPTY.withLosses(persisted.getLast().state().losses()))), take(PersistServerState.class)); }
 
-  /** An example is a reporting replica that was given the same semi-sync settings. */
+ /** An example is a reporting replica that was given the same semi-sync settings. */
   @Test
   void shrinksInSyncSetWhileUnknownReplicaSendsAcks() {
     becomeActiveWithStandbyInSync();

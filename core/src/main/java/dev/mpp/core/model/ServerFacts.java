@@ -603,8 +603,7 @@ public record ServerFacts(
    * @param releasedCommits commits that completed without an ACK ({@code
    *     Rpl_semi_sync_source_no_tx}); read only while {@code sourceEnabled}
    * @param releasedBeforeDeadMan that count before the dead-man switch killed the waiting commits;
-   *     empty unless the switch recorded it at the server's present position. Not sent to other
-   *     nodes.
+   *     empty unless the switch recorded it at the server's present position
    */
   public record SemiSyncStatus(
       boolean sourceEnabled,

@@ -959,7 +959,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     }
     List<PersistServerState> persisted = take(PersistServerState.class);
     // Three positions, and the commit audit before and after its first verified interval.
-assertEquals(5, persisted.size(), persisted::toString);
+    assertEquals(5, persisted.size(), persisted::toString);
     GtidSet last = persisted.getLast().state().lastActivePosition().orElseThrow();
     assertTrue(last.contains(GtidSet.parse("0-1-1050")), last::toString);
 
@@ -968,9 +968,15 @@ assertEquals(5, persisted.size(), persisted::toString);
     makeActive(nextOriginOfB());
     tick();
     assertEquals(
-        List.of(new PersistServerState(SERVICE, FIRST_SERVER, PersistentServerState.EMPTY.withLosses(persisted.getLast().state().losses()))), take(PersistServerState.class)); }
+        List.of(
+            new PersistServerState(
+                SERVICE,
+                FIRST_SERVER,
+                PersistentServerState.EMPTY.withLosses(persisted.getLast().state().losses()))),
+        take(PersistServerState.class));
+  }
 
- /** An example is a reporting replica that was given the same semi-sync settings. */
+  /** An example is a reporting replica that was given the same semi-sync settings. */
   @Test
   void shrinksInSyncSetWhileUnknownReplicaSendsAcks() {
     becomeActiveWithStandbyInSync();

@@ -583,6 +583,7 @@ public final class ViewCodec {
         .setUnsafeSettings(s.unsafeSettings())
         .setReleasedCommits(s.releasedCommits())
         .setAcknowledging(s.acknowledging());
+    s.releasedBeforeDeadMan().ifPresent(builder.getSemiSyncBuilder()::setReleasedBeforeDeadMan);
     Vitals vitals = facts.vitals();
     if (!vitals.equals(Vitals.NONE)) {
       builder
@@ -738,7 +739,10 @@ public final class ViewCodec {
         s.getAsyncFallbacks(),
         s.getUnsafeSettings(),
         s.getReplicaEnabled() || s.getAcknowledging(),
-        s.getReleasedCommits());
+        s.getReleasedCommits(),
+        s.hasReleasedBeforeDeadMan()
+            ? OptionalLong.of(s.getReleasedBeforeDeadMan())
+            : OptionalLong.empty());
   }
 
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {

@@ -215,7 +215,8 @@ final class RandomViews {
             random.nextInt(),
             text(),
             enabled || random.nextBoolean(),
-            random.nextLong()),
+            random.nextLong(),
+            random.nextBoolean() ? OptionalLong.of(random.nextLong()) : OptionalLong.empty()),
         random.nextBoolean(),
         text(),
         random.nextBoolean() ? ServerFacts.Vitals.NONE : vitals(),
@@ -358,13 +359,16 @@ final class RandomViews {
             () ->
                 new LossEvidence.Replacement(
                     server,
-                    new ServerAddress("10.0.1.1", 3306),
+                    new ServerAddress("10.0.1." + random.nextInt(9), 3306),
                     randomElement(LossEvidence.Basis.values()))),
         randomList(
             () ->
                 new LossReport(
                     server, gtids(), errant, randomElement(LossReport.Verdict.values()))),
-        randomList(() -> new LossEvidence.UnverifiedRevert(server, errant, "/data/errant.sql")));
+        randomList(
+            () ->
+                new LossEvidence.UnverifiedRevert(
+                    server, errant, "/data/errant" + random.nextInt(9) + ".sql")));
   }
 
   private TrafficHold hold() {

@@ -169,23 +169,28 @@ class MariaDbFenceIT extends FenceContract {
   }
 
   @Test
- void deadManRecordsCommitThatWasReleasedBeforeItsFence() throws Exception {
-  promoteAndDisarm();
-  try {
-    ManagedServerFixture observer = manage(db).awaitReachable();
-    OptionalLong expected = OptionalLong.of(observer.facts().semiSync().releasedCommits() + 1);
-    CompletableFuture<Boolean> commit = startBlockedCommit(client("app"));
-    await("the commit waits", () -> db.countSessions(WAITING_FOR_ACK) == 1);
-    db.execute("KILL QUERY " + db.queryValue("SELECT ID FROM information_schema.PROCESSLIST WHERE " + WAITING_FOR_ACK));
-    commit.get(30, TimeUnit.SECONDS);
-    db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
-    await("polls report the record", () -> observer.facts().semiSync().releasedBeforeDeadMan().equals(expected));
-  } finally {
-    db.execute(DISABLE_SEMI_SYNC);
+  void deadManRecordsCommitThatWasReleasedBeforeItsFence() throws Exception {
+    promoteAndDisarm();
+    try {
+      ManagedServerFixture observer = manage(db).awaitReachable();
+      OptionalLong expected = OptionalLong.of(observer.facts().semiSync().releasedCommits() + 1);
+      CompletableFuture<Boolean> commit = startBlockedCommit(client("app"));
+      await("the commit waits", () -> db.countSessions(WAITING_FOR_ACK) == 1);
+      db.execute(
+          "KILL QUERY "
+              + db.queryValue(
+                  "SELECT ID FROM information_schema.PROCESSLIST WHERE " + WAITING_FOR_ACK));
+      commit.get(30, TimeUnit.SECONDS);
+      db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
+      await(
+          "polls report the record",
+          () -> observer.facts().semiSync().releasedBeforeDeadMan().equals(expected));
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
+    }
   }
- }
 
- private static void assertNoneAcknowledged(List<CompletableFuture<Boolean>> pendingCommits)
+  private static void assertNoneAcknowledged(List<CompletableFuture<Boolean>> pendingCommits)
       throws Exception {
     for (CompletableFuture<Boolean> commit : pendingCommits) {
       assertFalse(commit.get(10, TimeUnit.SECONDS), "confirmed");

@@ -516,7 +516,7 @@ public record SiteView(
   /**
    * The state of the stream to one peer, as seen by this site.
    *
-   * @param rttMicros the round-trip time of the last echo; -1 if unknown
+   * @param rttMicros the median round-trip time of the recent echoes; -1 if unknown
    * @param ageMillis the time since the peer's last message; -1 if there was none
    * @param journal the furthest head of the peer's journal that this process has received
    * @param afterView the peer's newest view, received at least {@code ageMillis} ago

@@ -201,6 +201,15 @@ final class MultiServerSimulationTest {
   }
 
   @Test
+  void returnsToFormerReplicaEarlyWhenSuccessorCrashes() {
+    loseStandbySiteInStrictMode(1);
+    world.faults.heal();
+    runUndisturbedUntil(() -> traceText().contains("ASSIGNED"));
+    serversAt(1 - active.site).forEach(world.faults::crash);
+    runUntil(3_000, () -> ackingReplicas().contains(initialReplica));
+  }
+
+  @Test
   void losesNothingWhenActiveCrashesDuringPlannedReplacement() {
     for (long delayMillis = 0; delayMillis <= 1_200; delayMillis += 200) {
       loseStandbySiteInStrictMode(delayMillis);

@@ -357,6 +357,11 @@ public final class InSyncSetController {
             : findOtherServer(active, step);
     Optional<ServerObservation> replica =
         expectedReplica.filter(observed -> topology.isDirectSourceOf(active.address, observed));
+    if (!replicaSelector.isConfirmed()
+        && assigned.filter(server -> server.state().isFailed()).isPresent()) {
+      replicaSelector.onReplicaLost(
+          false, step); // Waiting for the timeout would only delay the next replica.
+    }
     observeAssignment(facts, replica, step);
     RelayLogChange relayLogChange =
         replica.isPresent()

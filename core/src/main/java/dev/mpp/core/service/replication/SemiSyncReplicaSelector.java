@@ -512,12 +512,25 @@ public final class SemiSyncReplicaSelector {
       if ((isLocal || replica.receivedAtNanos() >= unacknowledgedSinceNanos)
           && replica.polledAfterNanos() >= backoffFor(replica.address()).lastFailureAtNanos()
           && (topology.managesReplication() || topology.isDirectSourceOf(active, replica))
-          && !mayBeErrant(replica.requireFacts(), active, activeFacts)
+          && !isOrReplicatesFromErrantServer(replica, active, activeFacts, step)
           && isNearlyCaughtUp(replica, activeFacts)) {
         return Optional.of(replica);
       }
     }
     return Optional.empty();
+  }
+
+  private boolean isOrReplicatesFromErrantServer(
+      ServerObservation replica, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+    return !activeFacts.executed().contains(replica.requireFacts().significantExecuted())
+        && directory
+            .findObservation(
+                server ->
+                    (server.address().equals(replica.address()) || replica.hasSource(server))
+                        && server.isReachable()
+                        && mayBeErrant(server.requireFacts(), active, activeFacts),
+                step)
+            .isPresent();
   }
 
   /**

@@ -638,7 +638,8 @@ public final class PeerExchange implements AutoCloseable {
     @Override
     void onMessage(PeerMessage received, long rttNanos) {
       PeerLink sourceLink = Objects.requireNonNull(link);
-      sourceLink.updateLinkState(rttNanos == NO_RTT ? NO_RTT : rttNanos / 1_000, "");
+      sourceLink.updateLinkState(
+          rttNanos == NO_RTT ? NO_RTT : sourceLink.roundTrips.addSample(rttNanos / 1_000), "");
       if (received.hasView()) {
         sourceLink.onView(this, received.getView());
       } else if (received.hasProfile() || received.hasNotificationDeliveries()) {
@@ -705,6 +706,7 @@ public final class PeerExchange implements AutoCloseable {
 
     private boolean up;
     private long reportedRttMicros = NO_RTT;
+    private final RoundTripFilter roundTrips = new RoundTripFilter();
 
     PeerLink(PeerExchangeConfig.Peer peer) {
       this.peer = peer;

@@ -309,7 +309,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
                 + ", MASTER_USE_GTID=no, MASTER_SSL=0; START SLAVE 'shop'"
             : "CHANGE REPLICATION SOURCE TO "
                 + options.replace("MASTER", "SOURCE")
-                + ", GET_SOURCE_PUBLIC_KEY=1 FOR CHANNEL 'shop'; START REPLICA FOR CHANNEL 'shop'");
+                + ", SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1 FOR CHANNEL 'shop'; START REPLICA FOR CHANNEL 'shop'");
     eventually(() -> mpp("ready").assertOutContains("WARNING CHANNEL"));
     awaitOk();
 

@@ -1,13 +1,12 @@
 package dev.mpp.node.mysql;
 
-import dev.mpp.node.FreePorts;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.FreePorts;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
@@ -81,9 +80,9 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
   void checkPassesWithManagerAccountAndListsUnverifiableItems() throws Exception {
     // Another test runs prepare on the shared server, which changes its findings.
     ServerProcess db = startPrepared(20);
-var stopped = new ServerAddress("127.0.0.1", FreePorts.next());
-MppCliFixture cli = new MppCliFixture(dir, "", db.address(), stopped);
-db.awaitDeadMan();
+    var stopped = new ServerAddress("127.0.0.1", FreePorts.next());
+    MppCliFixture cli = new MppCliFixture(dir, "", db.address(), stopped);
+    db.awaitDeadMan();
     // MySQL's scheduler sleeps while the server is read-only.
     await("the event has run", () -> !mariaDb || !db.lastDeadManRun().isEmpty());
     String before = db.binlogGtids();

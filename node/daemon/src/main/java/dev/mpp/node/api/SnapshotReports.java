@@ -569,7 +569,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     ServiceKind kind = snapshot.kindOf(snapshot.service(name));
     boolean failoverPossible =
         plan.activeSite().isPresent() && plan.outcome() == FailoverPlan.Outcome.FAILS_OVER;
-    String explanation = plan.summary();
+    String explanation = plan.summary().replaceFirst("\\.$", ""); // Further clauses may follow.
     if (plan.activeSite().isPresent() && setting.dataSites().size() == 1) {
       Optional<StandbyReadiness> next =
           standbys.stream()

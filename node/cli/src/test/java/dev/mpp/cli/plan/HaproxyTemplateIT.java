@@ -172,6 +172,7 @@ final class HaproxyTemplateIT {
     deployment.answer("UNKNOWN", "UP");
     awaitWriters("DOWN, UP");
     deployment.answer("UP", "UP");
+    awaitWriters("UP, UP");
     awaitChecks();
     deployment.answer("UNKNOWN", "UNKNOWN");
     awaitChecks();

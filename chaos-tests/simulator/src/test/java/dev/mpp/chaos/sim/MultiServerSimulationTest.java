@@ -128,9 +128,10 @@ final class MultiServerSimulationTest {
    * Leaves a strict deployment writable, with a local semi-sync replica and the other site down.
    */
   private void loseStandbySiteInStrictMode(long seed) {
-    deploy(2, 2, seed);
+    // Busy clients, so that commits wait during even the shortest change.
+    deploy(twoByTwoShape(Optional.empty(), 2 * MS), seed);
     world.configureStrict(true);
-    world.faults.loseSite(world.sites[initialReplica.site], true);
+    world.faults.loseSite(world.sites[1 - active.site], true);
     advanceMillis(20_000);
     assertTrue(active.isWritable(), this::traceText);
     initialReplica = inSyncReplica().orElseThrow();
@@ -687,23 +688,28 @@ final class MultiServerSimulationTest {
   }
 
   private static SimDeployment shapeWithRpoBound() {
-    SimDeployment defaults = SimDeployment.faultFree(2, 2);
     Optional<RpoBound> bound =
         Optional.of(new RpoBound(OptionalLong.of(10_000 * MS), OptionalLong.empty()));
+    return twoByTwoShape(bound, 100 * MS);
+  }
+
+  /** Returns two sites with two servers each, under {@code rpo: zero} unless there is a bound. */
+  private static SimDeployment twoByTwoShape(Optional<RpoBound> bound, long writeIntervalNanos) {
+    SimDeployment defaults = SimDeployment.faultFree(2, 2);
     return new SimDeployment(
         2,
         1,
         1,
         2,
         true,
-        false,
+        bound.isEmpty(),
         true,
         bound,
         defaults.timing(),
         defaults.drift(),
         defaults.pollIntervalNanos(),
         defaults.holdDownNanos(),
-        defaults.writeIntervalNanos(),
+        writeIntervalNanos,
         0,
         0,
         false,

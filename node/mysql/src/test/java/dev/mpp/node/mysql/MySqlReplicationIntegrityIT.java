@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -14,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
@@ -68,6 +70,7 @@ class MySqlReplicationIntegrityIT extends ReplicationIntegrityContract {
     replicateFirstRow();
     server.assertSucceeds(new ServerCommand.PreparePromotion());
     assertEquals("", pollRowLossReason());
+    List<ServerFacts> polls = new CopyOnWriteArrayList<>();
     String errant = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-300";
     try (ServerSession admin =
         ServerSession.openProtected(
@@ -83,11 +86,14 @@ class MySqlReplicationIntegrityIT extends ReplicationIntegrityContract {
       server.awaitFacts(
           "the empty transactions are committed",
           facts -> {
-            assertEquals(Map.of(), facts.integrity().risks());
-            assertTrue(facts.isReadOnly(), "a writable server would be fenced");
+            polls.add(facts);
             return facts.executed().contains(GtidSet.parse(errant));
           });
       assertTrue(rejoin.get());
+    }
+    for (ServerFacts facts : polls) {
+      assertEquals(Map.of(), facts.integrity().risks());
+      assertTrue(facts.isReadOnly(), "a writable server would be fenced");
     }
     startReplicationAndWait();
     assertTrue(server.replication().usesGtid(), "the channel keeps its settings");

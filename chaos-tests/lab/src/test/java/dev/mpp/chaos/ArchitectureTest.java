@@ -140,6 +140,7 @@ class ArchitectureTest {
         "dev.mpp.core..",
         "java..",
         "javax.net..",
+        "jdk.net..",
         "org.jspecify..",
         "com.mysql.cj..",
         "org.xbill.DNS..",

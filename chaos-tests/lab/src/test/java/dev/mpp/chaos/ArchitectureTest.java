@@ -115,14 +115,16 @@ class ArchitectureTest {
   }
 
   @Test
-  void clientLibraryUsesOnlyJdkAndHikariCp() {
+  void clientLibraryUsesOnlyJdkHikariCpAndDriver() {
     mayUseOnly(
         inPackages("dev.mpp.client.."),
         "dev.mpp.client..",
         "java..",
         "javax.sql..",
-        "javax.net.ssl..",
+        "javax.net..",
+        "com.mysql.cj..", // Optional: only Connector/J loads the socket factory written for it.
         "com.zaxxer.hikari",
+        "com.zaxxer.hikari.pool",
         "org.jspecify..");
   }
 

@@ -193,7 +193,9 @@ class MySqlDivergenceIT extends DivergenceContract {
   void reportsMissingClonePlugin() throws Exception {
     diverge();
     first.executeLocally("UNINSTALL PLUGIN clone");
-    mpp.runAsRoot(MppCliFixture.appendArgs(discardErrantArgs(), "--reseed", "--yes"))
+    // No node is running, so the command could not select a donor.
+    String donor = "--donor=" + second.address();
+    mpp.runAsRoot(MppCliFixture.appendArgs(discardErrantArgs(), "--reseed", "--yes", donor))
         .assertExit(1)
         .assertErrContains("load it with mpp mysql prepare --all");
     CliResult prepared = mpp.prepare(first);

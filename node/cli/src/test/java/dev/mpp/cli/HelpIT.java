@@ -52,7 +52,7 @@ class HelpIT {
       assertEquals(!unlisted, help.lines().anyMatch(l -> l.startsWith("  " + name + "  ")), name);
     }
     assertEquals(
-        12, help.lines().filter(l -> l.startsWith("  ")).filter(shortHelp::contains).count());
+        13, help.lines().filter(l -> l.startsWith("  ")).filter(shortHelp::contains).count());
     assertEquals(mpp("site drain --help").out(), mpp("help site drain").out());
     mpp("help drian").assertErrContains("unknown command drian");
   }
@@ -61,7 +61,7 @@ class HelpIT {
   @Test
   void suggestedCommandsUseOnlyExistingOptions() throws Exception {
     Pattern commandPattern =
-        Pattern.compile("(?<![\\w/.@-])mpp((?: +(?:[\\w%<{/…'$-][^\\s`),;|\"]*))+)");
+        Pattern.compile("(?<![\\w/.@:-])mpp((?: +(?:[\\w%<{/…'$-][^\\s`),;|\"]*))+)");
     CommandLine mpp = Main.commandLine(Terminal.system());
     List<String> wrong = new ArrayList<>();
     int matchCount = 0;
@@ -83,7 +83,9 @@ class HelpIT {
                   .replaceAll("\"\\s*\\+\\s*\"|\\\\\n", "")
                   .replaceAll("\"\\s*\\+[\\w\\s.()]+\\+\\s*\"", "X");
           for (Matcher m = commandPattern.matcher(text); m.find(); matchCount++) {
-            if (!hasOnlyKnownOptions(mpp, m.group(1).strip().split(" +"))) {
+            // A quoted value may contain the options of another program.
+            String arguments = m.group(1).replaceAll(" '[^']*'", " VALUE");
+            if (!hasOnlyKnownOptions(mpp, arguments.strip().split(" +"))) {
               wrong.add(file.getFileName() + ": " + m.group());
             }
           }

@@ -269,7 +269,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     first.execute("FLUSH TABLES");
     secondManaged.promote(2);
     String serverName = first.name();
-    mpp.runAsRoot("rejoin", serverName, "--wait", "1")
+    mpp.runAsRoot("rejoin", serverName, "--wait", "1", "--yes")
         .assertOutContains("FLUSH TABLES", "no reseed is needed");
     assertFalse(
         HarmlessErrantTransactions.isHarmless(

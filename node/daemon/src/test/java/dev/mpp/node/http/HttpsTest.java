@@ -153,7 +153,11 @@ final class HttpsTest {
     String request = "PUT /routing/" + SnapshotFixtures.SERVICE + "/watchers/shop";
     exchange(connectAsBrowser(), request, "").assertStatus(401);
     exchange(connectAsBrowser(), request + "/drained/h1", "").assertStatus(401);
-    exchange(connectAsBrowser(), request, "Authorization: Bearer " + SECRET + "\r\n")
+    RawHttp.exchange(
+            connectAsBrowser(),
+            request,
+            "db1.example.com",
+            "Authorization: Bearer " + SECRET + "\r\n\r\n")
         .assertStatus(200, "version=");
   }
 

@@ -181,7 +181,10 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     String[] check = {"mysql", "check", db.name(), "--admin", "dba"};
     CliResult unprivilegedCheck =
         cli.runWithInput("\n", check).assertNeverPrints("there is no event");
-    assertFindings(unprivilegedCheck, "NOT_CHECKED", "PROCEDURES", "MANAGER");
+    assertFindings(unprivilegedCheck, "NOT_CHECKED", "PROCEDURES");
+    if (mariaDb) { // On MySQL, SELECT on mysql.user makes the manager's grants visible.
+      assertFindings(unprivilegedCheck, "NOT_CHECKED", "MANAGER");
+    }
     unprivilegedCheck.assertOutOmits("manager account lacks");
     // Findings visible to the account are still reported.
     assertFindings(unprivilegedCheck, "WARNING", "SOURCES");

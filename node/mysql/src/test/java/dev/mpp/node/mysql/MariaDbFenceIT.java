@@ -80,7 +80,7 @@ class MariaDbFenceIT extends FenceContract {
             .filter(sql -> sql.contains("PROCEDURE mpp.kill_waiting_commits(INOUT"))
             .findFirst()
             .orElseThrow();
-    String loop = "'Commit') DO\n";
+    String loop = "TIME_MS) DO\n";
     String pausingProcedure =
         originalProcedure.replace(loop, loop + "DO GET_LOCK('pause', 20), RELEASE_LOCK('pause');");
     assertNotEquals(originalProcedure, pausingProcedure);

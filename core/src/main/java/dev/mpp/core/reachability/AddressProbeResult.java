@@ -26,7 +26,7 @@ public record AddressProbeResult(
   /**
    * The routing that MPP asks of a site's load balancer.
    *
-   * @param writes whether the site takes writes; otherwise it serves only reads
+   * @param writes whether the site accepts writes; otherwise it serves only reads
    * @param servers the healthy servers for that traffic; empty if there are none, traffic is held,
    *     or the routing changed during the probe
    */
@@ -36,7 +36,7 @@ public record AddressProbeResult(
     }
   }
 
-  /** A site that takes writes must answer on its write port, and any other site on either port. */
+  /** A writable site must answer on its write port, and any other site on either port. */
   public boolean isSuccess() {
     return writePortAnswered || (readPortAnswered && !route.writes());
   }

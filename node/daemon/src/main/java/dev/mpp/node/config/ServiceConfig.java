@@ -181,7 +181,7 @@ public record ServiceConfig(
       @ConfigKey("delete-binary-logs") boolean deleteBinaryLogs,
       @ConfigKey("on-unknown-loss") OnUnknownLoss onUnknownLoss) {}
 
-  /** What automatic rejoin does if no loss is expected, but the proof is missing. */
+  /** The automatic rejoin policy if no loss is expected, but the proof is missing. */
   public enum OnUnknownLoss {
     /** Leaves the server to an operator. */
     WAIT,

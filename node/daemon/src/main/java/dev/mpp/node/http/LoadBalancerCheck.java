@@ -295,7 +295,7 @@ public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit)
         .isPresent();
   }
 
-  /** Returns DOWN if a current view of the server's site shows that it cannot take writes. */
+  /** Returns DOWN if a current view of the server's site shows that it cannot accept writes. */
   private static Optional<Verdict> findReportedExclusion(PoolMember member, NodeSnapshot snapshot) {
     LeaseEntry entry = member.service().entry();
     // A publisher may already have sent clients to a server whose promotion this node has not seen.
@@ -422,7 +422,7 @@ public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit)
   }
 
   /**
-   * Returns whether the server's fitness for reads cannot be judged until a writer is confirmed:
+   * Returns whether the server's fitness for reads cannot be tested until a writer is confirmed:
    * the last writer may resume its role, and a replica's health suffers from its missing source.
    */
   private boolean isAwaitingWriter(PoolMember member, NodeSnapshot snapshot, long nowNanos) {

@@ -21,7 +21,7 @@ final class DonorMonitor implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration MAX_STALL = Duration.ofSeconds(2);
 
-  /** What one copy method needs to watch. Calls are serialized. */
+  /** The donor checks of one copy method. Calls are serialized. */
   interface Rules {
     /** Throws an {@link IOException} with the reason if the copy must end. */
     void check(ServerSession donor) throws IOException;

@@ -994,6 +994,26 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     assertInSync(A, B);
   }
 
+  /** The removal is committed only after both problems have ended. */
+  @Test
+  void discardsCatchUpTargetThatPredatesUnreliableAcks() {
+    becomeActiveWithStandbyInSync();
+    unsafeSettings = "rpl_semi_sync_master_wait_no_slave=OFF";
+    for (int round = 0; round < 40; round++) {
+      semiSyncClients = round == 0 ? 2 : 1;
+      nowNanos += 300 * MS;
+      receiveViewOfB(true, ServerState.STANDBY, inSyncReplica().acknowledging());
+      receiveViewOfWitness();
+      poll(activeFacts("0-1-20"));
+      takeProposals(LeaseCommand.Renew.class).forEach(this::apply);
+    }
+    unsafeSettings = "";
+    runRounds(40, "0-1-20", inSyncReplica());
+    assertEquals(Set.of(A), leaseEntry().inSyncSites(), "it lacks 11 to 20");
+    runRounds(12, "0-1-20", replica("0-1-20").with(IN_SYNC_RELAY_LOG));
+    assertInSync(A, B);
+  }
+
   /** In a partitioned pair, the updated in-sync set reaches the peer late. */
   @Test
   void keepsLeaseUntilInSyncSetIsCorrected() {

@@ -10,7 +10,11 @@ import java.util.List;
  * to a member, so a stall shows only once a client has tried to commit. Event-loop thread only.
  */
 final class MemberProgressMonitor {
-  private static final long STALL_NANOS = 5_000_000_000L;
+  /** With the default poll interval, a stall is reported after four consecutive blocked polls. */
+  private static final long STALL_NANOS = 2_500_000_000L;
+
+  /** Longer, because a bottleneck loses its read traffic. */
+  private static final long BOTTLENECK_NANOS = 5_000_000_000L;
 
   /** Covers the final phase of a backup. Commits on the member may wait for this long. */
   private static final long BRIEF_DESYNC_NANOS = 10_000_000_000L;
@@ -56,10 +60,11 @@ final class MemberProgressMonitor {
     desyncedSinceNanos = LeaseClock.trackTrueSince(desynced, desyncedSinceNanos, nowNanos);
     boolean stalled = blocked && nowNanos - blockedSinceNanos >= STALL_NANOS;
     boolean throttling =
-        progress.flowControlRequested() && nowNanos - throttlingSinceNanos >= STALL_NANOS;
+        progress.flowControlRequested() && nowNanos - throttlingSinceNanos >= BOTTLENECK_NANOS;
+    boolean lagging = blocked && behind && nowNanos - blockedSinceNanos >= BOTTLENECK_NANOS;
     return new GaleraStatus.Assessment(
         stalled,
-        throttling || (stalled && behind && !desynced),
+        throttling || (lagging && !desynced),
         desynced && nowNanos - desyncedSinceNanos < BRIEF_DESYNC_NANOS,
         false);
   }

@@ -114,9 +114,11 @@ class ClusterProgressTest {
   void namesMemberThatRequestsFlowControl() {
     cluster.setProgress(new Progress(130, ORIGINAL, 3, 0, false, true, false), "a1", "b1");
     cluster.setProgress(new Progress(100, ORIGINAL, 3, 0, true, true, true), "c1");
-    cluster.runSeconds(3);
+    cluster.runSeconds(2);
     assertFalse(isWriterStalled());
     assertEquals(List.of(), faults());
+    cluster.runSeconds(3);
+    assertTrue(isWriterStalled());
     cluster.assertWriters("a1");
     assertTrue(isWriterStalled());
     assertEquals(List.of("c FLOW_CONTROL"), faults());

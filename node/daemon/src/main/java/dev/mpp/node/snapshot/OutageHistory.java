@@ -10,6 +10,7 @@ import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
@@ -97,6 +98,8 @@ public final class OutageHistory {
    *
    * @param cause a clause that describes the cause, or empty if unknown
    * @param requestedBy the operator who requested the switchover, or empty if unplanned
+   * @param addressFailed whether the outage began with a failing service address, which probes
+   *     notice a few seconds late
    * @param observingSite the local site
    * @param durationNanos empty if the observing site missed the start or the end
    * @param writeLoss the acknowledged commits that were lost, or empty if this site cannot know
@@ -109,6 +112,7 @@ public final class OutageHistory {
       ActiveLocation to,
       String cause,
       Optional<String> requestedBy,
+      boolean addressFailed,
       SiteId observingSite,
       OptionalLong durationNanos,
       Optional<WriteLoss> writeLoss,
@@ -154,7 +158,7 @@ public final class OutageHistory {
       return durationNanos.isEmpty()
           ? loss
           // Measured from poll to poll; mpp switchover reports the exact pause.
-          : (isPlanned() ? "at most " : "")
+          : (addressFailed ? "at least " : isPlanned() ? "at most " : "")
               + ElapsedTime.formatMillis(durationNanos.getAsLong() / 1_000_000)
               + " without %s (measured by %s), %s".formatted(missing, observingSite, loss);
     }
@@ -166,6 +170,7 @@ public final class OutageHistory {
           to,
           cause,
           requestedBy,
+          addressFailed,
           observingSite,
           durationNanos,
           Optional.of(loss),
@@ -217,6 +222,12 @@ public final class OutageHistory {
      * Timestamp of the poll that set {@link #lastWritableAtNanos}; used to recognize a new poll.
      */
     private long lastPollWallMillis;
+
+    /**
+     * When probes last reached the ACTIVE site's address or the last outage ended, or {@link
+     * Long#MIN_VALUE} if unknown.
+     */
+    private long addressWorkedAtNanos = Long.MIN_VALUE;
 
     /** Whether the service was seen to be unwritable after {@link #lastWritableAtNanos}. */
     private boolean outageObserved;
@@ -453,6 +464,7 @@ public final class OutageHistory {
               last.to(),
               last.cause(),
               last.requestedBy(),
+              last.addressFailed(),
               last.observingSite(),
               last.durationNanos(),
               Optional.of(new WriteLoss.Unknown("there was a split brain")),
@@ -703,6 +715,10 @@ public final class OutageHistory {
       history.earlyEvidence = Optional.empty();
       history.cause = "";
     }
+    if (endedOutage.isPresent()
+        || (server.isPresent() && pool.filter(OutageHistory::isAddressUnanswered).isEmpty())) {
+      history.addressWorkedAtNanos = nowNanos;
+    }
     if (server.isPresent()) {
       history.inSyncSites = service.entry().inSyncSites();
       history.acceptedClusterLosses = snapshot.clusterHistory(service).acceptedLosses();
@@ -874,7 +890,14 @@ public final class OutageHistory {
         history.cause.isEmpty()
             ? reportedIneligibilityReason(snapshot, service, before.site())
             : history.cause;
-    boolean startSeen = history.lastWritableAtNanos != Long.MIN_VALUE;
+    boolean addressFailed =
+        snapshot
+            .findAlert(before.site(), service.name(), NetworkAlert.Kind.ADDRESS_FAILING, nowNanos)
+            .isPresent();
+    long startNanos =
+        addressFailed
+            ? Math.min(history.addressWorkedAtNanos, history.lastWritableAtNanos)
+            : history.lastWritableAtNanos;
     boolean verified =
         planned || (target.server().isPresent() && before.server().equals(target.server()));
     Optional<WriteLoss> noLoss =
@@ -919,9 +942,10 @@ public final class OutageHistory {
             planned
                 ? Optional.of(switchover == null ? "an operator" : switchover.requestedBy())
                 : Optional.empty(),
+            addressFailed,
             snapshot.localView().site(),
-            startSeen
-                ? OptionalLong.of(nowNanos - history.lastWritableAtNanos)
+            startNanos != Long.MIN_VALUE
+                ? OptionalLong.of(nowNanos - startNanos)
                 : OptionalLong.empty(),
             writeLoss,
             nowNanos,
@@ -996,6 +1020,12 @@ public final class OutageHistory {
                             .filter(failure -> !failure.indicatesServerDown())
                             .isPresent()
                         && !isFailing(server));
+  }
+
+  /** A failure is reported as not checked until enough probes have confirmed it. */
+  private static boolean isAddressUnanswered(PoolView pool) {
+    return pool.hasAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED)
+        || pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING);
   }
 
   private static boolean isWaitingForAck(ServerView server) {

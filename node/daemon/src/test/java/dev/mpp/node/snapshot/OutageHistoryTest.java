@@ -14,6 +14,7 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -51,6 +52,7 @@ class OutageHistoryTest {
   private UnaryOperator<ServerView> site2ServerChange = UnaryOperator.identity();
   private Optional<FailoverPhase> site2Phase = Optional.empty();
   private HealthCause cause = HealthCause.NONE;
+  private List<NetworkAlert> site2Alerts = List.of();
   private boolean site2Reachable = true;
   private boolean renews = true;
   private boolean quorum = true;
@@ -93,6 +95,7 @@ class OutageHistoryTest {
             !site2ServerDown,
             "");
     view = SnapshotFixtures.withPoolChanges(view, "failoverPhase", site2Phase);
+    view = SnapshotFixtures.withPoolChanges(view, "alerts", site2Alerts);
     boolean holdsLease = active.equals(SITE1);
     Service service = s.services().getFirst();
     var entry =
@@ -254,6 +257,21 @@ class OutageHistoryTest {
     assertEquals(JournalKind.SWITCHOVER_COMPLETED, journal.getFirst().type());
     assertTrue(
         statusSummary().contains("is unknown: another server was being opened"), statusSummary());
+  }
+
+  @Test
+  void outageOfFailingAddressIncludesItsDetection() {
+    advanceMillis(2_000);
+    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, "waiting", ""));
+    advanceMillis(5_000);
+    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_FAILING, "refused", ""));
+    advanceMillis(2_000);
+    var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
+    settings = with(settings, "lastSwitchover", Optional.of(done));
+    active = SITE1;
+    advanceMillis(1_000);
+    String impact = history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow().describeImpact();
+    assertTrue(impact.startsWith("at least 7.1 s without writes"), impact);
   }
 
   @Test

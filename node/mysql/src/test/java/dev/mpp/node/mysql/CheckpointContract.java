@@ -11,6 +11,7 @@ import dev.mpp.checkpoints.ProbePasswordSource;
 import dev.mpp.core.reachability.CheckpointProbeResult;
 import dev.mpp.core.reachability.CheckpointProfile;
 import dev.mpp.core.reachability.CheckpointSpec;
+import dev.mpp.node.mysql.sql.PrivateHostsFile;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.net.Socket;
@@ -100,8 +101,9 @@ abstract class CheckpointContract extends RealServerTestBase {
   @Test
   void addressProbesDoNotGetLoadBalancerBlocked() throws Exception {
     assumeTrue(
-        Files.readString(Path.of("/etc/hosts")).contains("127.0.1.1"),
-        "servers count errors only for a resolvable address; add 127.0.1.1 to /etc/hosts");
+        PrivateHostsFile.isSupported()
+            || Files.readString(Path.of("/etc/hosts")).contains("127.0.1.1"),
+        "servers count errors only for a resolvable address; run as root, or add 127.0.1.1 to /etc/hosts");
     ServerProcess server =
         mariaDb
             ? startUnprepared(22, "--skip-name-resolve=OFF", "--ssl")

@@ -585,8 +585,14 @@ public abstract class ServerProcess implements AutoCloseable {
   }
 
   private Process launch(List<String> command) throws IOException {
+    List<String> full = instance.prepareStart(command);
+    boolean resolvesNames =
+        !command.contains("--skip-name-resolve") || command.contains("--skip-name-resolve=OFF");
+    if (resolvesNames && PrivateHostsFile.isSupported()) {
+      full = PrivateHostsFile.wrap(full, data);
+    }
     return start(
-        new ProcessBuilder(instance.prepareStart(command))
+        new ProcessBuilder(full)
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(data.resolve("error.log").toFile())));
   }

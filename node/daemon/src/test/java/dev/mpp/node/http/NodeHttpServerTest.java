@@ -303,6 +303,25 @@ final class NodeHttpServerTest {
   }
 
   @Test
+  void disconnectsOnTooManyHeaderElements() throws Exception {
+    String atLimit =
+        "Content-Type: a/b" + ";x=1".repeat(64) + "\r\nAccept: */*" + ",*/*".repeat(64);
+    assertTrue(checkWithHeaders(atLimit).startsWith("HTTP/1.1 200"));
+    assertEquals("", checkWithHeaders(atLimit + ",*/*"));
+  }
+
+  private String checkWithHeaders(String headers) throws IOException {
+    try (Socket socket = RawHttp.connect(httpServer.port())) {
+      RawHttp.send(
+          socket,
+          "GET /check/rw/10.1.0.1:3306 HTTP/1.1\r\nHost: mpp\r\nConnection: close\r\n"
+              + headers
+              + "\r\n\r\n");
+      return RawHttp.readToEnd(socket);
+    }
+  }
+
+  @Test
   void supportsHeadRequests() throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + httpServer.port() + "/check/rw/10.1.0.1:3306");
     HttpRequest head = HttpRequest.newBuilder(uri).HEAD().build();

@@ -217,10 +217,10 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
   }
 
   /**
-   * Closes a connection that sends an oversized body or too many parameters or cookies, or
-   * pipelines requests, and adds the {@link #SECURITY_HEADERS} to its responses. The server would
-   * otherwise read an endless body, or buffer thousands of responses for a client that does not
-   * read them. One instance per connection.
+   * Closes a connection that sends an oversized body or too many parameters, cookies or header
+   * elements, or pipelines requests, and adds the {@link #SECURITY_HEADERS} to its responses. The
+   * server would otherwise read an endless body, or buffer thousands of responses for a client that
+   * does not read them. One instance per connection.
    */
   private static final class RequestLimits extends ChannelDuplexHandler {
     /**
@@ -233,6 +233,12 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
 
     private static final int MAX_PARAMETERS = 32;
     private static final int MAX_COOKIES = 128;
+
+    /**
+     * The commas and semicolons in all other headers. The server parses headers such as
+     * Content-Type into objects of about 200 bytes per element, and keeps them with the request.
+     */
+    private static final int MAX_HEADER_SEPARATORS = 128;
 
     private final ChannelGroup eventStreams;
     private final LineLimit lines;
@@ -293,8 +299,18 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
 
     private static boolean hasTooManyFields(HttpRequest request) {
       String cookies = String.join(";", request.headers().getAll("Cookie"));
-      return request.uri().chars().filter(c -> c == '&' || c == ';').count() >= MAX_PARAMETERS
-          || cookies.chars().filter(c -> c == ';').count() >= MAX_COOKIES;
+      long headerSeparators =
+          request.headers().entries().stream()
+              .filter(header -> !header.getKey().equalsIgnoreCase("Cookie"))
+              .mapToLong(header -> countSeparators(header.getValue(), ",;"))
+              .sum();
+      return countSeparators(request.uri(), "&;") >= MAX_PARAMETERS
+          || countSeparators(cookies, ";") >= MAX_COOKIES
+          || headerSeparators > MAX_HEADER_SEPARATORS;
+    }
+
+    private static long countSeparators(String text, String separators) {
+      return text.chars().filter(c -> separators.indexOf(c) >= 0).count();
     }
 
     private static void addSecurityHeaders(HttpHeaders headers) {

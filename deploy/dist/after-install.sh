@@ -7,7 +7,7 @@ home=/usr/lib/mpp
 
 # run_as_node [OPTION...] COMMAND...: runs a command with the user and the environment of the service.
 run_as_node() {
-  systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp "$@"
+  systemd-run --quiet --wait --pipe --collect -p User=mpp -p Group=mpp -p EnvironmentFile=-/etc/default/mpp "$@"
 }
 
 # A JVM opens jars and parts of its runtime long after it has started. MPP therefore runs from a snapshot of hard links,

@@ -43,7 +43,7 @@ public final class LocalWriteDetector {
       baselineGtid = null;
       localWrites = null;
     } else if (previousGtid == null
-        || currentGtid.equals(previousGtid)
+        || !mayFollow(currentGtid, previousGtid)
         || (replicating && wasReplicated(currentGtid, row))) {
       baselineGtid = currentGtid;
       file = Rows.text(binlogStatus, "File");
@@ -54,18 +54,28 @@ public final class LocalWriteDetector {
     }
   }
 
+  /** A rejoin or reseed moves the server's own GTID back or removes it, which no write does. */
+  private static boolean mayFollow(String gtid, String previousGtid) {
+    return !gtid.isEmpty()
+        && (!previousGtid.startsWith(domainPrefixOf(gtid))
+            || Long.compareUnsigned(sequenceOf(gtid), sequenceOf(previousGtid)) > 0);
+  }
+
+  private static String domainPrefixOf(String gtid) {
+    return gtid.substring(0, gtid.indexOf('-') + 1);
+  }
+
   /**
    * Returns whether the SQL thread has applied or passed a GTID with the server's own ID. A former
    * ACTIVE server receives such transactions if crash recovery truncated them. A local write would
    * instead stop the SQL thread, but only under {@code gtid_strict_mode}.
    */
   private static boolean wasReplicated(String gtid, Map<String, String> row) {
-    if (gtid.isEmpty() || !Rows.isOn(row, "gtid_strict_mode")) {
+    if (!Rows.isOn(row, "gtid_strict_mode")) {
       return false;
     }
-    String domainPrefix = gtid.substring(0, gtid.indexOf('-') + 1);
     return Stream.of(Rows.text(row, "replicated").split(",", -1))
-        .filter(applied -> applied.startsWith(domainPrefix))
+        .filter(applied -> applied.startsWith(domainPrefixOf(gtid)))
         .anyMatch(
             applied ->
                 applied.equals(gtid)

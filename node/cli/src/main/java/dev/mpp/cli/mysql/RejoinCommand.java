@@ -61,8 +61,8 @@ import picocli.CommandLine.Parameters;
           + " both servers, CLONE_ADMIN and REPLICATION SLAVE on the recipient, and"
           + " BACKUP_ADMIN on the donor. Under systemd the server restarts"
           + " automatically; otherwise you are asked to start it. MariaDB needs"
-          + " mariadb-dump and mariadb on this host. The dump is refused if it would"
-          + " alter data (high-precision FLOAT values, prepared XA transactions) and"
+          + " mariadb-dump and mariadb on this host. The dump is refused while there are"
+          + " prepared XA transactions, and"
           + " fails on concurrent DDL or MyISAM writes; use --seed-command in those cases"
           + " and for large databases.",
       "",

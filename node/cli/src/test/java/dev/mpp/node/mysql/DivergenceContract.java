@@ -601,11 +601,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     if (mariaDb) {
       second.execute(HARD_TO_DUMP);
       Files.createDirectories(Path.of(second.queryValue("SELECT @@datadir"), "lost+found"));
-      mpp.run(rejoin)
-          .assertExit(1)
-          .assertErrContains("would change values of `-d`.`places`.`north`");
-      second.execute(
-          "DELETE FROM `-d`.places WHERE north > 50; SET GLOBAL sql_select_limit = 1000");
+      second.execute("SET GLOBAL sql_select_limit = 1000");
       mpp.run(rejoin)
           .assertExit(1)
           .assertErrContains("SET GLOBAL sql_select_limit = DEFAULT on it");

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests copies with {@code mariadb-dump}. */
 class LogicalCopyIT extends CopyTestBase {
+  private static final String READS_ARCHIVE = "INFO LIKE 'SELECT SQL_NO_CACHE%archive%'";
+
   @Test
   void copiesGrownSchemaWhileClientsWrite() throws Exception {
     donor.execute(
@@ -47,12 +49,71 @@ class LogicalCopyIT extends CopyTestBase {
   }
 
   @Test
+  void copiesEveryValueExactly() throws Exception {
+    donor.execute(
+        """
+        USE app; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
+        CREATE TABLE `odd'\\ ;name` (id INT AUTO_INCREMENT PRIMARY KEY, f FLOAT, g FLOAT(12, 7), d DOUBLE, n DECIMAL(65, 30),
+          b LONGBLOB, c CHAR(5), u VARCHAR(9) CHARACTER SET utf8mb4, w VARCHAR(9) CHARACTER SET utf16, j VARCHAR(9) CHARACTER SET cp932,
+          e ENUM('2', '1', ''), s SET('2', '1'), i BIT(64), y YEAR, t TIMESTAMP(6) NULL, z DATE NOT NULL, m TIME(3),
+          a INET6, k UUID, p POLYGON, o JSON, h BINARY(4), q TEXT COMPRESSED, r INT(5) ZEROFILL);
+        INSERT INTO `odd'\\ ;name` VALUES
+          (0, 48.858372, 2.2944813, 0.1e0 + 0.2e0, 1e-30, CONCAT(x'000d0a095c271a3bffe25c', REPEAT('\\'', 2000000)), 'NULL', '😀', '😀',
+            x'8790955c', '1', '1', ~0, 0, '2026-10-25 00:30:00.000001', '2026-02-31', '-838:59:59', '::1', UUID(),
+            ST_GeomFromText('POLYGON((0 0, 9 0, 0.1 9, 0 0))', 4326), '{"a": "\\\\n"}', 'a', REPEAT('q', 999), 7),
+          (1, 3.402823466e38, -0.0000001, 5e-324, -1, '', '', '', '', '', 'invalid', '', 0, 2155, 0, 0, 0, '::', NULL, NULL, '1', '', '', 0);
+        INSERT INTO `odd'\\ ;name` (f, e) VALUES (16777216, ''), (1e-45, NULL);
+        CREATE TABLE plain ENGINE = MyISAM SELECT * FROM `odd'\\ ;name`;
+        CREATE TABLE merged (a INT) ENGINE = MERGE UNION (part); CREATE TABLE part (a INT) ENGINE = MyISAM SELECT 1 AS a;
+        CREATE TABLE crash_safe ENGINE = Aria SELECT f, t FROM plain; CREATE TABLE cache ENGINE = MEMORY SELECT f FROM plain;
+        CREATE TABLE computed (a INT AS (1)); INSERT INTO computed VALUES (), ();
+        CREATE TABLE hidden (f FLOAT) WITH SYSTEM VERSIONING;
+        CREATE TABLE named (f FLOAT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING;
+        INSERT INTO hidden VALUES (1.2345678); INSERT INTO named (f) VALUES (1.2345678); UPDATE hidden SET f = 2; UPDATE named SET f = 2;
+        CREATE TABLE mysql.custom (f FLOAT) ENGINE = InnoDB SELECT 1.2345678 AS f""");
+    recipient.execute("SET GLOBAL time_zone = '+05:00'");
+    copy();
+    recipient.execute("SET GLOBAL time_zone = DEFAULT");
+    assertEqualAfterReplication();
+    String checksumQuery = "CHECKSUM TABLE mysql.custom";
+    assertEquals(donor.queryRows(checksumQuery), recipient.queryRows(checksumQuery));
+  }
+
+  @Test
+  void failsIfNonTransactionalRowExistsOnlyWhileItsTableIsRead() throws Exception {
+    donor.execute("CREATE TABLE app.queue (a INT) ENGINE = MyISAM");
+    Connection blocker = closeLater(recipient.connectAsRoot());
+    FutureTask<IOException> failure = startStalledCopy(blocker, "MyISAM");
+    donor.execute("INSERT INTO app.queue VALUES (1)");
+    Rows.query(blocker, "LOCK TABLES app.t WRITE");
+    await("the row is copied", () -> recipient.countRows("app.queue") == 1);
+    donor.execute("DELETE FROM app.queue");
+    blocker.close();
+    assertContains(failure.get().getMessage(), "tables changed during the copy (`app`.`queue`)");
+    assertRecipientCannotBePromoted();
+  }
+
+  @Test
+  void failsIfTheDonorEndsATableEarly() throws Exception {
+    Connection blocker = closeLater(recipient.connectAsRoot());
+    FutureTask<IOException> failure = startStalledCopy(blocker, "InnoDB");
+    donor.execute(
+        "KILL QUERY "
+            + donor.queryValue(
+                "SELECT ID FROM information_schema.PROCESSLIST WHERE " + READS_ARCHIVE));
+    blocker.close();
+    assertContains(failure.get().getMessage(), "the copy of the rows exited with status 1");
+    assertRecipientCannotBePromoted();
+  }
+
+  @Test
   void erasesNothingIfAnObjectCannotBeCopied() throws Exception {
     assertRefused(
         "(a INT, b INT); CREATE TRIGGER g BEFORE INSERT ON odd FOR EACH ROW SET NEW.b = 1; ALTER TABLE odd DROP b",
         "trigger g");
     assertRefused(
         "(a ENUM('😀') CHARACTER SET utf8mb4); INSERT INTO odd VALUES (1)", "would change values");
+    assertRefused("(a INT); ALTER TABLE odd DISCARD TABLESPACE", "discarded");
     donor.execute("CREATE SEQUENCE app.s");
     assertRefused("(a INT DEFAULT NEXTVAL(s)); DROP SEQUENCE s", "nothing was erased");
     recipient.execute("SET GLOBAL innodb_file_per_table = 0");
@@ -71,7 +132,7 @@ class LogicalCopyIT extends CopyTestBase {
     donor.execute(
         "USE app; CREATE TABLE prices SELECT 100 AS cents; CREATE TABLE staged SELECT 250 AS cents");
     Connection blocker = closeLater(recipient.connectAsRoot());
-    FutureTask<IOException> failure = startStalledCopy(blocker);
+    FutureTask<IOException> failure = startStalledCopy(blocker, "InnoDB");
     for (ServerProcess server : List.of(donor, recipient)) {
       assertEquals(
           server == donor ? 0 : 1,
@@ -91,15 +152,19 @@ class LogicalCopyIT extends CopyTestBase {
 
   @Test
   void givesWayToClientsThatWaitForTheDump() throws Exception {
-    FutureTask<IOException> failure = startStalledCopy(closeLater(recipient.connectAsRoot()));
+    FutureTask<IOException> failure =
+        startStalledCopy(closeLater(recipient.connectAsRoot()), "InnoDB");
     donor.execute("LOCK TABLES app.archive WRITE");
     assertContains(failure.get().getMessage(), "waited more than 2 s for a lock");
   }
 
   /** Returns when the dump is stuck in a large table, because the blocker has stopped the load. */
-  private FutureTask<IOException> startStalledCopy(Connection blocker) throws Exception {
+  private FutureTask<IOException> startStalledCopy(Connection blocker, String engine)
+      throws Exception {
     donor.execute(
-        "USE app; CREATE TABLE archive SELECT REPEAT('x', 1000000) AS v FROM seq_1_to_40");
+        "USE app; CREATE TABLE archive ENGINE = "
+            + engine
+            + " SELECT REPEAT('x', 1000000) AS v FROM seq_1_to_40");
     var failure = new FutureTask<>(() -> assertThrows(IOException.class, this::copy));
     Rows.query(blocker, "USE mysql");
     blocker.setNetworkTimeout(Runnable::run, (int) COPY_TIMEOUT.toMillis());
@@ -111,9 +176,7 @@ class LogicalCopyIT extends CopyTestBase {
           WHILE NOT EXISTS (SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'app' AND TABLE_NAME = 'archive')
           DO DO SLEEP(0.005); END WHILE;
         END; LOCK TABLES app.archive WRITE""");
-    await(
-        "the dump reads the table",
-        () -> donor.countSessions("INFO LIKE 'SELECT /*%archive%'") == 1);
+    await("the dump reads the table", () -> donor.countSessions(READS_ARCHIVE) == 1);
     return failure;
   }
 

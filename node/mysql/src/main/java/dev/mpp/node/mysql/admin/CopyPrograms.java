@@ -3,6 +3,8 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.core.text.PlainText;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,6 +12,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -72,6 +76,56 @@ final class CopyPrograms implements AutoCloseable {
    * @throws IOException if a program fails, the time is up or the monitor cancels the copy
    */
   void run(String name, DonorMonitor monitor, ProcessBuilder... pipeline) throws IOException {
+    prepare(pipeline);
+    List<Process> running = ProcessBuilder.startPipeline(List.of(pipeline));
+    registerWithCleaner(running);
+    running.getFirst().getOutputStream().close();
+    for (Process process : running.reversed()) {
+      awaitSuccess(name, monitor, process);
+    }
+    registerWithCleaner(List.of());
+  }
+
+  /** Converts the output of one program to the input of another. */
+  interface Filter {
+    void convert(InputStream in, OutputStream out) throws IOException;
+  }
+
+  /** Like {@link #run}, for two programs with a filter between them, which gets its own thread. */
+  void runFiltered(
+      String name, DonorMonitor monitor, ProcessBuilder source, Filter filter, ProcessBuilder sink)
+      throws IOException {
+    prepare(source, sink);
+    Process writer = sink.start();
+    registerWithCleaner(List.of(writer));
+    Process reader = source.start();
+    registerWithCleaner(List.of(reader, writer));
+    var conversion = new CompletableFuture<Optional<Exception>>();
+    Thread.ofPlatform()
+        .daemon()
+        .name("copy-filter")
+        .start(
+            () -> {
+              try (InputStream in = reader.getInputStream();
+                  OutputStream out = writer.getOutputStream()) {
+                filter.convert(in, out);
+                conversion.complete(Optional.empty());
+              } catch (IOException | RuntimeException e) {
+                conversion.complete(Optional.of(e));
+              }
+            });
+    // A failure breaks the pipes of the earlier stages, so the last failed stage has the cause.
+    awaitSuccess(name, monitor, writer);
+    Exception failure = conversion.join().orElse(null);
+    if (failure != null) {
+      throw new IOException(failure.getMessage(), failure);
+    }
+    awaitSuccess(name, monitor, reader);
+    registerWithCleaner(List.of());
+  }
+
+  /** Gives each program its own process group, and sends all messages to the output file. */
+  private void prepare(ProcessBuilder... pipeline) throws IOException {
     var output = ProcessBuilder.Redirect.appendTo(writeFile("output", "").toFile());
     for (ProcessBuilder program : pipeline) {
       program.redirectError(output).command().addFirst("setsid");
@@ -80,31 +134,28 @@ final class CopyPrograms implements AutoCloseable {
     if (last.redirectOutput().equals(ProcessBuilder.Redirect.PIPE)) {
       last.redirectOutput(output);
     }
-    List<Process> running = ProcessBuilder.startPipeline(List.of(pipeline));
-    registerWithCleaner(running);
-    running.getFirst().getOutputStream().close();
+  }
+
+  private void awaitSuccess(String name, DonorMonitor monitor, Process process) throws IOException {
     try {
-      for (Process process : running.reversed()) {
-        do {
-          monitor.requireNotCancelled();
-          if (System.nanoTime() - startNanos > timeout.toNanos()) {
-            throw new IOException(
-                "%s did not finish within %d min (--clone-limit)"
-                    .formatted(name, timeout.toMinutes()));
-          }
-        } while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS));
-        if (process.exitValue() != 0) {
-          monitor.requireNotCancelled();
+      do {
+        monitor.requireNotCancelled();
+        if (System.nanoTime() - startNanos > timeout.toNanos()) {
           throw new IOException(
-              "%s exited with status %d: %s"
-                  .formatted(name, process.exitValue(), lastOutput(ERROR_LINES)));
+              "%s did not finish within %d min (--clone-limit)"
+                  .formatted(name, timeout.toMinutes()));
         }
-      }
+      } while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
-    registerWithCleaner(List.of());
+    if (process.exitValue() != 0) {
+      monitor.requireNotCancelled();
+      throw new IOException(
+          "%s exited with status %d: %s"
+              .formatted(name, process.exitValue(), lastOutput(ERROR_LINES)));
+    }
   }
 
   private void registerWithCleaner(List<Process> running) throws IOException {

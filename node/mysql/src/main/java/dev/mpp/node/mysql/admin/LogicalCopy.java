@@ -16,15 +16,17 @@ import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Copies a MariaDB server with {@code mariadb-dump} and {@code mariadb} on the local host. The
- * recipient stays read-only, its binary log is reset, and the load is not logged. Passwords are
- * sent only to authenticated servers. Methods block.
+ * Copies a MariaDB server with {@code mariadb-dump} and {@code mariadb} on the local host. The dump
+ * has the definitions and accounts, and {@link RowCopy} copies the rows. The recipient stays
+ * read-only, its binary log is reset, and the load is not logged. Passwords are sent only to
+ * authenticated servers. Methods block.
  *
  * <p>Everything that can be tested is tested before the recipient is erased. MPP's procedures are
  * loaded last, when the copy is known to be consistent, so a failed copy can neither replicate nor
@@ -37,9 +39,13 @@ final class LogicalCopy {
   private static final int TABLE_SCAN_TIMEOUT_MILLIS = 6 * 3_600_000;
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
 
-  /** LOCK TABLES would not include the sequences that a table uses. */
-  private static final String DUMP_DATA_OPTIONS =
-      "--flush-privileges --master-data=1 --gtid --triggers --skip-add-locks --ignore-table=mysql.proc --ignore-table=mysql.event";
+  private static final String DUMP_TABLES_OPTIONS = "--no-data --skip-triggers";
+
+  private static final String DUMP_ACCOUNTS_OPTIONS =
+      "--flush-privileges --skip-add-locks --ignore-table=mysql.proc --ignore-table=mysql.event";
+
+  private static final String DUMP_TRIGGERS_OPTIONS =
+      "--no-data --no-create-db --no-create-info --triggers";
 
   private static final String DUMP_ROUTINES_OPTIONS =
       "--no-data --no-create-db --no-create-info --skip-triggers --routines";
@@ -58,9 +64,8 @@ final class LogicalCopy {
           + " ('SQL_SELECT_LIMIT', 'MAX_JOIN_SIZE') AND GLOBAL_VALUE <> DEFAULT_VALUE";
 
   /**
-   * Lists the columns that may not survive a dump. The server prints six digits of a FLOAT and no
-   * four-byte characters of an ENUM, some characters have no Unicode equivalent, and the tool
-   * cannot dump transaction-precise history.
+   * Lists the columns that may not survive a dump. The definition of an ENUM or SET has a question
+   * mark for each character that utf8mb3 lacks, and transaction-precise history cannot be loaded.
    */
   private static final String LOSSY_COLUMNS_QUERY =
       """
@@ -68,15 +73,14 @@ final class LogicalCopy {
       FROM information_schema.COLUMNS JOIN information_schema.TABLES USING (TABLE_SCHEMA, TABLE_NAME)
       WHERE TABLE_TYPE <> 'VIEW' AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys', 'mysql')
         AND (DATA_TYPE = 'bigint' AND GENERATION_EXPRESSION = 'ROW START'
-          OR IS_GENERATED = 'NEVER' AND (DATA_TYPE = 'float' OR LOCATE('?', COLUMN_TYPE)
-            OR CHARACTER_SET_NAME NOT REGEXP '^(utf|ucs2|latin1|binary)'))
+          OR IS_GENERATED = 'NEVER' AND LOCATE('?', COLUMN_TYPE))
       """;
 
   private static final String NON_TRANSACTIONAL_TABLES_QUERY =
       """
       SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES
       WHERE TABLE_TYPE <> 'SEQUENCE' AND ENGINE IN ('MyISAM', 'Aria', 'MEMORY', 'CSV', 'ARCHIVE')
-        AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys')
+        AND TABLE_SCHEMA LIKE ? AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys')
         AND NOT (TABLE_SCHEMA = 'mysql' AND TABLE_NAME REGEXP '^event$|_stats$|_log$|^gtid_')
       """;
 
@@ -206,6 +210,7 @@ final class LogicalCopy {
     private final DonorMonitor monitor;
     private final CopyPrograms programs;
     private final DonorSchema schema;
+    private final RowCopy rows;
     private final Map<String, String> checksumsBefore;
     private final Path donorOptions;
     private final Path recipientOptions;
@@ -216,8 +221,9 @@ final class LogicalCopy {
       this.reader = reader;
       this.monitor = monitor;
       this.programs = programs;
-      checksumsBefore = reader.query(LogicalCopy::checksumNonTransactionalTables);
+      checksumsBefore = checksumNonTransactionalTables(reader, "%");
       schema = new DonorSchema(reader);
+      rows = new RowCopy(reader, schema.schemas());
       donorOptions =
           programs.writeFile(
               "from",
@@ -243,7 +249,7 @@ final class LogicalCopy {
           recipient.execute(connection -> Rows.query(connection, restoreSql));
         }
       }
-      requireConsistentSnapshot();
+      requireConsistentSnapshot("%"); // Busy tables would make the copy fail later.
     }
 
     void replaceData() throws IOException {
@@ -252,22 +258,26 @@ final class LogicalCopy {
         schema.createOn(recipient);
       }
       pipe(schema.applicationSchemas(), DUMP_ROUTINES_OPTIONS); // Views may call functions.
-      String historyOption = hasSystemVersionedTables(reader) ? " --dump-history" : "";
+      List<String> withoutMySql = without(schema.schemas(), "mysql");
+      pipe(withoutMySql, DUMP_TABLES_OPTIONS);
+      pipe(List.of("mysql"), DUMP_ACCOUNTS_OPTIONS);
       reader.execute(LogicalCopy::requireNoPreparedXa); // As close to the snapshot as possible.
-      pipe(schema.schemas(), DUMP_DATA_OPTIONS + historyOption);
-      pipe(
-          schema.schemas().stream().filter(name -> !name.equals("mpp")).toList(),
-          DUMP_ROUTINES_OPTIONS + " --events");
+      copyRows();
+      pipe(withoutMySql, DUMP_TRIGGERS_OPTIONS);
+      pipe(without(schema.schemas(), "mpp"), DUMP_ROUTINES_OPTIONS + " --events");
       reader.execute(
           LogicalCopy::requireLosslessDump); // Covers rows written since the first check.
       try (ServerSession recipient = openWriter()) {
+        String position = rows.verify(recipient);
+        recipient.execute(
+            connection -> Rows.query(connection, "SET GLOBAL gtid_slave_pos = ?", position));
         schema.copySequenceStates(recipient);
         var _ =
             ReplicaSetup.initializeBinlogState(recipient, reader, ReplicaSetup.SET_STATE_AS_ADMIN);
         // Use the donor's values, because an interrupted copy leaves the recipient's values
         // relaxed.
         String restoreSql = readLoadSettingsSql(reader);
-        requireConsistentSnapshot();
+        requireConsistentSnapshot("mysql");
         monitor.close();
         monitor.requireNotCancelled();
         pipe(List.of("mpp"), DUMP_ROUTINES_OPTIONS + " --events");
@@ -281,14 +291,24 @@ final class LogicalCopy {
       }
     }
 
-    /** Fails if anything has changed that the dump's snapshot does not cover. */
-    private void requireConsistentSnapshot() throws IOException {
-      Map<String, String> changed = reader.query(LogicalCopy::checksumNonTransactionalTables);
+    private void copyRows() throws IOException {
+      ProcessBuilder read = client(donorOptions, "");
+      read.command().addAll(List.of("--batch", "--quick", "--skip-column-names"));
+      read.redirectInput(programs.writeFile("read.sql", rows.readScript()).toFile());
+      programs.runFiltered("the copy of the rows", monitor, read, rows::convert, loadClient());
+    }
+
+    /**
+     * Fails if anything has changed that the snapshot does not cover.
+     *
+     * @param schemaPattern a LIKE pattern for the schemas whose non-transactional tables are
+     *     checked
+     */
+    private void requireConsistentSnapshot(String schemaPattern) throws IOException {
+      Map<String, String> changed = checksumNonTransactionalTables(reader, schemaPattern);
       changed.entrySet().removeAll(checksumsBefore.entrySet());
       if (!changed.isEmpty()) {
-        throw new IOException(
-            "non-transactional tables changed during the copy (%s). Retry when they are idle, or convert them to InnoDB; otherwise%s"
-                .formatted(String.join(", ", changed.keySet()), USE_BACKUP_HINT));
+        throw nonTransactionalChange(changed.keySet());
       }
       // An XA transaction that the snapshot missed is either still prepared or will stop
       // replication when it ends.
@@ -302,6 +322,7 @@ final class LogicalCopy {
           new ProcessBuilder(
               "mariadb-dump", "--defaults-file=" + donorOptions, "--single-transaction");
       dump.command().addAll(schema.ignoreOptions());
+      dump.command().addAll(rows.ignoreOptions());
       dump.command().addAll(List.of((options + " --databases --").split(" ", -1)));
       dump.command().addAll(schemas);
       return dump;
@@ -309,21 +330,36 @@ final class LogicalCopy {
 
     private void pipe(List<String> schemas, String options) throws IOException {
       if (!schemas.isEmpty()) {
-        // A failed statement may contain rows or password hashes, so it is not printed.
-        var load =
-            new ProcessBuilder(
-                "mariadb",
-                "--defaults-file=" + recipientOptions,
-                "--comments",
-                "--binary-mode",
-                "--loose-skip-print-query-on-error",
-                "--init-command="
-                    + reader.dialect().sessionSetupSql()
-                    + ", "
-                    + LOAD_SESSION_SETTINGS);
-        programs.run("mariadb-dump | mariadb", monitor, dump(schemas, options), load);
+        programs.run("mariadb-dump | mariadb", monitor, dump(schemas, options), loadClient());
       }
     }
+
+    private ProcessBuilder loadClient() {
+      return client(recipientOptions, ", " + LOAD_SESSION_SETTINGS);
+    }
+
+    private ProcessBuilder client(Path optionFile, String extraSettings) {
+      // A failed statement may contain rows or password hashes, so it is not printed.
+      return new ProcessBuilder(
+          "mariadb",
+          "--defaults-file=" + optionFile,
+          "--default-character-set=utf8mb4",
+          "--comments",
+          "--binary-mode",
+          "--skip-reconnect",
+          "--loose-skip-print-query-on-error",
+          "--init-command=" + reader.dialect().sessionSetupSql() + extraSettings);
+    }
+  }
+
+  private static List<String> without(List<String> schemas, String omitted) {
+    return schemas.stream().filter(name -> !name.equals(omitted)).toList();
+  }
+
+  static IOException nonTransactionalChange(Collection<String> tables) {
+    return new IOException(
+        "non-transactional tables changed during the copy (%s). Retry when they are idle, or convert them to InnoDB; otherwise%s"
+            .formatted(String.join(", ", tables), USE_BACKUP_HINT));
   }
 
   private ServerSession openReader(DdlDetector detector) throws IOException {
@@ -331,7 +367,11 @@ final class LogicalCopy {
   }
 
   private ServerSession openWriter() throws IOException {
-    return openSession(server, LOAD_SESSION_SETTINGS + ", sql_mode = 'NO_ENGINE_SUBSTITUTION'");
+    return openSession(
+        server,
+        LOAD_SESSION_SETTINGS
+            + ", sql_mode = 'NO_ENGINE_SUBSTITUTION', "
+            + RowCopy.TIME_ZONE_SETTING);
   }
 
   private ServerSession openSession(ServerAddress address, String settings) throws IOException {
@@ -405,17 +445,11 @@ final class LogicalCopy {
       String table = qualifiedTableName(column);
       String name = SqlQuoting.identifier(Rows.text(column, "COLUMN_NAME"));
       String charset = Rows.text(column, "CHARACTER_SET_NAME");
-      String conversion =
-          "SELECT 1 FROM %s WHERE BINARY %s <> BINARY CONVERT(CONVERT(%2$s USING %s) USING %s) LIMIT 1";
       String changedRowQuery =
-          switch (Rows.text(column, "DATA_TYPE")) {
-            case "bigint" -> "SELECT 1";
-            case "float" ->
-                "SELECT 1 FROM %s WHERE %s <> CAST(CONCAT(%2$s) AS FLOAT) LIMIT 1"
-                    .formatted(table, name);
-            case "enum", "set" -> conversion.formatted(table, name, "utf8mb3", charset);
-            default -> conversion.formatted(table, name, "utf8mb4", charset);
-          };
+          Rows.text(column, "DATA_TYPE").equals("bigint")
+              ? "SELECT 1"
+              : "SELECT 1 FROM %s WHERE BINARY %s <> BINARY CONVERT(CONVERT(%2$s USING utf8mb3) USING %s) LIMIT 1"
+                  .formatted(table, name, charset);
       if (Rows.exists(connection, changedRowQuery)) {
         throw new SQLException(
             "mariadb-dump would change values of " + table + "." + name + USE_BACKUP_HINT);
@@ -424,13 +458,17 @@ final class LogicalCopy {
   }
 
   /** Returns checksums, by table name, of the tables that the dump's snapshot does not cover. */
-  private static Map<String, String> checksumNonTransactionalTables(Connection connection)
-      throws SQLException {
+  private static Map<String, String> checksumNonTransactionalTables(
+      ServerSession donor, String schemaPattern) throws IOException {
     Map<String, String> checksums = new TreeMap<>();
-    for (Map<String, String> row : Rows.queryRows(connection, NON_TRANSACTIONAL_TABLES_QUERY)) {
+    for (Map<String, String> row :
+        donor.query(
+            connection ->
+                Rows.queryRows(connection, NON_TRANSACTIONAL_TABLES_QUERY, schemaPattern))) {
       String table = qualifiedTableName(row);
-      checksums.put(
-          table, Rows.text(Rows.queryRow(connection, "CHECKSUM TABLE " + table), "Checksum"));
+      Map<String, String> result =
+          donor.query(connection -> Rows.queryRow(connection, "CHECKSUM TABLE " + table));
+      checksums.put(table, Rows.text(result, "Checksum"));
     }
     return checksums;
   }

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -70,10 +71,17 @@ class LogicalCopyIT extends CopyTestBase {
         CREATE TABLE hidden (f FLOAT) WITH SYSTEM VERSIONING;
         CREATE TABLE named (f FLOAT, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING;
         INSERT INTO hidden VALUES (1.2345678); INSERT INTO named (f) VALUES (1.2345678); UPDATE hidden SET f = 2; UPDATE named SET f = 2;
+        CREATE TABLE defaults (a FLOAT NOT NULL DEFAULT 48.858372, b FLOAT DEFAULT 0, c VARCHAR(5) NOT NULL DEFAULT '''👍', d CHAR(3) DEFAULT '?',
+          e VARCHAR(9) DEFAULT (CONCAT('?', b))) CHARACTER SET utf8mb4;
+        CREATE TABLE unused (a FLOAT DEFAULT 1.2345678e-20, b FLOAT NOT NULL DEFAULT 1); INSERT INTO defaults VALUES ();
         CREATE TABLE mysql.custom (f FLOAT) ENGINE = InnoDB SELECT 1.2345678 AS f""");
     recipient.execute("SET GLOBAL time_zone = '+05:00'");
     copy();
     recipient.execute("SET GLOBAL time_zone = DEFAULT");
+    for (ServerProcess server : List.of(donor, recipient)) {
+      server.executeUnlogged(
+          "INSERT INTO app.defaults VALUES (); INSERT INTO app.unused VALUES ()");
+    }
     assertEqualAfterReplication();
     String checksumQuery = "CHECKSUM TABLE mysql.custom";
     assertEquals(donor.queryRows(checksumQuery), recipient.queryRows(checksumQuery));
@@ -104,6 +112,19 @@ class LogicalCopyIT extends CopyTestBase {
     blocker.close();
     assertContains(failure.get().getMessage(), "the copy of the rows exited with status 1");
     assertRecipientCannotBePromoted();
+  }
+
+  @Test
+  void nodeForgetsSchemaProblemsOfTheErasedData() throws Exception {
+    ManagedServerFixture managed = manage(recipient);
+    recipient.executeUnlogged("DROP TABLE mpp.armed");
+    managed.awaitFacts(
+        "the table is missed", facts -> facts.vitals().login().problem().contains("mpp.armed"));
+    recipient.executeUnlogged("DROP DATABASE mpp");
+    managed.awaitPollFailure(PollFailure.QUERY_FAILED);
+    copy();
+    assertEquals(
+        "", managed.awaitFacts("a poll is answered", _ -> true).vitals().login().problem());
   }
 
   @Test

@@ -59,6 +59,14 @@ final class RowCopy {
       ORDER BY ORDINAL_POSITION
       """;
 
+  /** Lists literal defaults that SHOW CREATE TABLE may have rounded or replaced with a "?". */
+  private static final String INEXACT_DEFAULTS_QUERY =
+      """
+      SELECT COLUMN_NAME, DATA_TYPE, COLUMN_DEFAULT FROM information_schema.COLUMNS
+      WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND (DATA_TYPE = 'float' AND COLUMN_DEFAULT REGEXP '^-?[0-9.]+(e-?[0-9]+)?$'
+        OR DATA_TYPE IN ('char', 'varchar') AND LOCATE('?', COLUMN_DEFAULT) AND COLUMN_DEFAULT REGEXP '^(''[^'']*'')+$')
+      """;
+
   private static final String SNAPSHOT_POSITION_SQL =
       """
       BINLOG_GTID_POS(
@@ -160,6 +168,7 @@ final class RowCopy {
   }
 
   private final List<Table> tables = new ArrayList<>();
+  private final Map<Table, List<String>> defaultCorrections = new HashMap<>();
   private final Map<Table, String> digests = new HashMap<>();
   private Optional<String> position = Optional.empty();
 
@@ -182,6 +191,7 @@ final class RowCopy {
         donor.execute(
             connection -> Rows.query(connection, "SELECT 1" + table.fromClause() + " LIMIT 1"));
         tables.add(table);
+        planDefaultCorrections(donor, table);
       }
     }
     tables.sort(Comparator.comparing(Table::transactional).thenComparing(Table::quoted));
@@ -205,6 +215,34 @@ final class RowCopy {
       columns.add(Column.of("row_end", "timestamp", false));
     }
     return List.copyOf(columns);
+  }
+
+  private void planDefaultCorrections(ServerSession donor, Table table) throws IOException {
+    for (Map<String, String> row :
+        donor.query(
+            connection ->
+                Rows.queryRows(connection, INEXACT_DEFAULTS_QUERY, table.schema(), table.name()))) {
+      String column = SqlQuoting.identifier(Rows.text(row, "COLUMN_NAME"));
+      boolean isFloat = Rows.text(row, "DATA_TYPE").equals("float");
+      String literalSql =
+          isFloat
+              ? "CONCAT(CAST(DEFAULT(t." + column + ") AS DOUBLE))"
+              : "CONCAT('0x', HEX(DEFAULT(t." + column + ")))";
+      // The result is NULL for a NOT NULL column of an empty table.
+      String sql =
+          "SELECT %s AS literal FROM (SELECT 1) AS one LEFT JOIN %s AS t ON TRUE LIMIT 1"
+              .formatted(literalSql, table.quoted());
+      String literal = donor.query(connection -> Rows.queryValue(connection, sql));
+      if (!literal.isEmpty()
+          && !(isFloat
+              && Float.compare(
+                      Float.parseFloat(literal), Float.parseFloat(Rows.text(row, "COLUMN_DEFAULT")))
+                  == 0)) {
+        defaultCorrections
+            .computeIfAbsent(table, _ -> new ArrayList<>())
+            .add("ALTER " + column + " SET DEFAULT " + literal);
+      }
+    }
   }
 
   /** Returns the options that make a dump of the {@code mysql} schema skip this class's rows. */
@@ -265,9 +303,19 @@ final class RowCopy {
       case AUTO_INCREMENT ->
           converter.writeStatement(
               "ALTER TABLE " + tables.get(index).quoted() + " AUTO_INCREMENT = " + value);
-      case TABLE -> converter.setInsertPrefix(tables.get(index).insertPrefix());
+      case TABLE -> beginTable(tables.get(index), converter);
       case END -> position = Optional.of(value);
     }
+  }
+
+  private void beginTable(Table table, RowStreamConverter converter) throws IOException {
+    List<String> corrections = defaultCorrections.get(table);
+    if (corrections != null) {
+      // This must be the last ALTER TABLE, because each one rounds the FLOAT defaults again.
+      converter.writeStatement(
+          "ALTER TABLE " + table.quoted() + " " + String.join(", ", corrections));
+    }
+    converter.setInsertPrefix(table.insertPrefix());
   }
 
   /**

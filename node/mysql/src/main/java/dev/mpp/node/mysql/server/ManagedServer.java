@@ -211,6 +211,9 @@ final class ManagedServer implements MySqlServer {
       Map<String, String> basicState = accessDenied ? readUnprivilegedState() : Map.of();
       if (Rows.isOn(basicState, "empty_log")) {
         context.flavor.poller().onReseed();
+        // The last schema check may have run while the reseed was dropping the old tables.
+        schemaProblem = "";
+        armedTableMissing = false;
       }
       if (e.kind() == ServerCallException.Kind.SQL) {
         context.pollSession.disconnect(); // A session keeps the privileges it had at login.

@@ -114,8 +114,10 @@ public record DatabaseInstance(InstalledServer installation, Path dataDirectory,
     command.addAll(List.of("--basedir=" + installation.base(), "--datadir=" + dataDirectory));
     if (installation.vendor() == Vendor.MYSQL) {
       // Containers run out of AIO contexts, and all servers would compete for the X Protocol port.
-      command.addAll(
-          List.of("--innodb-use-native-aio=0", "--mysqlx=OFF", "--secure-file-priv=NULL"));
+      command.addAll(List.of("--innodb-use-native-aio=0", "--secure-file-priv=NULL"));
+      if (!options.contains("--mysqlx=ON")) {
+        command.add("--mysqlx=OFF");
+      }
     }
     if ("root".equals(System.getProperty("user.name"))) {
       command.add("--user=root");

@@ -266,12 +266,16 @@ final class ServerFencer {
       loginBlockDetail = loginBlocker.blockBeforeReadOnly(deadlineNanos);
       Future<?> setTask = startOrJoinSet(deadlineNanos);
       FenceStatus last = null;
+      boolean writesBlocked = false;
       while (true) {
         await(setTask, Math.min(killFromNanos, deadlineNanos - MIN_ROUND_TRIP_NANOS));
         boolean kill =
             wasWritable && !setTask.isDone() && context.clock.getAsLong() >= killFromNanos;
         long roundStartNanos = context.clock.getAsLong();
+        // The process list is no snapshot, so writes must have been blocked before it is read.
+        boolean writesWereBlocked = writesBlocked;
         FenceStatus status = inspect(kill || promotingSessionId != 0);
+        writesBlocked = status != null && status.setBlocksWrites();
         if (status != null) {
           last = status;
           killedCount += status.killedCount();
@@ -294,9 +298,11 @@ final class ServerFencer {
           if (down != null) {
             return down;
           }
+          writesBlocked = false;
           setTask = startOrJoinSet(deadlineNanos);
         } else if (setTask.isDone()) {
           pause(ROUND_NANOS / 5);
+          writesBlocked = false;
           setTask = startOrJoinSet(deadlineNanos);
         } else if (status != null && !status.setPending() && kill && ++missingSetCount % 4 == 0) {
           // The server does not show the SET, so its connection is dead.
@@ -305,6 +311,7 @@ final class ServerFencer {
           pause(ROUND_NANOS / 5);
         } else if (status.orphanedAckWaiters() > 0
             && status.setPending()
+            && writesWereBlocked
             && status.liveClients() == 0
             && !releasedWaitingCommits) {
           releasedWaitingCommits = true;
@@ -313,8 +320,7 @@ final class ServerFencer {
         }
         if (context.clock.getAsLong() >= deadlineNanos - MIN_ROUND_TRIP_NANOS) {
           // The deadline may have cut the last check short.
-          return resultAtDeadline(
-              status != null || (setIsWaiting && last != null && isQuiesced(last)) ? last : null);
+          return resultAtDeadline(status != null || setIsWaiting ? last : null);
         }
         killFromNanos = Math.max(killFromNanos, roundStartNanos + ROUND_NANOS);
       }

@@ -30,7 +30,8 @@ import java.util.stream.Stream;
  *
  * <p>MySQL uses {@code super_read_only}. While the SET is pending, the server shows {@code
  * super_read_only=1, read_only=0}, so both are checked. KILL disconnects the client immediately but
- * does not end a commit that waits for an ACK, and the SET waits for that commit.
+ * does not end a commit that waits for an ACK, and the SET waits for that commit. An X Protocol
+ * client stays connected until its statement ends, and then sees the commit succeed.
  */
 public record FenceStatements(Dialect dialect) {
   private static final Set<String> SYSTEM_USERS =
@@ -137,10 +138,12 @@ public record FenceStatements(Dialect dialect) {
    * The progress of a fence as seen by one inspection.
    *
    * @param readOnly whether all flags were read back as on
-   * @param liveClients the number of client sessions not yet being killed
-   * @param oldestClientId the lowest ID among them; 0 if none
+   * @param liveClients the number of client sessions whose client can still receive a result
+   * @param oldestClientId the lowest ID among them; 0 if none or unknown
    * @param newestSessionId the highest ID of any session
    * @param setPending whether the SET statement is waiting on the server
+   * @param setBlocksWrites whether that statement has requested its lock, so that no write can
+   *     start
    * @param promotingSessionAlive whether the session that was making the server writable still
    *     exists
    * @param killedCount the sessions killed by this inspection
@@ -158,12 +161,46 @@ public record FenceStatements(Dialect dialect) {
       long oldestClientId,
       long newestSessionId,
       boolean setPending,
+      boolean setBlocksWrites,
       boolean promotingSessionAlive,
       long killedCount,
       long orphanedAckWaiters,
       String localGtids,
       String clientNames,
-      OptionalLong releasedBeforeKill) {}
+      OptionalLong releasedBeforeKill) {
+
+    private FenceStatus withoutAckWaiters() {
+      return new FenceStatus(
+          readOnly,
+          liveClients,
+          oldestClientId,
+          newestSessionId,
+          setPending,
+          setBlocksWrites,
+          promotingSessionAlive,
+          killedCount,
+          0,
+          localGtids,
+          clientNames,
+          releasedBeforeKill);
+    }
+
+    private FenceStatus withUnlistedClients(long count, String names) {
+      return new FenceStatus(
+          readOnly,
+          Math.max(liveClients, count),
+          0,
+          newestSessionId,
+          setPending,
+          setBlocksWrites,
+          promotingSessionAlive,
+          killedCount,
+          orphanedAckWaiters,
+          localGtids,
+          clientNames.isEmpty() ? names : names + ", " + clientNames,
+          releasedBeforeKill);
+    }
+  }
 
   /**
    * Reads the flags and sessions.
@@ -210,7 +247,31 @@ public record FenceStatements(Dialect dialect) {
         kill
             ? StoredProcedures.killSessions(connection, listLiveClientIds(connection, sessions))
             : 0;
-    return readStatusFromProcessList(connection, sessions, killedCount);
+    return addXProtocolClients(
+        connection, readStatusFromProcessList(connection, sessions, killedCount));
+  }
+
+  /**
+   * Counts MySQL's X Protocol sessions as live clients until the flag is set. Such a session
+   * disappears from the process list when it is killed, even while its commit is waiting.
+   */
+  private FenceStatus addXProtocolClients(Connection connection, FenceStatus status)
+      throws SQLException {
+    if (dialect.mariaDb() || status.readOnly()) {
+      return status;
+    }
+    try {
+      long count =
+          Rows.queryRows(connection, "SHOW GLOBAL STATUS LIKE 'Mysqlx_sessions'").stream()
+              .mapToLong(row -> Rows.number(row, "Value"))
+              .sum();
+      return count <= 0
+          ? status
+          : status.withUnlistedClients(count, count + " X Protocol sessions");
+    } catch (SQLException e) {
+      rethrowUnlessMySqlDiskFull(e);
+      return status.withoutAckWaiters(); // Nothing is released until the count can be read.
+    }
   }
 
   /**
@@ -222,10 +283,12 @@ public record FenceStatements(Dialect dialect) {
   private FenceStatus readStatus(Connection connection, ManagerSessions sessions, long killedCount)
       throws SQLException {
     try {
-      return toStatus(Rows.queryRow(connection, statusQuery(sessions, "")), killedCount);
+      return addXProtocolClients(
+          connection, toStatus(Rows.queryRow(connection, statusQuery(sessions, "")), killedCount));
     } catch (SQLException e) {
       rethrowUnlessMySqlDiskFull(e);
-      return readStatusFromProcessList(connection, sessions, killedCount);
+      return addXProtocolClients(
+          connection, readStatusFromProcessList(connection, sessions, killedCount));
     }
   }
 
@@ -246,6 +309,7 @@ public record FenceStatements(Dialect dialect) {
         Rows.number(row, "oldest"),
         Rows.number(row, "newest"),
         Rows.isOn(row, "pending"),
+        Rows.isOn(row, "blocks_writes"),
         Rows.isOn(row, "doubtful"),
         killedCount,
         Rows.number(row, "stuck"),
@@ -287,6 +351,7 @@ public record FenceStatements(Dialect dialect) {
               IF(COMMAND = 'Killed', ', killed', ''), ')'), NULL)
             ORDER BY COMMAND = 'Sleep', TIME DESC, ID SEPARATOR '|'), '|', %4$d), '|', ', ') AS names,
           COUNT(IF(ID = %5$d AND INFO LIKE 'SET GLOBAL %6$s%%', 1, NULL)) > 0 AS pending,
+          COUNT(IF(ID = %5$d AND STATE LIKE 'Waiting for %%lock', 1, NULL)) > 0 AS blocks_writes,
           COUNT(IF(ID <> 0 AND ID = %7$d, 1, NULL)) > 0 AS doubtful,
           COUNT(IF(%8$s, 1, NULL)) AS stuck
         FROM information_schema.PROCESSLIST) AS summary\
@@ -416,6 +481,11 @@ public record FenceStatements(Dialect dialect) {
                 process ->
                     process.id() == sessions.fenceSetSessionId()
                         && process.info().startsWith(setPrefix)),
+        processes.stream()
+            .anyMatch(
+                process ->
+                    process.id() == sessions.fenceSetSessionId()
+                        && CommitDiagnostics.isWaitingForLock(Rows.text(process.row(), "State"))),
         processes.stream()
             .anyMatch(
                 process -> process.id() != 0 && process.id() == sessions.promotingSessionId()),

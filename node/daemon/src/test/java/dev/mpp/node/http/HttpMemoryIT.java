@@ -67,8 +67,13 @@ final class HttpMemoryIT {
 
   public static void main(String[] arguments) throws Exception {
     if (arguments[0].equals("clients")) {
-      var _ = floodWithRequests(2600, 1000);
-      assertEquals(WATCHERS, floodWithRequests(120, 30), "requests just within the limits");
+      var _ = floodWithRequests("a:b\r\n".repeat(2600), 1000);
+      var _ = floodWithRequests(listHeader("Content-Type: a/b", ";%x=1", 1300), 30);
+      String largest =
+          listHeader("Content-Type: a/b", ";%x=1", 80)
+              + listHeader("Cookie: a=1", "; %x=1", 126)
+              + ("a:" + "b".repeat(50) + "\r\n").repeat(118);
+      assertEquals(WATCHERS, floodWithRequests(largest, 30), "requests just within the limits");
     } else {
       assertProviderUnavailable(FloodingServer.HTTP_TRAILERS, "a:b\r\n");
       assertProviderUnavailable(FloodingServer.HTTP_BODY, "[");
@@ -78,8 +83,15 @@ final class HttpMemoryIT {
     }
   }
 
+  /** Returns one header line with the given number of distinct elements. */
+  private static String listHeader(String start, String elementFormat, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(elementFormat::formatted)
+        .collect(Collectors.joining("", start, "\r\n"));
+  }
+
   /** Opens watch requests and unfinished requests, and returns the number of admitted watchers. */
-  private static int floodWithRequests(int headerCount, int parameterCount) throws Exception {
+  private static int floodWithRequests(String headerLines, int parameterCount) throws Exception {
     var admitted = new AtomicInteger();
     var registry =
         new RouterRegistry(
@@ -100,8 +112,7 @@ final class HttpMemoryIT {
             + IntStream.range(0, parameterCount)
                 .mapToObj(i -> "&" + "p".repeat(3000 / parameterCount - 3) + Integer.toHexString(i))
                 .collect(Collectors.joining());
-    String headers =
-        "Host: x\r\n" + ("a:" + "b".repeat(7800 / headerCount - 2) + "\r\n").repeat(headerCount);
+    String headers = "Host: x\r\n" + headerLines;
     try (var server = NodeHttpServer.start(RawHttp.anyPort(), Optional.empty(), watchers);
         var sockets = new CloseableStack()) {
       for (int i = 0; i < WATCHERS + 250; i++) {

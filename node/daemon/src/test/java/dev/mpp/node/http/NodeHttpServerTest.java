@@ -305,7 +305,7 @@ final class NodeHttpServerTest {
   @Test
   void disconnectsOnTooManyHeaderElements() throws Exception {
     String atLimit =
-        "Content-Type: a/b" + ";x=1".repeat(64) + "\r\nAccept: */*" + ",*/*".repeat(64);
+        "Content-Type: a/b" + ";x=1".repeat(40) + "\r\nAccept: */*" + ",*/*".repeat(40);
     assertTrue(checkWithHeaders(atLimit).startsWith("HTTP/1.1 200"));
     assertEquals("", checkWithHeaders(atLimit + ",*/*"));
   }

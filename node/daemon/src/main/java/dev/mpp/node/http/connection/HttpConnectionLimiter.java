@@ -238,7 +238,7 @@ public final class HttpConnectionLimiter implements NettyServerCustomizer {
      * The commas and semicolons in all other headers. The server parses headers such as
      * Content-Type into objects of about 200 bytes per element, and keeps them with the request.
      */
-    private static final int MAX_HEADER_SEPARATORS = 128;
+    private static final int MAX_HEADER_SEPARATORS = 80;
 
     private final ChannelGroup eventStreams;
     private final LineLimit lines;

@@ -21,6 +21,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.canary TO '${manager.user}'@'${manag
 GRANT EXECUTE ON mpp.* TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.version TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.armed TO '${manager.user}'@'${manager.host}';
+GRANT SELECT ON mpp.failsafe TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
 /*M! GRANT SELECT ON mpp.fence_record TO '${manager.user}'@'${manager.host}'*/;
 /*M! GRANT SELECT ON mysql.event TO '${manager.user}'@'${manager.host}'*/;
@@ -45,9 +46,10 @@ CREATE USER IF NOT EXISTS 'mppfence'@'localhost'
 /*!80000 GRANT SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN, SYSTEM_USER, REPLICATION_SLAVE_ADMIN
   ON *.* TO 'mppfence'@'localhost'*/;
 GRANT EVENT, CREATE, EXECUTE ON mpp.* TO 'mppfence'@'localhost';
-GRANT SELECT /*M! , INSERT, UPDATE, DROP*/ ON mpp.canary TO 'mppfence'@'localhost';
+GRANT SELECT, INSERT, DELETE /*M! , UPDATE, DROP*/ ON mpp.canary TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.armed TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_exemption TO 'mppfence'@'localhost';
+GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.failsafe TO 'mppfence'@'localhost';
 /*M! GRANT INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
 GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 -- mpp.switch_events alters events in any schema and preserves their definers.

@@ -2,8 +2,8 @@
 
 DELIMITER ;;
 
--- Internal: arms the dead-man switch during promotion or adoption, and cancels any grace period or
--- exemption.
+-- Internal: arms the dead-man switch during promotion or adoption, and cancels any grace period,
+-- exemption or failsafe permit.
 --
 -- With innodb_flush_log_at_trx_commit=1, MariaDB's latest commits are durable only in the binary log, and
 -- a restart with init-rpl-role=SLAVE truncates them. This procedure therefore sets the variable to 3 if
@@ -29,6 +29,7 @@ BEGIN
   INSERT INTO mpp.armed (id, semi_sync) VALUES (1, p_semi_sync)
     ON DUPLICATE KEY UPDATE grace_until = NULL, at = CURRENT_TIMESTAMP(6);
   DELETE FROM mpp.fence_exemption;
+  DELETE FROM mpp.failsafe;
   SET SESSION sql_log_bin = saved_log_bin;
 END;;
 
@@ -77,6 +78,7 @@ BEGIN
       END IF; */
       DELETE FROM mpp.armed;
       DELETE FROM mpp.fence_exemption;
+      DELETE FROM mpp.failsafe;
       SET deleted = 1;
     END; UNTIL deleted END REPEAT;
     SET SESSION sql_log_bin = saved_log_bin;

@@ -6,6 +6,9 @@
 -- which excludes a concurrent promotion. If mpp.armed cannot be read, the run does nothing. Replication
 -- threads, system threads and MPP sessions that are not writing are never killed.
 --
+-- Failsafe mode. A valid permit also suspends the switch (see failsafe.sql). A run renews the permit only
+-- while MPP holds the lock or the permit is valid, so a permit that has lapsed without MPP never returns.
+--
 -- Fencing on MariaDB:
 --   1. Set read_only without waiting. On an idle server this takes about a millisecond.
 --   2. If that fails, kill all clients and retry with a 1 s timeout, during which no write can start.
@@ -49,6 +52,7 @@ DO BEGIN
   DECLARE foreign_holder INT DEFAULT 0;
   DECLARE armed INT DEFAULT 0;
   DECLARE exempt INT DEFAULT 0;
+  DECLARE failsafe, permitted INT DEFAULT 0;
   DECLARE listed_replicas VARCHAR(4000) DEFAULT '';
   DECLARE recently_verified INT DEFAULT 0;
   DECLARE newest_id BIGINT UNSIGNED DEFAULT 0;
@@ -160,6 +164,12 @@ DO BEGIN
       KILL holder; */
     END IF;
   END WHILE;
+  IF armed = 1 AND ${read-only} = 0 AND NOT owner <=> 'mppfence' THEN
+    SELECT COUNT(*), COALESCE(MAX(permit_from <= UTC_TIMESTAMP(6)
+        AND UTC_TIMESTAMP(6) < permit_from + INTERVAL permit_micros MICROSECOND), 0)
+      INTO failsafe, permitted FROM mpp.failsafe;
+    SET exempt = exempt OR permitted;
+  END IF;
   -- Check the single-site exemption. A dump thread can outlive its replica by minutes, so kill the dump
   -- threads every 5 s and see whether a replica reconnects.
   IF armed = 1 AND exempt = 0 AND NOT held_by_mpp AND ${read-only} = 0 THEN
@@ -255,6 +265,10 @@ DO BEGIN
   IF @mpp_commits_without_ack IS NOT NULL OR (semi_sync_on AND fenced_without_waiting) THEN
     CALL mpp.record_fence();
   END IF; */
+  -- A repeated run commits no heartbeat, because no other run could fence while the heartbeat waits.
+  IF failsafe = 1 AND (held_by_mpp OR permitted = 1) /*!80000 AND NOT is_repeat*/ THEN
+    CALL mpp.renew_permit();
+  END IF;
   /*!80000 SET more = 0;
   IF (armed = 1 OR is_repeat) AND ${read-only} <> 1 THEN
     SET SESSION long_query_time = 31536000;

@@ -69,7 +69,7 @@ CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.control_r
 SQL SECURITY DEFINER
 COMMENT 'MPP: starts or stops replication threads'
 BEGIN
-  /*M! DECLARE pos TEXT; */
+  /*M! DECLARE pos, applied TEXT; */
   /*!80000 IF p_action IN ('stop', 'stop all') THEN
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END; -- on failure, STOP REPLICA is only slower
@@ -87,6 +87,18 @@ BEGIN
         AND LOCATE(CONCAT(',', @@GLOBAL.gtid_domain_id, '-', @@GLOBAL.server_id, '-'),
           CONCAT(',', @@GLOBAL.gtid_binlog_pos))) DO
       SET pos = CONCAT(COALESCE(pos, @@GLOBAL.gtid_slave_pos), ',', other.gtid);
+    END FOR;
+    -- Also add the failsafe heartbeats that this server repeated for others (mpp.repeat_heartbeat).
+    FOR repeated IN (SELECT domain, CONCAT_WS('-', domain, server, seq_no) AS gtid, seq_no
+      FROM JSON_TABLE(CONCAT('[[', REPLACE(REPLACE(@@GLOBAL.gtid_binlog_pos, ',', '],['), '-', ','), ']]'),
+        '$[*]' COLUMNS (domain BIGINT PATH '$[0]', server BIGINT PATH '$[1]', seq_no BIGINT PATH '$[2]')) AS heads
+      WHERE domain = 4000000000 + server MOD 200000000) DO
+      SET applied = REGEXP_SUBSTR(CONCAT(',', COALESCE(pos, @@GLOBAL.gtid_slave_pos)),
+        CONCAT(',', repeated.domain, '-[0-9]+-[0-9]+'));
+      IF CAST(CONCAT('0', SUBSTRING_INDEX(applied, '-', -1)) AS UNSIGNED) < repeated.seq_no THEN
+        SET pos = TRIM(LEADING ',' FROM CONCAT(
+          REPLACE(CONCAT(',', COALESCE(pos, @@GLOBAL.gtid_slave_pos)), applied, ''), ',', repeated.gtid));
+      END IF;
     END FOR;
     IF pos IS NOT NULL THEN SET GLOBAL gtid_slave_pos = pos; END IF;
   END IF; */

@@ -48,6 +48,20 @@ CREATE TABLE IF NOT EXISTS mpp.fence_exemption (
   last_verified_at DATETIME(6) NULL COMMENT 'UTC'
 ) ENGINE = InnoDB;
 
+-- Failsafe mode is enabled while this table has a row (see failsafe.sql). Not replicated.
+--   permit_from: the time before the last acknowledged heartbeat. The dead-man switch is suspended for
+--      permit_micros from then.
+--   replica_threads: a JSON array of dump threads, one of which is the in-sync replica's connection.
+--   known_threads: all dump threads at the last check.
+CREATE TABLE IF NOT EXISTS mpp.failsafe (
+  id TINYINT NOT NULL PRIMARY KEY,
+  enabled_at DATETIME(6) NOT NULL COMMENT 'UTC',
+  permit_micros BIGINT NOT NULL,
+  permit_from DATETIME(6) NULL COMMENT 'UTC',
+  replica_threads TEXT NOT NULL,
+  known_threads TEXT NOT NULL
+) ENGINE = InnoDB;
+
 -- MariaDB: the evidence that the dead-man switch left when it last fenced the server (see
 -- mpp.record_fence). The row is valid only while gtid_binlog_pos is unchanged. Not replicated.
 /*M! CREATE TABLE IF NOT EXISTS mpp.fence_record (

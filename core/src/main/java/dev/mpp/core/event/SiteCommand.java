@@ -165,6 +165,27 @@ public sealed interface SiteCommand {
     }
   }
 
+  /**
+   * Enables or disables failsafe heartbeats in the session that holds the dead-man lock (R28).
+   * Enabling binds the permit to the server's only semi-sync connection, and fails unless there is
+   * exactly one. Disabling also voids the current permit.
+   */
+  record SetFailsafe(ServiceName service, ServerAddress server, long commandId, boolean enabled)
+      implements SiteCommand {}
+
+  /**
+   * Commits other servers' failsafe heartbeats on the ACTIVE server, which may be read-only.
+   *
+   * @param gtids single GTIDs, in ascending order per stream; those that the server has are skipped
+   */
+  record RepeatHeartbeats(
+      ServiceName service, ServerAddress server, long commandId, List<String> gtids)
+      implements SiteCommand {
+    public RepeatHeartbeats {
+      gtids = List.copyOf(gtids);
+    }
+  }
+
   /** Changes how a source server waits for semi-sync ACKs. */
   record SetSemiSync(ServiceName service, ServerAddress server, long commandId, Action action)
       implements SiteCommand {

@@ -197,6 +197,10 @@ public record SiteSettings(
    * @param hooks when the operator's fence hooks run
    * @param managedReplication whether MPP chooses each server's source; otherwise it only starts
    *     and stops what an administrator configured
+   * @param failsafe whether the ACTIVE server stays writable without MPP while a replica at another
+   *     site acknowledges its heartbeats (ADR 59)
+   * @param failsafeTakeoverDelayNanos how long another site postpones its claim while those
+   *     heartbeats arrive
    */
   public record Service(
       ServiceName name,
@@ -218,7 +222,9 @@ public record SiteSettings(
       StallPolicy stallPolicy,
       Optional<RpoBound> rpoBound,
       FenceHookPolicy hooks,
-      boolean managedReplication) {
+      boolean managedReplication,
+      boolean failsafe,
+      long failsafeTakeoverDelayNanos) {
     public Service {
       pools = orderedCopy(pools);
     }
@@ -282,7 +288,9 @@ public record SiteSettings(
           options.stallPolicy,
           options.rpoBound,
           options.hooks,
-          options.managedReplication);
+          options.managedReplication,
+          options.failsafe,
+          options.failsafeTakeoverDelayNanos);
     }
   }
 
@@ -307,5 +315,7 @@ public record SiteSettings(
     public Optional<RpoBound> rpoBound = Optional.empty();
     public FenceHookPolicy hooks = FenceHookPolicy.NONE;
     public boolean managedReplication;
+    public boolean failsafe;
+    public long failsafeTakeoverDelayNanos = 60_000_000_000L;
   }
 }

@@ -144,7 +144,8 @@ public final class LeaseClock {
         || command instanceof LeaseCommand.Renew
         || command instanceof LeaseCommand.TakeOverInstance
         || command instanceof LeaseCommand.ExtendForRestart
-        || command instanceof LeaseCommand.ResumeAfterRestart;
+        || command instanceof LeaseCommand.ResumeAfterRestart
+        || command instanceof LeaseCommand.ResumeFromFailsafe;
   }
 
   /**

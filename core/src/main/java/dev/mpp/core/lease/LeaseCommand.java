@@ -28,6 +28,8 @@ public sealed interface LeaseCommand {
       case TakeOverInstance _ -> "TakeOverInstance";
       case ExtendForRestart _ -> "ExtendForRestart";
       case ResumeAfterRestart _ -> "ResumeAfterRestart";
+      case SetFailsafe _ -> "SetFailsafe";
+      case ResumeFromFailsafe _ -> "ResumeFromFailsafe";
       case StartSwitchover _ -> "StartSwitchover";
       case CancelSwitchover _ -> "CancelSwitchover";
       case Handover _ -> "Handover";
@@ -109,7 +111,8 @@ public sealed interface LeaseCommand {
    * site and that site's server instead of itself.
    *
    * @param relayLog the relay log of the semi-sync replica
-   * @param writer the server that is promoted next; empty keeps the server already in the entry
+   * @param writer the server that is promoted next, which also removes the failsafe record (R29);
+   *     empty keeps the server already in the entry
    */
   record SetInSyncSites(
       CommandOrigin origin,
@@ -178,6 +181,26 @@ public sealed interface LeaseCommand {
    * may propose this command.
    */
   record ResumeAfterRestart(CommandOrigin origin, ServiceName service, long epoch)
+      implements ServiceCommand {}
+
+  /**
+   * Records failsafe mode before the holder enables it on the server, or removes the record after
+   * the holder has disabled it there (R28). Ordered with {@link SetInSyncSites}: a command that was
+   * overtaken by a later one changes nothing.
+   *
+   * @param grant empty removes the record
+   */
+  record SetFailsafe(
+      CommandOrigin origin, ServiceName service, long epoch, Optional<FailsafeGrant> grant)
+      implements ServiceCommand {}
+
+  /**
+   * Grants an expired lease, in the next epoch, to the site whose server has stayed writable in
+   * failsafe mode (R30). Unlike {@link Claim}, it keeps the confirmation, so clients are not
+   * affected. Succeeds only if the entry still has the epoch and renewal count that the site saw.
+   */
+  record ResumeFromFailsafe(
+      CommandOrigin origin, ServiceName service, long expectedEpoch, long expectedRenewalCount)
       implements ServiceCommand {}
 
   /**

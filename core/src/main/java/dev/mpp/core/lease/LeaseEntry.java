@@ -20,8 +20,8 @@ import java.util.TreeSet;
  * @param lastActiveSite the site that last confirmed a writable server, in this or an earlier epoch
  * @param inSyncSites the sites that have every acknowledged commit, as last recorded by a holder;
  *     empty before the first promotion
- * @param inSyncSequence the origin sequence of the last in-sync set update in this epoch, or 0; an
- *     older update that arrives late is refused
+ * @param inSyncSequence the origin sequence of the last update of the in-sync set or the failsafe
+ *     record in this epoch, or 0; an older update that arrives late is refused
  * @param promotingSite a site that may have become writable since {@code lastActiveSite} confirmed,
  *     while that site stayed in the in-sync set. Its server then has every acknowledged commit,
  *     whereas the server of {@code lastActiveSite} may lose unapplied relay log events in a restart
@@ -31,6 +31,7 @@ import java.util.TreeSet;
  *     ACTIVE site did not know its relay log
  * @param writer the current or most recent writable server, which has every acknowledged commit;
  *     recorded before promotion, once the server has applied all earlier transactions
+ * @param failsafe present while the writer may be kept writable by failsafe heartbeats (R28)
  * @param settings the operator commands in force
  */
 public record LeaseEntry(
@@ -46,6 +47,7 @@ public record LeaseEntry(
     Optional<SiteId> promotingSite,
     RelayLogId relayLog,
     Optional<ServerAddress> writer,
+    Optional<FailsafeGrant> failsafe,
     OperatorSettings settings) {
 
   /**
@@ -164,6 +166,7 @@ public record LeaseEntry(
     private Optional<SiteId> promotingSite = Optional.empty();
     private RelayLogId relayLog = RelayLogId.UNKNOWN;
     private Optional<ServerAddress> writer = Optional.empty();
+    private Optional<FailsafeGrant> failsafe = Optional.empty();
     private OperatorSettings settings = OperatorSettings.NONE;
 
     private Builder(ServiceName service) {
@@ -183,6 +186,7 @@ public record LeaseEntry(
       promotingSite = original.promotingSite();
       relayLog = original.relayLog();
       writer = original.writer();
+      failsafe = original.failsafe();
       settings = original.settings();
     }
 
@@ -256,6 +260,11 @@ public record LeaseEntry(
       return this;
     }
 
+    public Builder failsafe(Optional<FailsafeGrant> grant) {
+      failsafe = grant;
+      return this;
+    }
+
     public Builder settings(OperatorSettings value) {
       settings = value;
       return this;
@@ -275,6 +284,7 @@ public record LeaseEntry(
           promotingSite,
           relayLog,
           writer,
+          failsafe,
           settings);
     }
   }

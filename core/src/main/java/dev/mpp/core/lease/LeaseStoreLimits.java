@@ -100,6 +100,8 @@ public final class LeaseStoreLimits {
           LeaseCommand.SetInSyncSites _,
           LeaseCommand.TakeOverInstance _,
           LeaseCommand.ResumeAfterRestart _,
+          LeaseCommand.SetFailsafe _,
+          LeaseCommand.ResumeFromFailsafe _,
           LeaseCommand.Handover _,
           LeaseCommand.CompleteUnmanage _,
           LeaseCommand.NoOp _ ->

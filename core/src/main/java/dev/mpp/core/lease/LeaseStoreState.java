@@ -82,6 +82,8 @@ public record LeaseStoreState(
       case LeaseCommand.TakeOverInstance takeOver -> takeOverInstance(takeOver);
       case LeaseCommand.ExtendForRestart extend -> extendForRestart(extend);
       case LeaseCommand.ResumeAfterRestart resume -> resumeAfterRestart(resume);
+      case LeaseCommand.SetFailsafe update -> setFailsafe(update);
+      case LeaseCommand.ResumeFromFailsafe resume -> resumeFromFailsafe(resume);
       case LeaseCommand.StartSwitchover start -> startSwitchover(start);
       case LeaseCommand.CancelSwitchover cancel -> cancelSwitchover(cancel);
       case LeaseCommand.Handover handover -> handover(handover);
@@ -182,7 +184,10 @@ public record LeaseStoreState(
         ? applyIfHolder(
             handover,
             handover.epoch(),
-            entry -> vacate(entry, entry.settings().withSwitchover(handedOver)))
+            // The holder hands over only after a verified fence.
+            entry ->
+                vacate(entry, entry.settings().withSwitchover(handedOver))
+                    .failsafe(Optional.empty()))
         : refused(handover.service() + " has no such switchover");
   }
 
@@ -366,6 +371,42 @@ public record LeaseStoreState(
                 .formatted(resume.epoch(), resume.service(), resume.origin().site()));
   }
 
+  private Applied setFailsafe(LeaseCommand.SetFailsafe update) {
+    LeaseEntry current = entry(update.service());
+    if (current.isHeldBy(update.origin(), update.epoch())
+        && current.inSyncSequence() >= update.origin().sequence()) {
+      return refused("a newer update of the in-sync set or of failsafe mode was already applied");
+    }
+    return applyIfHolder(
+        update,
+        update.epoch(),
+        entry ->
+            entry.toBuilder().inSyncSequence(update.origin().sequence()).failsafe(update.grant()));
+  }
+
+  /**
+   * Cancels a switchover and a planned restart, because the holder was not there to finish them.
+   */
+  private Applied resumeFromFailsafe(LeaseCommand.ResumeFromFailsafe resume) {
+    LeaseEntry entry = entry(resume.service());
+    SiteId site = resume.origin().site();
+    if (entry.epoch() != resume.expectedEpoch()
+        || entry.renewalCount() != resume.expectedRenewalCount()
+        || !entry.isHeldBySite(site)
+        || !entry.serving()
+        || entry.failsafe().isEmpty()
+        || isSupersededInstance(resume.origin())) {
+      return refused(
+          "%s is not in failsafe mode at %s in epoch %d renewal %d"
+              .formatted(
+                  entry.service(), site, resume.expectedEpoch(), resume.expectedRenewalCount()));
+    }
+    OperatorSettings settings =
+        entry.settings().withSwitchoverEnded(false, site + " was running in failsafe mode");
+    return accepted(
+        transferToProcess(entry, resume.origin()).settings(settings.withRestart(Optional.empty())));
+  }
+
   /** Returns whether another instance than the origin acts for the origin's site. */
   private boolean isSupersededInstance(CommandOrigin origin) {
     ActingInstance current = actingInstance(origin.site());
@@ -409,6 +450,7 @@ public record LeaseStoreState(
                 ? Optional.empty()
                 : promotesNewSite ? entry.holder() : entry.promotingSite())
         .relayLog(update.relayLog())
+        .failsafe(entry.failsafe().filter(_ -> update.writer().isEmpty()))
         .writer(update.writer().or(entry::writer));
   }
 

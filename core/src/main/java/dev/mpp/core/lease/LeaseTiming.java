@@ -19,6 +19,9 @@ public record LeaseTiming(
     long claimStaggerNanos,
     long deadManWorstCaseNanos) {
 
+  /** A failsafe permit lasts this much longer than the dead-man lock's timeout: one heartbeat. */
+  public static final long PERMIT_MARGIN_NANOS = 1_000_000_000L;
+
   public LeaseTiming {
     if (durationNanos <= 0
         || renewIntervalNanos <= 0
@@ -37,6 +40,23 @@ public record LeaseTiming(
    */
   public long claimWaitNanos() {
     return claimWaitNanos(0);
+  }
+
+  /**
+   * Returns how long after the last heartbeat its source counts as silent: as long as a permit
+   * lasts with the default period and kill budget, and at least three heartbeats.
+   */
+  public long heartbeatTimeoutNanos() {
+    return Math.max(3_000_000_000L, deadManWorstCaseNanos - PERMIT_MARGIN_NANOS);
+  }
+
+  /**
+   * Returns how long after a replica's last receipt its source may still be writable on a failsafe
+   * permit (R29): the permit, the event period and the kill budget, plus drift.
+   */
+  public long permitWaitNanos() {
+    long waitNanos = deadManWorstCaseNanos + PERMIT_MARGIN_NANOS;
+    return waitNanos + (long) Math.ceil(waitNanos * drift);
   }
 
   /**

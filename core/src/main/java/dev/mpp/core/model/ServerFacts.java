@@ -145,6 +145,24 @@ public record ServerFacts(
         galera);
   }
 
+  public FailsafeStatus failsafe() {
+    return semiSync.failsafe();
+  }
+
+  public ServerFacts withFailsafe(FailsafeStatus status) {
+    return new ServerFacts(
+        version,
+        access,
+        executed,
+        replication,
+        semiSync.withFailsafe(status),
+        deadManWorking,
+        loginBlock,
+        vitals,
+        integrity,
+        galera);
+  }
+
   public ServerFacts withGalera(GaleraStatus status) {
     return new ServerFacts(
         version,
@@ -604,6 +622,7 @@ public record ServerFacts(
    *     Rpl_semi_sync_source_no_tx}); read only while {@code sourceEnabled}
    * @param releasedBeforeDeadMan that count before the dead-man switch killed the waiting commits;
    *     empty unless the switch recorded it at the server's present position
+   * @param failsafe the state of failsafe heartbeats, which depend on semi-sync ACKs
    */
   public record SemiSyncStatus(
       boolean sourceEnabled,
@@ -615,8 +634,35 @@ public record ServerFacts(
       String unsafeSettings,
       boolean acknowledging,
       long releasedCommits,
-      OptionalLong releasedBeforeDeadMan) {
+      OptionalLong releasedBeforeDeadMan,
+      FailsafeStatus failsafe) {
     public static final SemiSyncStatus OFF = new SemiSyncStatus(false, 0, 0, false, false);
+
+    /** Creates a status without failsafe mode. */
+    public SemiSyncStatus(
+        boolean sourceEnabled,
+        int clients,
+        int waitingSessions,
+        boolean operational,
+        boolean replicaEnabled,
+        int asyncFallbacks,
+        String unsafeSettings,
+        boolean acknowledging,
+        long releasedCommits,
+        OptionalLong releasedBeforeDeadMan) {
+      this(
+          sourceEnabled,
+          clients,
+          waitingSessions,
+          operational,
+          replicaEnabled,
+          asyncFallbacks,
+          unsafeSettings,
+          acknowledging,
+          releasedCommits,
+          releasedBeforeDeadMan,
+          FailsafeStatus.NONE);
+    }
 
     /** Creates a status without a record of the dead-man switch. */
     public SemiSyncStatus(
@@ -659,6 +705,21 @@ public record ServerFacts(
           "",
           replicaEnabled,
           0);
+    }
+
+    SemiSyncStatus withFailsafe(FailsafeStatus status) {
+      return new SemiSyncStatus(
+          sourceEnabled,
+          clients,
+          waitingSessions,
+          operational,
+          replicaEnabled,
+          asyncFallbacks,
+          unsafeSettings,
+          acknowledging,
+          releasedCommits,
+          releasedBeforeDeadMan,
+          status);
     }
 
     /**

@@ -165,6 +165,7 @@ public record SiteView(
    * @param cluster present if the service is a Galera cluster
    * @param stoppedReplicas the replicas whose I/O threads must stay stopped while the lease holder
    *     changes the semi-sync replica (ADR 25)
+   * @param failsafe what the site's own servers show about failsafe mode
    */
   public record PoolView(
       ServiceName service,
@@ -182,7 +183,8 @@ public record SiteView(
       LossEvidence losses,
       Optional<FailoverPhase> failoverPhase,
       Optional<ClusterView> cluster,
-      List<ServerAddress> stoppedReplicas) {
+      List<ServerAddress> stoppedReplicas,
+      FailsafeState failsafe) {
     /** Blockers beyond this limit are counted but not listed. */
     public static final int MAX_BLOCKERS = 16;
 
@@ -255,7 +257,8 @@ public record SiteView(
           losses,
           failoverPhase,
           Optional.empty(),
-          List.of());
+          List.of(),
+          FailsafeState.NONE);
     }
 
     public PoolView withCluster(Optional<ClusterView> newCluster) {
@@ -275,7 +278,8 @@ public record SiteView(
           losses,
           failoverPhase,
           newCluster,
-          stoppedReplicas);
+          stoppedReplicas,
+          failsafe);
     }
 
     /** Returns the kind of the service according to the reporting site. */

@@ -19,6 +19,10 @@ import dev.mpp.core.service.consistency.WritablePeriodTracker;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
+import dev.mpp.core.service.failsafe.FailsafeController;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
+import dev.mpp.core.service.failsafe.HeartbeatRepair;
+import dev.mpp.core.service.failsafe.PermitExpiryTracker;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.health.CrashDetector;
 import dev.mpp.core.service.health.HoldDownController;
@@ -76,6 +80,10 @@ final class ServiceComponents {
   final StrictSemiSync strictMode;
   final InSyncSetController inSyncController;
   final ReplicationReconciler replication;
+  final FailsafeMonitor failsafe;
+  final FailsafeController failsafeController;
+  final PermitExpiryTracker permitExpiry;
+  final HeartbeatRepair heartbeatRepair;
   final SingleSiteContinuity continuity;
   final PromotionCandidates candidates;
   final EligibilityRule eligibility;
@@ -143,12 +151,17 @@ final class ServiceComponents {
             strictMode);
     replication = new ReplicationReconciler(context, promotionState, replicaSelector);
 
+    failsafe = new FailsafeMonitor(context, inSyncSet, site);
+    failsafeController = new FailsafeController(context, inSyncSet, inSyncController, strictMode);
+    permitExpiry = new PermitExpiryTracker(context);
+    heartbeatRepair = new HeartbeatRepair(context);
     continuity =
         new SingleSiteContinuity(
             context,
             promotionState,
             replicaSelector,
             strictMode,
+            failsafe,
             replication,
             restored.stickyActive());
     candidates =
@@ -177,6 +190,7 @@ final class ServiceComponents {
             writeEvidence,
             replication,
             candidates,
+            permitExpiry,
             promotionFactory,
             tailRecovery);
     poolDriver = new PoolDriver(context, initialElection, strictMode, candidates, promotionQueue);
@@ -192,6 +206,7 @@ final class ServiceComponents {
             strictMode,
             inSyncController,
             continuity,
+            permitExpiry,
             promotionQueue,
             poolDriver,
             riskRecorder);
@@ -214,6 +229,7 @@ final class ServiceComponents {
             context,
             promotionState,
             strictMode,
+            failsafe,
             eligibility,
             promotionGate,
             promotionQueue,
@@ -244,6 +260,7 @@ final class ServiceComponents {
             initialElection,
             lossReporter,
             continuity,
+            failsafe,
             candidates,
             eligibility,
             promotionGate,
@@ -274,12 +291,20 @@ final class ServiceComponents {
             replicaSelector,
             strictMode,
             continuity,
+            failsafe,
             candidates,
             eligibility,
             switchoverController);
     forcedTakeover =
         new ForcedTakeoverHandler(
-            context, pairPeer, writeEvidence, lossEstimator, candidates, eligibility, poolDriver);
+            context,
+            pairPeer,
+            failsafe,
+            writeEvidence,
+            lossEstimator,
+            candidates,
+            eligibility,
+            poolDriver);
     operatorCommands =
         new ServiceRequestHandler(
             context,
@@ -304,6 +329,7 @@ final class ServiceComponents {
             writeEvidence,
             inSyncController,
             continuity,
+            failsafe,
             promotionGate,
             promotionQueue,
             promotionCoordinator,

@@ -50,7 +50,7 @@ import java.util.Set;
  * <ul>
  *   <li>A server is made writable only under a recently committed lease of this process.
  *   <li>From the fence budget before the lease expires, every server that may be writable has a
- *       {@link PendingFence}.
+ *       {@link PendingFence} or a valid failsafe permit.
  *   <li>The lease is released only when no server can be writable.
  *   <li>The dead-man lock is never extended beyond what the lease allows.
  * </ul>
@@ -331,6 +331,8 @@ public final class ServiceController implements RunningService {
     components.processHandover.onChangeDone(result, step);
     components.unmanageController.onChangeDone(result, step);
     components.continuity.onChangeDone(result, step);
+    components.failsafeController.onChangeDone(result, step);
+    components.heartbeatRepair.onChangeDone(result, step);
     components.replication.onCommandResult(result, step);
   }
 
@@ -352,7 +354,10 @@ public final class ServiceController implements RunningService {
     if (proposedLocally && command instanceof LeaseCommand.Handover handover) {
       components.switchoverController.onHandoverResult(handover.origin().sequence(), outcome, step);
     }
-    if (proposedLocally && accepted && command instanceof LeaseCommand.Claim) {
+    if (proposedLocally
+        && accepted
+        && (command instanceof LeaseCommand.Claim
+            || command instanceof LeaseCommand.ResumeFromFailsafe)) {
       components.promotionGate.requireNewPolls(step.nowNanos());
       context.localPool().pollAll(0, step);
     }
@@ -427,6 +432,8 @@ public final class ServiceController implements RunningService {
   private void runComponents(PoolHealth currentHealth, StepContext step) {
     deferred = false;
     components.forcedTakeover.expireForcedTakeover(step);
+    components.failsafe.update(step);
+    components.permitExpiry.update(step);
     components.processHandover.fenceAtStartupIfDue(step);
     components.poolDriver.evaluateFirstActive(step);
     components.writeEvidence.update(step);
@@ -473,7 +480,10 @@ public final class ServiceController implements RunningService {
         components.processHandover.mayRelease(step.nowNanos()), step);
 
     components.continuity.renewPermit(step);
-    components.inSyncController.update(components.promotionQueue.awaitsSemiSyncReplicaStop(), step);
+    components.inSyncController.update(
+        components.promotionQueue.awaitsSemiSyncReplicaStop(),
+        components.promotionCoordinator.findFailsafeReplicaToStop(step),
+        step);
     // After the in-sync set has been checked against the poll that shows the stall.
     components.stallFailover.update(step);
     LocalServerState activeServer = context.localPool().activeServer();
@@ -481,6 +491,8 @@ public final class ServiceController implements RunningService {
         activeServer != null
             && components.inSyncController.hasInSyncReplica(activeServer, step.nowNanos()),
         step);
+    components.failsafeController.update(step);
+    components.heartbeatRepair.update(step);
     components.switchoverController.startAutomaticSwitchoverIfDue(
         context.ownership().isServingStably(step.nowNanos()), step);
     components.crashDetector.update(step);

@@ -121,7 +121,8 @@ final class SimBugInjector {
                         p.losses(),
                         p.failoverPhase(),
                         p.cluster(),
-                        p.stoppedReplicas()))
+                        p.stoppedReplicas(),
+                        p.failsafe()))
             .toList();
     return SimSite.copyView(view, view.checkpoints(), pools, view.links());
   }

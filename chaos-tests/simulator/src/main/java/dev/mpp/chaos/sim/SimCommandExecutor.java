@@ -120,6 +120,8 @@ final class SimCommandExecutor {
       case SiteCommand.PersistClusterHistory _ ->
           throw new IllegalStateException("the simulator has no Galera services");
       case SiteCommand.ReleaseServer r -> sendChange(r.server(), r.commandId(), SimServer::release);
+      case SiteCommand.SetFailsafe _, SiteCommand.RepeatHeartbeats _ ->
+          throw new IllegalStateException("failsafe mode is not simulated");
       case SiteCommand.PersistOverride _, SiteCommand.MarkRepaired _ -> {}
       case SiteCommand.PublishSnapshot _,
           SiteCommand.SetManaged _,

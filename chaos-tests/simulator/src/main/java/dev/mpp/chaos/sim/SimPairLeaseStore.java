@@ -139,6 +139,7 @@ final class SimPairLeaseStore implements SimLeaseStore {
       case LeaseCommand.TakeOverInstance x -> {}
       case LeaseCommand.ExtendForRestart x -> {}
       case LeaseCommand.ResumeAfterRestart x -> {}
+      case LeaseCommand.SetFailsafe _, LeaseCommand.ResumeFromFailsafe _ -> {}
       case LeaseCommand.SetInSyncSites i -> {}
       case LeaseCommand.Pause p -> {}
       case LeaseCommand.StartSwitchover m -> {}

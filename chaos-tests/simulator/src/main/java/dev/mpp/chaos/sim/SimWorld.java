@@ -363,6 +363,7 @@ final class SimWorld {
       }
       case LeaseCommand.ExtendForRestart x ->
           checker.recordRenewal(service(x.service()).index, leaseEndNanos);
+      case LeaseCommand.SetFailsafe _, LeaseCommand.ResumeFromFailsafe _ -> {}
       case LeaseCommand.ResumeAfterRestart f -> {
         LeaseEntry lease = e.after().entry(f.service());
         int service = service(f.service()).index;

@@ -15,6 +15,7 @@ import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionGate;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.promotion.Promotion;
 import dev.mpp.core.service.promotion.PromotionCoordinator;
@@ -57,6 +58,7 @@ public final class FencingCoordinator {
   private final ServerDirectory directory;
   private final PromotionState promotionState;
   private final StrictSemiSync strictMode;
+  private final FailsafeMonitor failsafe;
   private final EligibilityRule eligibility;
   private final PromotionGate promotionGate;
   private final PromotionQueue promotionQueue;
@@ -73,6 +75,7 @@ public final class FencingCoordinator {
       ServiceContext context,
       PromotionState promotionState,
       StrictSemiSync strictMode,
+      FailsafeMonitor failsafe,
       EligibilityRule eligibility,
       PromotionGate promotionGate,
       PromotionQueue promotionQueue,
@@ -88,6 +91,7 @@ public final class FencingCoordinator {
     this.directory = context.directory();
     this.promotionState = promotionState;
     this.strictMode = strictMode;
+    this.failsafe = failsafe;
     this.eligibility = eligibility;
     this.promotionGate = promotionGate;
     this.promotionQueue = promotionQueue;
@@ -154,7 +158,7 @@ public final class FencingCoordinator {
     if (ownership.switchoverPhase().requiresFence()) {
       return Optional.of(FenceReason.SWITCHOVER);
     }
-    if (!lease.canActAsHolder(nowNanos)) {
+    if (!lease.canActAsHolder(nowNanos) && !failsafe.keepsWritable(localPool.activeServer())) {
       return Optional.of(
           lease.holdsLease(nowNanos) ? FenceReason.LEASE_EXPIRING : FenceReason.NO_LEASE);
     }
@@ -214,6 +218,7 @@ public final class FencingCoordinator {
             : done;
     Promotion promotion = promotionState.currentPromotion();
     if (promotion != null && promotion.acceptRemoteFenceResult(result)) {
+      promotionCoordinator.onRemoteFenceDone(result);
       runHooksIfDue(result, null, step);
     }
     if (server == null || !server.fence.acceptResult(result, step)) {

@@ -13,6 +13,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.eligibility.PromotionGate;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.operator.ServiceRequestHandler;
@@ -42,7 +43,8 @@ import java.util.Set;
  * <pre>
  * this process                          the servers
  * ------------------------------------  ----------------------------------------------------
- * starts without inherited state        are fenced once the lease store has caught up
+ * starts without inherited state        are fenced once the lease store has caught up,
+ *                                       unless discovery finds a writer that may continue
  * follows a planned restart             continue; no operation was in progress
  * takes over from the other instance    continue; any that it may still promote are fenced
  * exits for a planned restart           continue, as described below
@@ -102,6 +104,7 @@ public final class ProcessHandover {
   private final AcknowledgedWriteEvidence writeEvidence;
   private final InSyncSetController inSyncController;
   private final SingleSiteContinuity continuity;
+  private final FailsafeMonitor failsafe;
   private final PromotionGate promotionGate;
   private final PromotionQueue promotionQueue;
   private final PromotionCoordinator promotionCoordinator;
@@ -144,6 +147,7 @@ public final class ProcessHandover {
       AcknowledgedWriteEvidence writeEvidence,
       InSyncSetController inSyncController,
       SingleSiteContinuity continuity,
+      FailsafeMonitor failsafe,
       PromotionGate promotionGate,
       PromotionQueue promotionQueue,
       PromotionCoordinator promotionCoordinator,
@@ -162,6 +166,7 @@ public final class ProcessHandover {
     this.writeEvidence = writeEvidence;
     this.inSyncController = inSyncController;
     this.continuity = continuity;
+    this.failsafe = failsafe;
     this.promotionGate = promotionGate;
     this.promotionQueue = promotionQueue;
     this.promotionCoordinator = promotionCoordinator;
@@ -298,7 +303,7 @@ public final class ProcessHandover {
       }
     }
     startupFencePending &= !caughtUp;
-    if (!startupFencePending && continuity.isDiscovering()) {
+    if (!startupFencePending) {
       // There never was an ACTIVE server, or the servers are being released.
       continuity.endDiscovery();
     }
@@ -346,10 +351,13 @@ public final class ProcessHandover {
   }
 
   /**
-   * Single-site mode: returns whether the ACTIVE server would stay writable if this process exited
-   * now.
+   * Returns whether the server would stay writable if this process exited now, and no lease has to
+   * be passed on: in a single-site deployment, or in failsafe mode without a lease.
    */
   public boolean staysWritableUnattended(long nowNanos) {
+    if (failsafe.writerWithoutLease(nowNanos).isPresent()) {
+      return true;
+    }
     return continuity.staysWritableUnattended()
         && ownership.localMaintenance().isEmpty()
         && lease.canActAsHolder(nowNanos)

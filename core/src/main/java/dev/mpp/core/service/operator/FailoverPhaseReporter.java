@@ -36,7 +36,8 @@ public final class FailoverPhaseReporter {
   /** Returns empty while the site serves normally or is a standby. */
   Optional<FailoverPhase> currentPhase(ServiceRole role, List<ServerView> servers, long nowNanos) {
     return switch (role) {
-      case ServiceRole.Standby _, ServiceRole.Unmanaging _ -> Optional.empty();
+      case ServiceRole.Standby _, ServiceRole.Failsafe _, ServiceRole.Unmanaging _ ->
+          Optional.empty();
       case ServiceRole.Active _ -> phaseWhileActive(servers, nowNanos);
       case ServiceRole.SteppingDown _ -> Optional.of(phaseWhileSteppingDown());
       case ServiceRole.SwitchingOver switching ->

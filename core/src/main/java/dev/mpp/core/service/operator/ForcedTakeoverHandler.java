@@ -15,6 +15,7 @@ import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.server.LocalServerState;
@@ -51,6 +52,7 @@ public final class ForcedTakeoverHandler {
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
   private final PairPeerTracker pairPeer;
+  private final FailsafeMonitor failsafe;
   private final AcknowledgedWriteEvidence writeEvidence;
   private final DataAtRiskEstimator lossEstimator;
   private final PromotionCandidates candidates;
@@ -66,6 +68,7 @@ public final class ForcedTakeoverHandler {
   public ForcedTakeoverHandler(
       ServiceContext context,
       PairPeerTracker pairPeer,
+      FailsafeMonitor failsafe,
       AcknowledgedWriteEvidence writeEvidence,
       DataAtRiskEstimator lossEstimator,
       PromotionCandidates candidates,
@@ -79,6 +82,7 @@ public final class ForcedTakeoverHandler {
     this.directory = context.directory();
     this.lossAcceptance = context.lossAcceptance();
     this.pairPeer = pairPeer;
+    this.failsafe = failsafe;
     this.writeEvidence = writeEvidence;
     this.lossEstimator = lossEstimator;
     this.candidates = candidates;
@@ -212,8 +216,35 @@ public final class ForcedTakeoverHandler {
                         + ")");
     String qualifier = pairPeer.isUnreachable() ? " without the other site" + pause.orElse("") : "";
     return OperatorResult.started(
-        "%s claims %s%s; at risk: %s"
-            .formatted(topology.localSite(), topology.name(), qualifier, risk));
+        "%s claims %s%s; at risk: %s%s"
+            .formatted(
+                topology.localSite(),
+                topology.name(),
+                qualifier,
+                risk,
+                describeFailsafeHazard(step)));
+  }
+
+  /** Returns what the operator must confirm if MPP can stop neither failsafe server (R29). */
+  private String describeFailsafeHazard(StepContext step) {
+    return lease
+        .entry()
+        .failsafe()
+        .filter(
+            grant ->
+                directory
+                    .findObservation(
+                        server ->
+                            server.isReachable()
+                                && (server.address().equals(grant.server())
+                                    || server.address().equals(grant.replica())),
+                        step)
+                    .isEmpty())
+        .map(
+            grant ->
+                (". In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can reach neither server. Make sure that one of them is down and stays down, or this causes split brain")
+                    .formatted(grant.server(), grant.replica()))
+        .orElse("");
   }
 
   /** Returns why forcing a takeover would have no effect, or null if it may. */
@@ -276,6 +307,10 @@ public final class ForcedTakeoverHandler {
     }
     if (!ownership.hasEverHadActive()) {
       return null;
+    }
+    if (failsafe.remainingPostponementNanos(nowNanos) > 0
+        && eligibilityRule.evaluateForClaim(nowNanos).eligible()) {
+      return null; // The command only ends the wait.
     }
     if (eligibilityRule.evaluateForClaim(nowNanos).eligible()) {
       return OperatorResult.refused(

@@ -23,6 +23,7 @@ import dev.mpp.core.service.eligibility.BlockerCollector;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.ServerBlockers;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.network.SplitBrainTracker;
@@ -68,6 +69,7 @@ public final class ServiceViewBuilder {
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
   private final SingleSiteContinuity continuity;
+  private final FailsafeMonitor failsafe;
   private final PromotionCandidates candidates;
   private final EligibilityRule eligibilityRule;
   private final SwitchoverController switchoverController;
@@ -89,6 +91,7 @@ public final class ServiceViewBuilder {
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
       SingleSiteContinuity continuity,
+      FailsafeMonitor failsafe,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
       SwitchoverController switchoverController) {
@@ -106,6 +109,7 @@ public final class ServiceViewBuilder {
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
     this.continuity = continuity;
+    this.failsafe = failsafe;
     this.candidates = candidates;
     this.eligibilityRule = eligibilityRule;
     this.switchoverController = switchoverController;
@@ -205,7 +209,8 @@ public final class ServiceViewBuilder {
         lossReporter.evidence(),
         phaseReporter.currentPhase(decision.role(), servers, nowNanos),
         Optional.empty(),
-        replicaSelector.stoppedReplicas());
+        replicaSelector.stoppedReplicas(),
+        failsafe.state());
   }
 
   private List<NetworkAlert> alerts() {
@@ -227,6 +232,9 @@ public final class ServiceViewBuilder {
    */
   private List<PromotionBlocker> collectBlockers(
       RoleDecision decision, List<PromotionBlocker> siteBlockers, long nowNanos) {
+    if (decision.role() instanceof ServiceRole.Failsafe) {
+      return siteBlockers;
+    }
     if (decision.role() instanceof ServiceRole.Active) {
       Optional<PromotionBlocker> suspended = strictMode.suspensionBlocker();
       if (suspended.isPresent()) {
@@ -321,7 +329,10 @@ public final class ServiceViewBuilder {
               PromotionBlocker.Kind.OBSERVED,
               activity,
               waitRemedy + "; afterwards, mpp observe end resumes management");
-      case ServiceRole.Active _, ServiceRole.Claiming _, ServiceRole.Standby _ -> {}
+      case ServiceRole.Active _,
+          ServiceRole.Failsafe _,
+          ServiceRole.Claiming _,
+          ServiceRole.Standby _ -> {}
     }
   }
 

@@ -26,7 +26,7 @@ import java.util.Optional;
 
 /**
  * Makes an already writable server ACTIVE without interrupting its writes: a server that predates
- * MPP, or one that a single site kept writable across a restart of MPP. Event-loop thread only.
+ * MPP, or one that stayed writable while MPP was down. Event-loop thread only.
  */
 public final class AdoptionCoordinator {
 
@@ -183,8 +183,7 @@ public final class AdoptionCoordinator {
   }
 
   /**
-   * Single-site mode: makes the server that stayed writable ACTIVE once this process holds the
-   * lease.
+   * Makes the server that stayed writable ACTIVE once this process holds the lease.
    *
    * @return whether it became ACTIVE in this call
    */

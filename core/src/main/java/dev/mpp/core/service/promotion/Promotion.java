@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>OTHERS: fence the former ACTIVE site's servers directly (tier 2; best effort with a
  *       timeout, and skipped after a handover, which records the fenced position). At the same
  *       time, stop the I/O thread and apply the relay log. This waits as long as the applier is
- *       working, because a new epoch would face the same transaction.
+ *       working, because a new epoch would face the same transaction. In failsafe mode, also wait
+ *       until the former writer's permit has expired (R29).
  *   <li>JOIN: after a handover, enable semi-sync and wait briefly for the former ACTIVE site (the
  *       <i>partner</i>) to replicate. Otherwise continue alone.
  *   <li>STATE: commit this site and any partner as the in-sync set. The commit also proves that
@@ -191,6 +192,7 @@ public final class Promotion {
   private final Set<Long> remoteFenceIds = new HashSet<>();
   private long prepareId;
   private boolean prepared;
+  private boolean permitExpired;
   private String applierWork = "";
   private Optional<GtidSet> executed = Optional.empty();
   private @Nullable DataAtRisk risk;
@@ -285,7 +287,9 @@ public final class Promotion {
   public String describeProgress() {
     return adoption
         ? "(ADOPT)"
-        : applierWork.isEmpty() ? "(" + stage + ")" : "which " + applierWork;
+        : stage == Stage.OTHERS && prepared && !permitExpired
+            ? "once the former ACTIVE server's failsafe permit has expired"
+            : applierWork.isEmpty() ? "(" + stage + ")" : "which " + applierWork;
   }
 
   String failure() {
@@ -525,6 +529,11 @@ public final class Promotion {
     }
   }
 
+  /** Records that the former writer can no longer have a failsafe permit, or never had one. */
+  void onPermitExpired() {
+    permitExpired = true;
+  }
+
   /** Advances through as many stages as possible now. */
   void advance(StepContext step) {
     long nowNanos = step.nowNanos();
@@ -540,6 +549,7 @@ public final class Promotion {
     }
     if (stage == Stage.OTHERS
         && prepared
+        && permitExpired
         && (remoteFenceIds.isEmpty() || nowNanos >= startedAtNanos + REMOTE_FENCE_BUDGET_NANOS)) {
       stage = hasPartner() ? Stage.JOIN : Stage.STATE;
     }

@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -19,6 +20,8 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
+import dev.mpp.core.service.failsafe.PermitExpiryRule;
+import dev.mpp.core.service.failsafe.PermitExpiryTracker;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
@@ -47,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PromotionCoordinator {
 
+  /** How many times the permit's wait a promotion may spend without evidence before it fails. */
+  private static final int PERMIT_WAITS_BEFORE_FAILURE = 2;
+
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final CommandIds commandIds;
@@ -64,6 +70,7 @@ public final class PromotionCoordinator {
   private final StrictSemiSync strictMode;
   private final InSyncSetController inSyncController;
   private final SingleSiteContinuity continuity;
+  private final PermitExpiryTracker permitExpiry;
   private final PromotionQueue promotionQueue;
   private final PoolDriver poolDriver;
   private final PromotionRiskRecorder riskRecorder;
@@ -74,6 +81,8 @@ public final class PromotionCoordinator {
   /** The last failed promotion, until {@link #restoreInSyncSet} has handled it. */
   private @Nullable Promotion failedPromotion;
 
+  private PermitExpiryRule.Decision permitDecision = PermitExpiryRule.Decision.CONTINUE;
+
   public PromotionCoordinator(
       ServiceContext context,
       PromotionState promotionState,
@@ -83,6 +92,7 @@ public final class PromotionCoordinator {
       StrictSemiSync strictMode,
       InSyncSetController inSyncController,
       SingleSiteContinuity continuity,
+      PermitExpiryTracker permitExpiry,
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
       PromotionRiskRecorder riskRecorder) {
@@ -103,6 +113,7 @@ public final class PromotionCoordinator {
     this.strictMode = strictMode;
     this.inSyncController = inSyncController;
     this.continuity = continuity;
+    this.permitExpiry = permitExpiry;
     this.promotionQueue = promotionQueue;
     this.poolDriver = poolDriver;
     this.riskRecorder = riskRecorder;
@@ -174,6 +185,7 @@ public final class PromotionCoordinator {
       if (ownership.isExcludedByPause(server.address)) {
         current.abortForPause();
       }
+      awaitPermitExpiry(current, step);
       current.advance(step);
       if (server.writability.isMakeWritableInFlight()) {
         // Whatever the command's result, the server may acknowledge commits from now on.
@@ -189,6 +201,45 @@ public final class PromotionCoordinator {
       server.fence.request("promotion failed: " + current.failure(), step);
       server.fence.attemptIfDue(step, commandIds);
     }
+  }
+
+  /**
+   * Lets the promotion record its server as the writer once the former writer can have no failsafe
+   * permit (R29). Fails the promotion if that cannot be established.
+   */
+  private void awaitPermitExpiry(Promotion current, StepContext step) {
+    if (current.stage() != Promotion.Stage.OTHERS) {
+      return;
+    }
+    permitDecision = permitExpiry.assess(step);
+    FailsafeGrant grant = lease.entry().failsafe().orElse(null);
+    boolean overdue =
+        step.nowNanos() - current.startedAtNanos
+            > PERMIT_WAITS_BEFORE_FAILURE * topology.config().timing().permitWaitNanos();
+    if (grant == null || permitDecision == PermitExpiryRule.Decision.CONTINUE) {
+      current.onPermitExpired();
+    } else if (overdue
+        && current.executed().isPresent()
+        && permitDecision != PermitExpiryRule.Decision.WAIT) {
+      current.abort(
+          "%s may still be writable in failsafe mode: it could not be fenced, and its replica %s could not be stopped"
+              .formatted(grant.server(), grant.replica()));
+    }
+  }
+
+  /** Returns the failsafe replica whose I/O thread must stop before the promotion can continue. */
+  public Optional<ServerObservation> findFailsafeReplicaToStop(StepContext step) {
+    Promotion current = promotionState.currentPromotion();
+    return current != null
+            && current.stage() == Promotion.Stage.OTHERS
+            && permitDecision == PermitExpiryRule.Decision.STOP_REPLICA
+        ? permitExpiry.findReplicaToStop(step)
+        : Optional.empty();
+  }
+
+  /** Passes on the result of one of the current promotion's remote fences. */
+  public void onRemoteFenceDone(SiteEvent.FenceDone result) {
+    permitExpiry.onRemoteFenceDone(result);
   }
 
   /**
@@ -292,6 +343,9 @@ public final class PromotionCoordinator {
     }
     boolean waitJournaled = !current.applierWork().isEmpty();
     if (current.onPrepareDone(result, step)) {
+      current
+          .executed()
+          .ifPresent(executed -> permitExpiry.onCandidatePrepared(executed, step.nowNanos()));
       riskRecorder.assessPreparedPromotion(current, step);
 
       if (!result.ok()) {

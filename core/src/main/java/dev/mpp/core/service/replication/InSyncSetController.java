@@ -177,8 +177,12 @@ public final class InSyncSetController {
    *
    * @param replicaStopRequested whether a queued promotion waits for the semi-sync replica to stop
    *     its I/O thread
+   * @param failsafeReplicaToStop a replica whose ACKs keep the former writer writable (R29)
    */
-  public void update(boolean replicaStopRequested, StepContext step) {
+  public void update(
+      boolean replicaStopRequested,
+      Optional<ServerObservation> failsafeReplicaToStop,
+      StepContext step) {
     LocalServerState active = localPool.activeServer();
     boolean canAct = lease.canActAsHolder(step.nowNanos());
     inSyncSet.clearResolvedInvalidation();
@@ -191,6 +195,9 @@ public final class InSyncSetController {
         }
         active.replicationChanges.recordSemiSyncCommand(commands.lastCommandAtNanos());
       }
+    } else if (canAct && failsafeReplicaToStop.isPresent()) {
+      plannedReplacement.end();
+      replicaSelector.requestIoThreadStop(failsafeReplicaToStop.get(), step);
     } else if (canAct
         && localPool.pool().writesAllowed()
         && ((!ownership.isPaused() && writeEvidence.isWriterFenceUnanswered())

@@ -24,6 +24,7 @@ import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
 import dev.mpp.core.service.eligibility.ServerBlockers;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.network.SiteIsolation;
@@ -57,6 +58,7 @@ import java.util.function.Supplier;
  * Choosing       a release, if no local server can be promoted
  * Promoting      nothing
  * Active         the confirmation that the server is writable
+ * Failsafe       the resumption in a new epoch, once the lease has expired
  * SwitchingOver  a release, if this site cannot continue
  * SteppingDown   a release once no server can be writable; without a lease, as Standby
  * Unmanaging     nothing
@@ -98,6 +100,7 @@ public final class RoleDecider {
   private final InitialActiveElection initialElection;
   private final LossReporter lossReporter;
   private final SingleSiteContinuity continuity;
+  private final FailsafeMonitor failsafe;
   private final PromotionCandidates candidates;
   private final EligibilityRule eligibilityRule;
   private final PromotionGate promotionGate;
@@ -135,6 +138,7 @@ public final class RoleDecider {
       InitialActiveElection initialElection,
       LossReporter lossReporter,
       SingleSiteContinuity continuity,
+      FailsafeMonitor failsafe,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
       PromotionGate promotionGate,
@@ -153,6 +157,7 @@ public final class RoleDecider {
     this.initialElection = initialElection;
     this.lossReporter = lossReporter;
     this.continuity = continuity;
+    this.failsafe = failsafe;
     this.candidates = candidates;
     this.eligibilityRule = eligibilityRule;
     this.promotionGate = promotionGate;
@@ -185,7 +190,8 @@ public final class RoleDecider {
   /** Returns whether the state of the lease alone would allow this site to claim it. */
   private boolean isLeaseAvailable(long nowNanos) {
     return !lease.holdsLease(nowNanos)
-        && (lease.isClaimable(nowNanos) || continuity.discoveredWriter().isPresent());
+        && (lease.isClaimable(nowNanos)
+            || (topology.isSingleSite() && continuity.discoveredWriter().isPresent()));
   }
 
   /**
@@ -228,6 +234,13 @@ public final class RoleDecider {
           claimPending = true;
           journal.append(step, JournalKind.CLAIM, topology.localSite(), "", claim.reason());
         }
+      }
+      case LeaseRequest.Resume _ -> {
+        nextClaimAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
+        step.propose(
+            origin ->
+                new LeaseCommand.ResumeFromFailsafe(
+                    origin, service, entry.epoch(), entry.renewalCount()));
       }
       case LeaseRequest.Confirm confirm -> {
         nextConfirmAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
@@ -299,6 +312,19 @@ public final class RoleDecider {
             confirmDue ? Optional.of(new LeaseRequest.Confirm(active.server())) : Optional.empty();
         yield new RoleDecision(role, activity, this::describeDurability, request);
       }
+      case ServiceRole.Failsafe continuing -> {
+        Supplier<String> activity =
+            () ->
+                "keeps %s writable in failsafe mode, without a lease"
+                    .formatted(continuing.server());
+        boolean resumeDue =
+            !lease.holdsLease(nowNanos)
+                && lease.isClaimable(nowNanos)
+                && nowNanos >= nextClaimAtNanos;
+        Optional<LeaseRequest> request =
+            resumeDue ? Optional.of(new LeaseRequest.Resume()) : Optional.empty();
+        yield new RoleDecision(role, activity, NO_TEXT, request);
+      }
       case ServiceRole.SwitchingOver switching -> {
         Supplier<String> activity =
             () -> "is handing over epoch %d (%s)".formatted(epoch(), switching.phase());
@@ -326,6 +352,11 @@ public final class RoleDecider {
     boolean hasActive = pool.active().isPresent();
     if (ownership.isUnmanaging()) {
       return new ServiceRole.Unmanaging();
+    }
+    LocalServerState unleased = failsafe.writerWithoutLease(nowNanos).orElse(null);
+    if (unleased != null
+        && (localPool.isActive(unleased.address) || continuity.discoveredWriter().isPresent())) {
+      return new ServiceRole.Failsafe(unleased.address);
     }
     if (!lease.holdsLease(nowNanos)) {
       if (hasActive || localPool.hasPossiblyUnfencedServer(nowNanos)) {
@@ -498,11 +529,28 @@ public final class RoleDecider {
     if (!eligibility.eligible()) {
       return ClaimTiming.NONE;
     }
+    long postponedNanos = failsafe.remainingPostponementNanos(step.nowNanos());
+    if (postponedNanos > 0) {
+      return postponeForFailsafe(postponedNanos);
+    }
     // The previous process held the lease, and there is no other site.
     boolean hasDiscoveredWriter = continuity.discoveredWriter().isPresent();
     return hasDiscoveredWriter
         ? ClaimTiming.dueNow(LeaseClock.NEVER, eligibility.reason())
         : timeClaim(eligibility, step);
+  }
+
+  /** Leaves the role with a server whose failsafe heartbeats still arrive (R31). */
+  private ClaimTiming postponeForFailsafe(long remainingNanos) {
+    SiteId holder = lease.entry().holder().orElseThrow();
+    String reason =
+        "the server at %s is still writable in failsafe mode; this site takes over in %d s"
+            .formatted(holder, Math.ceilDiv(remainingNanos, 1_000_000_000L));
+    String remedy =
+        "start or reconnect the MPP node at %s; to take over now, run here: mpp takeover %s --force"
+            .formatted(holder, topology.name());
+    return deferredClaim(
+        LeaseClock.NEVER, reason, PromotionBlocker.Kind.LEASE_HELD, reason, remedy);
   }
 
   private String describeStandby(ClaimTiming claim, long nowNanos) {

@@ -52,6 +52,9 @@ public record RoleDecision(
     record Claim(String reason) implements LeaseRequest {}
 
     /** Confirms that a local server is writable. */
+    /** Asks for a new epoch for the server that stayed writable in failsafe mode. */
+    record Resume() implements LeaseRequest {}
+
     record Confirm(ServerAddress writer) implements LeaseRequest {}
 
     /** Releases the lease so that another site can claim it. */

@@ -14,6 +14,7 @@ import java.util.Set;
  * lease                  local servers                       role
  * ---------------------  ----------------------------------  -------------
  * any                    being released from management      Unmanaging
+ * expiring or not held   one has a valid failsafe permit     Failsafe
  * held                   fenced for a switchover             SwitchingOver
  * releasing or expiring  any                                 SteppingDown
  * held                   one is ACTIVE and allowed to write  Active
@@ -97,6 +98,20 @@ public sealed interface ServiceRole {
           new Transition(
               Active.class, SwitchingOver.class, "a planned switchover fences the server"),
           new Transition(
+              Active.class,
+              Failsafe.class,
+              "the lease is about to expire, and heartbeats are acknowledged"),
+          new Transition(
+              Standby.class,
+              Failsafe.class,
+              "a restarted node found its server writable in failsafe mode"),
+          new Transition(
+              Failsafe.class, Active.class, "the lease was renewed, or resumed in a new epoch"),
+          new Transition(
+              Failsafe.class,
+              SteppingDown.class,
+              "the permit lapsed, the site is isolated, or another site claimed the lease"),
+          new Transition(
               SwitchingOver.class, Standby.class, "the lease store recorded the handover"),
           new Transition(SwitchingOver.class, Claiming.class, "the lease expired and is free"),
           new Transition(SwitchingOver.class, Choosing.class, "the switchover was cancelled"),
@@ -158,6 +173,9 @@ public sealed interface ServiceRole {
   record Promoting(ServerAddress server, String progress) implements ServiceRole {}
 
   record Active(ServerAddress server) implements ServiceRole {}
+
+  /** The site has no usable lease, and its server stays writable on acknowledged heartbeats. */
+  record Failsafe(ServerAddress server) implements ServiceRole {}
 
   record SwitchingOver(SwitchoverPhase phase) implements ServiceRole {}
 

@@ -124,7 +124,7 @@ public final class PollHistory {
         .map(ServerFacts::executed);
   }
 
-  long pollStartedAtNanos() {
+  public long pollStartedAtNanos() {
     return pollStartedAtNanos;
   }
 

@@ -13,6 +13,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
@@ -53,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  * fence, or has had time to fence itself after all other servers reported that they stopped
  * receiving (R14).
  *
+ * <p>The discovery of a writer at startup also serves failsafe mode (R30).
+ *
  * <p>Event-loop thread only.
  */
 public final class SingleSiteContinuity {
@@ -86,6 +89,7 @@ public final class SingleSiteContinuity {
   private final PromotionProgress promotionProgress;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
+  private final FailsafeMonitor failsafe;
   private final ReplicationReconciler replication;
 
   /** Earlier permits that may still be in force; cleared once a new permit succeeds. */
@@ -127,6 +131,7 @@ public final class SingleSiteContinuity {
       PromotionProgress promotionProgress,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
+      FailsafeMonitor failsafe,
       ReplicationReconciler replication,
       Set<ServerAddress> previouslyActive) {
     this.topology = context.topology();
@@ -138,6 +143,7 @@ public final class SingleSiteContinuity {
     this.promotionProgress = promotionProgress;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
+    this.failsafe = failsafe;
     this.replication = replication;
     this.previouslyActive = previouslyActive;
   }
@@ -533,16 +539,19 @@ public final class SingleSiteContinuity {
 
   /** Defers the startup fence until this process has looked for a server that stayed writable. */
   public void startDiscovery() {
-    discovering = topology.isSingleSite();
+    discovering = true;
     discoveringSinceNanos = LeaseClock.NEVER;
   }
 
   public boolean isDiscovering() {
-    return discovering;
+    return discovering && (topology.isSingleSite() || failsafe.grantedServer().isPresent());
   }
 
   /** Returns whether discovery lets the server stay writable although it is not ACTIVE. */
   public boolean isExemptFromFence(LocalServerState server) {
+    if (!topology.isSingleSite()) {
+      return discovering && failsafe.keepsWritable(server);
+    }
     return discovering && (discoveredWriter == null || discoveredWriter == server);
   }
 
@@ -578,11 +587,13 @@ public final class SingleSiteContinuity {
    * @return true to leave the servers unchanged for now; false if all must be fenced
    */
   public boolean continueDiscovery(StepContext step) {
-    if (!discovering) {
+    if (!isDiscovering()) {
+      endDiscovery();
       return false;
     }
     discoveringSinceNanos = LeaseClock.trackTrueSince(true, discoveringSinceNanos, step.nowNanos());
-    String problem = findReasonToFence(step);
+    String problem =
+        topology.isSingleSite() ? findReasonToFence(step) : findReasonToFenceInFailsafeMode(step);
     if (problem.isEmpty()) {
       return true;
     }
@@ -624,6 +635,32 @@ public final class SingleSiteContinuity {
   }
 
   /**
+   * Like {@link #findReasonToFence}, for the server that the lease store's failsafe record names.
+   * It continues for as long as its permit is valid, however long the quorum takes to return.
+   */
+  private String findReasonToFenceInFailsafeMode(StepContext step) {
+    LocalServerState writer = failsafe.grantedServer().orElseThrow();
+    if (!localPool.poolHealth().ok()) {
+      return localPool.poolHealth().reason();
+    }
+    if (writer.polls.facts().isEmpty()) {
+      return checkNoWriterTimeout(step.nowNanos() - discoveringSinceNanos);
+    }
+    if (!failsafe.keepsWritable(writer)
+        || (writer.polls.pollFailure() != null
+            && step.nowNanos() - writer.polls.factsAtNanos() > UNREACHABLE_WAIT_NANOS)) {
+      return writer.address + " is not known to be writable in failsafe mode";
+    }
+    String problem = findReasonAgainstResume(writer, step.nowNanos());
+    if (problem.isEmpty() && discoveredWriter == null) {
+      discoveredWriter = writer;
+      String reason = "it stayed writable in failsafe mode and remains ACTIVE";
+      journal.append(step, JournalKind.UNATTENDED_WRITES, writer.address, "FOUND", reason);
+    }
+    return problem;
+  }
+
+  /**
    * Returns the reason to stop searching for an already writable server, or an empty string while
    * unpolled or unreachable servers are still worth waiting for.
    */
@@ -656,7 +693,7 @@ public final class SingleSiteContinuity {
     if (writer.polls.isIoThreadStarted()) {
       return writer.address + " is writable and replicates from another server";
     }
-    if (previouslyActive.contains(writer.address)) {
+    if (previouslyActive.contains(writer.address) || !topology.isSingleSite()) {
       return ""; // Transactions that only other servers have were already errant.
     }
     for (LocalServerState other : localPool.localServers()) {

@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.mpp.core.lease.ActingInstance;
 import dev.mpp.core.lease.CommandOrigin;
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseEntry;
@@ -19,6 +20,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.proto.v1.FailsafeRecord;
 import dev.mpp.proto.v1.HeldLease;
 import dev.mpp.proto.v1.LeaseCommandOrigin;
 import dev.mpp.proto.v1.LeaseCommandReply;
@@ -122,6 +124,16 @@ public final class LeaseStoreCodec {
       }
       case LeaseCommand.ResumeAfterRestart f ->
           entry.getResumeAfterRestartBuilder().setHeld(encodeHeldLease(service, f.epoch()));
+      case LeaseCommand.SetFailsafe f -> {
+        var update = entry.getSetFailsafeBuilder().setHeld(encodeHeldLease(service, f.epoch()));
+        f.grant().ifPresent(grant -> update.setFailsafe(encodeFailsafe(grant)));
+      }
+      case LeaseCommand.ResumeFromFailsafe f ->
+          entry
+              .getResumeFromFailsafeBuilder()
+              .setService(service)
+              .setExpectedEpoch(f.expectedEpoch())
+              .setExpectedRenewalCount(f.expectedRenewalCount());
       case LeaseCommand.StartSwitchover m -> {
         var begin = entry.getStartSwitchoverBuilder().setService(service);
         begin.setEpoch(m.epoch()).setSwitchover(encodeSwitchover(m.switchover()));
@@ -245,6 +257,21 @@ public final class LeaseStoreCodec {
         HeldLease held = entry.getResumeAfterRestart().getHeld();
         yield new LeaseCommand.ResumeAfterRestart(origin, serviceOf(held), held.getEpoch());
       }
+      case SET_FAILSAFE -> {
+        dev.mpp.proto.v1.LeaseCommand.SetFailsafe f = entry.getSetFailsafe();
+        Optional<FailsafeGrant> grant =
+            optionalField(f.hasFailsafe(), f.getFailsafe()).map(LeaseStoreCodec::decodeFailsafe);
+        yield new LeaseCommand.SetFailsafe(
+            origin, serviceOf(f.getHeld()), f.getHeld().getEpoch(), grant);
+      }
+      case RESUME_FROM_FAILSAFE -> {
+        dev.mpp.proto.v1.LeaseCommand.ResumeFromFailsafe f = entry.getResumeFromFailsafe();
+        yield new LeaseCommand.ResumeFromFailsafe(
+            origin,
+            new ServiceName(f.getService()),
+            f.getExpectedEpoch(),
+            f.getExpectedRenewalCount());
+      }
       case START_SWITCHOVER -> {
         dev.mpp.proto.v1.LeaseCommand.StartSwitchover b = entry.getStartSwitchover();
         yield new LeaseCommand.StartSwitchover(
@@ -365,6 +392,7 @@ public final class LeaseStoreCodec {
               .setPossiblyPromotedSite(siteNameOrEmpty(lease.promotingSite()))
               .setRelayLogId(lease.relayLog().toString())
               .setWriter(addressOrEmpty(lease.writer()));
+      lease.failsafe().ifPresent(grant -> leaseRecord.setFailsafe(encodeFailsafe(grant)));
       lease
           .paused()
           .ifPresent(
@@ -432,6 +460,8 @@ public final class LeaseStoreCodec {
         parseOptionalSite(lease.getPossiblyPromotedSite()),
         RelayLogId.parse(lease.getRelayLogId()),
         parseOptionalAddress(lease.getWriter()),
+        optionalField(lease.hasFailsafe(), lease.getFailsafe())
+            .map(LeaseStoreCodec::decodeFailsafe),
         new OperatorSettings(
             optionalField(lease.hasPaused(), lease.getPaused())
                 .map(p -> new LeaseEntry.Paused(p.getRequestedBy(), p.getReason())),
@@ -605,5 +635,17 @@ public final class LeaseStoreCodec {
         && message.getAllFields().values().stream()
             .flatMap(v -> v instanceof Collection<?> c ? c.stream() : Stream.of(v))
             .allMatch(v -> !(v instanceof Message m) || hasOnlyKnownFields(m));
+  }
+
+  private static FailsafeRecord encodeFailsafe(FailsafeGrant grant) {
+    return FailsafeRecord.newBuilder()
+        .setServer(grant.server().toString())
+        .setReplica(grant.replica().toString())
+        .build();
+  }
+
+  private static FailsafeGrant decodeFailsafe(FailsafeRecord grant) {
+    return new FailsafeGrant(
+        ServerAddress.parse(grant.getServer()), ServerAddress.parse(grant.getReplica()));
   }
 }

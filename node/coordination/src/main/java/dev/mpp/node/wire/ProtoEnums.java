@@ -7,6 +7,7 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
@@ -50,6 +51,17 @@ final class ProtoEnums {
                 case DUPLICATE_SERVER -> dev.mpp.proto.v1.NodeProblem.Kind.DUPLICATE_SERVER;
                 case CERTIFICATE_EXPIRING -> dev.mpp.proto.v1.NodeProblem.Kind.CERTIFICATE_EXPIRING;
                 case OTHER -> dev.mpp.proto.v1.NodeProblem.Kind.KIND_UNSPECIFIED;
+              });
+
+  static final WireEnum<FailsafeState, dev.mpp.proto.v1.FailsafeState> FAILSAFE_STATE =
+      new WireEnum<>(
+          FailsafeState.NONE,
+          dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_UNSPECIFIED,
+          state ->
+              switch (state) {
+                case NONE -> dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_UNSPECIFIED;
+                case READY -> dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_READY;
+                case RUNNING -> dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_RUNNING;
               });
 
   private ProtoEnums() {}

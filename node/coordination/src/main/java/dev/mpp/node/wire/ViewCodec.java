@@ -353,6 +353,7 @@ public final class ViewCodec {
     pool.losses().replacements().forEach(item -> builder.addReplacements(encode(item)));
     pool.losses().unreviewed().forEach(revert -> builder.addUnreviewedReverts(encode(revert)));
     pool.stoppedReplicas().forEach(replica -> builder.addStoppedReplicas(replica.toString()));
+    builder.setFailsafe(ProtoEnums.FAILSAFE_STATE.encode(pool.failsafe()));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
     if (assignment != null) {
       builder
@@ -393,7 +394,8 @@ public final class ViewCodec {
             pool.getUnreviewedRevertsList().stream().map(ViewCodec::decode).toList()),
         FailoverPhase.of(pool.getFailoverPhase()),
         pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty(),
-        pool.getStoppedReplicasList().stream().map(ServerAddress::parse).toList());
+        pool.getStoppedReplicasList().stream().map(ServerAddress::parse).toList(),
+        ProtoEnums.FAILSAFE_STATE.decode(pool.getFailsafe()));
   }
 
   private static dev.mpp.proto.v1.CommitAudit encode(CommitAudit audit) {

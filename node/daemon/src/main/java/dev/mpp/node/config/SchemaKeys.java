@@ -662,6 +662,21 @@ final class SchemaKeys {
             "prevents fallback to asynchronous replication: without a semi-sync replica,"
                 + " the ACTIVE server is read-only (docs/how-to/strict-mode.md)"),
         key(
+            "services[].failsafe",
+            Format.FLAG,
+            new Literal("false"),
+            Restart.NO,
+            "keeps the ACTIVE server writable when MPP fails, for as long as the in-sync replica"
+                + " at another site acknowledges its heartbeats; applies with a witness and rpo: zero"
+                + " (docs/concepts/failsafe.md)"),
+        key(
+            "services[].failsafe-takeover-delay",
+            new Range(Unit.DURATION, "0s", "1h"),
+            new Literal("60s"),
+            Restart.NO,
+            "how long a standby site waits for the ACTIVE site's node while failsafe heartbeats"
+                + " arrive, before it takes over"),
+        key(
             "services[].observe",
             Format.FLAG,
             new Literal("false"),

@@ -25,6 +25,8 @@ import java.util.stream.Stream;
  * @param holdDown how long a server must stay healthy before automatic recovery
  * @param lagLimit replication lag above this counts as a replication failure
  * @param semiSyncStrict suspend writes instead of falling back to asynchronous replication
+ * @param failsafe keep the ACTIVE server writable on acknowledged heartbeats when MPP fails
+ * @param failsafeTakeoverDelay how long a standby site postpones its claim while they arrive
  * @param siteFailback whether the role returns to the preferred site automatically
  * @param switchoverPause the maximum write pause of a switchover between sites
  * @param switchoverDrain how long a switchover waits for routers; zero disables the drain phase
@@ -56,6 +58,8 @@ public record ServiceConfig(
     @ConfigKey("mysql") MySqlConfig mysql,
     @ConfigKey("semi-sync") boolean semiSync,
     @ConfigKey("semi-sync-strict") boolean semiSyncStrict,
+    @ConfigKey("failsafe") boolean failsafe,
+    @ConfigKey("failsafe-takeover-delay") Duration failsafeTakeoverDelay,
     @ConfigKey("site-failback") SiteFailback siteFailback,
     @ConfigKey("switchover-pause") Duration switchoverPause,
     @ConfigKey("switchover-drain") Duration switchoverDrain,

@@ -188,6 +188,21 @@ public final class CommandExecutor implements AutoCloseable {
               request.server(),
               request.commandId(),
               server -> allowUnmanagedWrites(server, request));
+      case SiteCommand.SetFailsafe request ->
+          executeChange(
+              request.service(),
+              request.server(),
+              request.commandId(),
+              server ->
+                  server.execute(new ServerCommand.SetFailsafe(request.enabled()), CHANGE_TIMEOUT));
+      case SiteCommand.RepeatHeartbeats request ->
+          executeChange(
+              request.service(),
+              request.server(),
+              request.commandId(),
+              server ->
+                  server.execute(
+                      new ServerCommand.RepeatHeartbeats(request.gtids()), CHANGE_TIMEOUT));
       case SiteCommand.SetSemiSync request -> {
         ServerCommand setSemiSync = new ServerCommand.SetSemiSyncSource(request.action());
         Supplier<CommandResult> work =

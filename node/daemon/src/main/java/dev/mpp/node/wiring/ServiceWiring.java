@@ -176,6 +176,8 @@ public final class ServiceWiring {
           draft.rpoZero = s.rpo() == ServiceConfig.Rpo.ZERO;
           draft.semiSync = s.semiSync();
           draft.semiSyncStrict = s.semiSyncStrict();
+          draft.failsafe = s.failsafe();
+          draft.failsafeTakeoverDelayNanos = s.failsafeTakeoverDelay().toNanos();
           draft.requireReachability = s.requireReachability();
           draft.classicPolicy = s.checkpointPolicy() == ServiceConfig.CheckpointPolicy.CLASSIC;
           draft.lagLimitSeconds = s.lagLimit().toSeconds();

@@ -103,6 +103,16 @@ public sealed interface ServerCommand {
   record StayWritableUnmanaged(List<String> replicas) implements ServerCommand {}
 
   /**
+   * Enables failsafe heartbeats, or disables them and voids the permit. Requires the dead-man lock.
+   * Enabling fails unless commits wait for exactly one replica. A promotion, an adoption, a release
+   * or the loss of that replica's connection also disables them.
+   */
+  record SetFailsafe(boolean enabled) implements ServerCommand {}
+
+  /** Commits those of the given failsafe heartbeats that the server lacks, in the given order. */
+  record RepeatHeartbeats(List<String> gtids) implements ServerCommand {}
+
+  /**
    * Starts the I/O and SQL threads with the configured source. Refused between {@link
    * PreparePromotion} and the next fence.
    *

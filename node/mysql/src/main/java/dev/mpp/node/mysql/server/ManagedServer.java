@@ -617,6 +617,12 @@ final class ManagedServer implements MySqlServer {
           promoter.tolerateMissingLock(tolerate.gracePeriod(), deadlineNanos);
       case ServerCommand.StayWritableUnmanaged stayWritable ->
           promoter.allowUnmanagedWrites(stayWritable.replicas(), deadlineNanos);
+      case ServerCommand.SetFailsafe failsafe ->
+          promoter.setFailsafe(failsafe.enabled(), deadlineNanos);
+      case ServerCommand.RepeatHeartbeats repeat ->
+          context.helperSession.call(
+              deadlineNanos,
+              connection -> ServerReplication.repeatHeartbeats(connection, repeat.gtids()));
       case ServerCommand.StartReplication startReplication ->
           context.adminSession.call(
               deadlineNanos,

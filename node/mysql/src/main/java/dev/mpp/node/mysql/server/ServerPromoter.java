@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
@@ -870,5 +871,18 @@ final class ServerPromoter {
     String condition = replicas.isEmpty() ? "" : " while " + hosts + " replicates from it";
     return CommandResult.failedIfProblem(
         problem, "the server stays writable without MPP" + condition);
+  }
+
+  /** Executes {@link ServerCommand.SetFailsafe}. */
+  CommandResult setFailsafe(boolean enabled, long deadlineNanos) throws ServerCallException {
+    long permitNanos = context.options.lockTimeout().toNanos() + LeaseTiming.PERMIT_MARGIN_NANOS;
+    try {
+      String problem =
+          callUnderLock(
+              deadlineNanos, "CALL mpp.set_failsafe(?)", enabled ? permitNanos / 1000 : 0);
+      return CommandResult.failedIfProblem(problem, "failsafe mode is " + (enabled ? "on" : "off"));
+    } finally {
+      context.flavor.poller().onFailsafeChanged();
+    }
   }
 }

@@ -322,7 +322,8 @@ public record FenceStatements(Dialect dialect) {
   private String stateQuery() {
     return "SELECT "
         + dialect.choose(
-            "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state, CONCAT('[0-9]+-',"
+            // Skips the domain of the failsafe heartbeats.
+            "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state, CONCAT('(?<![0-9])(?!4[01][0-9]{8}-)[0-9]+-',"
                 + " @@global.server_id, '-[0-9]+')), '')",
             "COALESCE(REGEXP_SUBSTR(@@global.gtid_executed, CONCAT(@@global.server_uuid, '[^,]*')),"
                 + " '')")
@@ -357,7 +358,9 @@ public record FenceStatements(Dialect dialect) {
         FROM information_schema.PROCESSLIST) AS summary\
         """;
     String orphanedAckWaiter =
-        "STATE LIKE '" + ACK_WAIT_STATE + "%' AND (COMMAND = 'Killed' OR USER = 'system user')";
+        "STATE LIKE '"
+            + ACK_WAIT_STATE
+            + "%' AND (COMMAND = 'Killed' OR USER IN ('system user', 'mppfence'))";
     return query.formatted(
         stateQuery(),
         extraColumns,
@@ -521,10 +524,13 @@ public record FenceStatements(Dialect dialect) {
       return command.equals("Killed");
     }
 
-    /** Returns whether a killed session or system thread is still waiting for a semi-sync ACK. */
+    /**
+     * Returns whether a killed session, system thread or failsafe heartbeat is still waiting for a
+     * semi-sync ACK.
+     */
     boolean isOrphanedAckWaiter() {
       return Rows.text(row, "State").startsWith(ACK_WAIT_STATE)
-          && (isKilled() || user.equals("system user"));
+          && (isKilled() || user.equals("system user") || user.equals("mppfence"));
     }
 
     String describe() {

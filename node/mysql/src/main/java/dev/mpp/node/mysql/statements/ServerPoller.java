@@ -62,6 +62,7 @@ public final class ServerPoller {
   private final boolean mariaDb;
   private final String baseQuery;
   final ReplicaIntegrityMonitor integrityMonitor;
+  private final FailsafeStatusReader failsafe;
   private final GtidGapReader gaps = new GtidGapReader();
   private final LocalWriteDetector localWriteDetector = new LocalWriteDetector();
 
@@ -103,6 +104,7 @@ public final class ServerPoller {
   ServerPoller(Dialect dialect, boolean observed) {
     this.dialect = dialect;
     this.mariaDb = dialect.mariaDb();
+    this.failsafe = new FailsafeStatusReader(dialect);
     this.integrityMonitor = new ReplicaIntegrityMonitor(dialect, observed);
     this.semiSyncVariables = mariaDb ? SemiSyncVariables.MARIADB : SemiSyncVariables.NONE;
     this.baseQuery =
@@ -121,6 +123,11 @@ public final class ServerPoller {
    */
   public void requestAckStatusCheck() {
     mayAcknowledge.set(true);
+  }
+
+  /** Makes the next poll read the state of failsafe mode. Never blocks. */
+  public void onFailsafeChanged() {
+    failsafe.onChanged();
   }
 
   Dialect dialect() {
@@ -283,6 +290,7 @@ public final class ServerPoller {
     facts =
         facts.withIntegrity(
             namedChannels == null ? integrity : integrity.withNamedChannelSources(namedChannels));
+    facts = facts.withFailsafe(failsafe.read(connection, facts, status));
     return mariaDb
         ? gaps.addGapsTo(connection, newSession, facts)
         : facts.withHarmlessGtids(harmlessGtids);
@@ -342,6 +350,7 @@ public final class ServerPoller {
 
   private void onNewSession(Connection connection) throws SQLException {
     semiSyncVariables = mariaDb ? semiSyncVariables : SemiSyncVariables.NONE;
+    failsafe.onChanged();
     semiSyncSource = false;
     // On a full disk these statements outlive their clients, so each poll would use up another
     // connection.

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.node.mysql.sql.Rows;
 import java.util.Map;
@@ -189,7 +190,8 @@ public interface SkippedTransactionDetector {
       MySqlGtidSet localGtids =
           parseGtids(Rows.text(variables, "server_uuid") + ALL_SEQUENCE_NUMBERS);
       MySqlGtidSet skipped =
-          executedNow.without(executedBefore).without(receivedNow).without(localGtids);
+          HeartbeatGtids.without(
+              executedNow.without(executedBefore).without(receivedNow).without(localGtids));
       return skipped.isEmpty()
           ? ""
           : "skipped manually with an empty transaction or gtid_purged: " + skipped;

@@ -1,0 +1,14 @@
+package dev.mpp.core.model;
+
+/**
+ * What a poll shows about failsafe mode. Only the polling node knows these values; they are not
+ * sent to peers.
+ *
+ * @param enabled whether the server commits failsafe heartbeats while it is writable
+ * @param permitValid whether a recent acknowledged heartbeat suspends the dead-man switch
+ * @param sourceHeartbeat the number of the latest heartbeat that this replica has received from its
+ *     direct source and that originated there; 0 if there is none
+ */
+public record FailsafeStatus(boolean enabled, boolean permitValid, long sourceHeartbeat) {
+  public static final FailsafeStatus NONE = new FailsafeStatus(false, false, 0);
+}

@@ -1,0 +1,226 @@
+package dev.mpp.core.service.failsafe;
+
+import dev.mpp.core.event.SiteConditions;
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.lease.FailsafeGrant;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.service.consistency.InSyncSetState;
+import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.LossAcceptance;
+import dev.mpp.core.service.state.ServiceContext;
+import dev.mpp.core.service.state.ServiceJournal;
+import dev.mpp.core.service.state.ServiceOwnership;
+import dev.mpp.core.service.state.ServiceTopology;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines from the local servers whether the recorded writer runs on failsafe heartbeats, and
+ * what follows for this site: the writer's site keeps the server without a lease (R30), and the
+ * other sites postpone their claims (R31).
+ *
+ * <p>None of this is needed for safety, which rests on the server's permit and on {@link
+ * PermitExpiryRule}. Event-loop thread only.
+ */
+public final class FailsafeMonitor {
+  /**
+   * The latest heartbeat that a local replica has received from the writer.
+   *
+   * @param receivedAfterNanos a lower bound for its arrival; {@link LeaseClock#NEVER} if unknown
+   * @param seenAtNanos when a poll first showed the heartbeat
+   * @param polledAtNanos when the latest poll began
+   */
+  private record Heartbeat(
+      long number, long receivedAfterNanos, long seenAtNanos, long polledAtNanos) {}
+
+  private final ServiceTopology topology;
+  private final LeaseClock lease;
+  private final ServiceOwnership ownership;
+  private final ServiceJournal journal;
+  private final LocalPoolState localPool;
+  private final LossAcceptance lossAcceptance;
+  private final InSyncSetState inSyncSet;
+  private final SiteConditions site;
+
+  private final Map<ServerAddress, Heartbeat> heartbeats = new HashMap<>();
+  private FailsafeState state = FailsafeState.NONE;
+
+  /** How long the lease has been claimable while this site had a quorum. */
+  private long postponedNanos;
+
+  private long postponedAtNanos = LeaseClock.NEVER;
+
+  public FailsafeMonitor(ServiceContext context, InSyncSetState inSyncSet, SiteConditions site) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.ownership = context.ownership();
+    this.journal = context.journal();
+    this.localPool = context.localPool();
+    this.lossAcceptance = context.lossAcceptance();
+    this.inSyncSet = inSyncSet;
+    this.site = site;
+  }
+
+  /** Takes the latest polls into account; called at the start of every evaluation. */
+  public void update(StepContext step) {
+    long nowNanos = step.nowNanos();
+    FailsafeGrant grant = servingGrant().orElse(null);
+    if (grant == null) {
+      heartbeats.clear();
+    } else {
+      localPool.localServers().forEach(server -> trackHeartbeats(server, grant, nowNanos));
+    }
+    countPostponement(grant != null, nowNanos);
+    FailsafeState previous = state;
+    state = grant == null ? FailsafeState.NONE : deriveState(grant, nowNanos);
+    if (grant != null && state == FailsafeState.RUNNING && previous != state) {
+      String reason =
+          "its lease is not being renewed; it stays writable while %s acknowledges its heartbeats"
+              .formatted(grant.replica());
+      journal.append(step, JournalKind.UNATTENDED_WRITES, grant.server(), "FAILSAFE", reason);
+    }
+  }
+
+  /** Returns the state as of the last {@link #update}. */
+  public FailsafeState state() {
+    return state;
+  }
+
+  /** Returns the grant of a holder that has neither released the role nor lost it to a claim. */
+  private Optional<FailsafeGrant> servingGrant() {
+    return lease.entry().serving() ? lease.entry().failsafe() : Optional.empty();
+  }
+
+  // The writer's site
+
+  /**
+   * Returns the local server that may continue without a lease if its permit is valid. A site with
+   * two instances has none, because its other instance may be acting.
+   */
+  public Optional<LocalServerState> grantedServer() {
+    return servingGrant()
+        .filter(
+            _ ->
+                lease.entry().isHeldBySite(topology.localSite())
+                    && topology.config().instancePair().isEmpty())
+        .map(grant -> localPool.localServerOrNull(grant.server()));
+  }
+
+  /**
+   * Returns whether this site leaves the server writable without a lease. The last successful poll
+   * decides, however old: a node that was suspended must not fence before it has polled again.
+   */
+  public boolean keepsWritable(@Nullable LocalServerState server) {
+    return server != null
+        && grantedServer().orElse(null) == server
+        && hasValidPermit(server)
+        && !inSyncSet.isInvalid()
+        && !ownership.isReleasing()
+        && ownership.blockingMaintenance().isEmpty();
+  }
+
+  /** Returns the server that this site leaves writable although it cannot act as the holder. */
+  public Optional<LocalServerState> writerWithoutLease(long nowNanos) {
+    return lease.canActAsHolder(nowNanos)
+        ? Optional.empty()
+        : grantedServer().filter(this::keepsWritable);
+  }
+
+  private static boolean hasValidPermit(LocalServerState server) {
+    return !server.fence.isPending()
+        && server
+            .polls
+            .facts()
+            .filter(facts -> facts.access() == ServerFacts.WriteAccess.ALL)
+            .filter(facts -> facts.failsafe().permitValid())
+            .isPresent();
+  }
+
+  // The other sites
+
+  /**
+   * Returns for how much longer this site postpones its claim of an expired lease, or 0 if it may
+   * claim. Until a poll shows that the heartbeats have stopped, they count as arriving.
+   */
+  public long remainingPostponementNanos(long nowNanos) {
+    LeaseEntry entry = lease.entry();
+    long timeoutNanos = topology.config().timing().heartbeatTimeoutNanos();
+    boolean postponed =
+        servingGrant().isPresent()
+            && ownership.isHeldByOtherSite()
+            && entry.switchover().isEmpty()
+            && !lossAcceptance.isLossAccepted(nowNanos)
+            && heartbeats.values().stream()
+                .anyMatch(last -> last.polledAtNanos() - last.seenAtNanos() < timeoutNanos)
+            && !site.addressHealth(topology.name(), entry.holder().orElseThrow(), nowNanos)
+                .isFailing();
+    return postponed
+        ? Math.max(0, topology.service().failsafeTakeoverDelayNanos() - postponedNanos)
+        : 0;
+  }
+
+  private void countPostponement(boolean granted, long nowNanos) {
+    boolean claimable = granted && lease.isClaimable(nowNanos);
+    boolean counting = claimable && !site.isDisconnected(nowNanos);
+    if (!claimable) {
+      postponedNanos = 0;
+    } else if (counting && postponedAtNanos != LeaseClock.NEVER) {
+      postponedNanos += nowNanos - postponedAtNanos;
+    }
+    postponedAtNanos = counting ? nowNanos : LeaseClock.NEVER;
+  }
+
+  /**
+   * Tracks the heartbeats that a replica receives directly from the writer. An intermediate source
+   * could be passing on an old relay log.
+   */
+  private void trackHeartbeats(LocalServerState replica, FailsafeGrant grant, long nowNanos) {
+    ServerFacts facts = replica.polls.facts().orElse(null);
+    if (facts == null
+        || !facts.isConnectedToSource()
+        || (topology.hasMoreThanTwoServers() && !facts.hasSource(grant.server()))) {
+      heartbeats.remove(replica.address);
+      return;
+    }
+    long number = facts.failsafe().sourceHeartbeat();
+    long polledAtNanos = replica.polls.pollStartedAtNanos();
+    Heartbeat last = heartbeats.get(replica.address);
+    heartbeats.put(
+        replica.address,
+        last == null
+            ? new Heartbeat(number, LeaseClock.NEVER, nowNanos, polledAtNanos)
+            : number > last.number()
+                ? new Heartbeat(number, last.polledAtNanos(), nowNanos, polledAtNanos)
+                : new Heartbeat(
+                    number, last.receivedAfterNanos(), last.seenAtNanos(), polledAtNanos));
+  }
+
+  private FailsafeState deriveState(FailsafeGrant grant, long nowNanos) {
+    long freshFromNanos =
+        nowNanos
+            - topology.config().timing().heartbeatTimeoutNanos()
+            - topology.service().pollIntervalNanos();
+    boolean fresh;
+    boolean leaseLapsed;
+    if (ownership.isHeldByOtherSite()) {
+      long earliestNanos = freshFromNanos - topology.service().pollIntervalNanos();
+      fresh =
+          heartbeats.values().stream().anyMatch(last -> last.receivedAfterNanos() > earliestNanos);
+      leaseLapsed = lease.isClaimable(nowNanos) || site.isDisconnected(nowNanos);
+    } else {
+      LocalServerState writer = localPool.localServerOrNull(grant.server());
+      fresh =
+          writer != null && hasValidPermit(writer) && writer.polls.wasPolledSince(freshFromNanos);
+      leaseLapsed = !lease.canActAsHolder(nowNanos);
+    }
+    return !fresh ? FailsafeState.NONE : leaseLapsed ? FailsafeState.RUNNING : FailsafeState.READY;
+  }
+}

@@ -1,0 +1,226 @@
+package dev.mpp.core.service.failsafe;
+
+import dev.mpp.core.event.FenceOutcome;
+import dev.mpp.core.event.PeerState;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.FailsafeGrant;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.service.failsafe.PermitExpiryRule.Decision;
+import dev.mpp.core.service.failsafe.PermitExpiryRule.Evidence;
+import dev.mpp.core.service.failsafe.PermitExpiryRule.Replica;
+import dev.mpp.core.service.failsafe.PermitExpiryRule.Writer;
+import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.LossAcceptance;
+import dev.mpp.core.service.state.ServerDirectory;
+import dev.mpp.core.service.state.ServiceContext;
+import dev.mpp.core.service.state.ServiceTopology;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the evidence for {@link PermitExpiryRule}: when the failsafe replica last received a
+ * transaction, whether it has stopped, and whether the former writer is fenced. Event-loop thread
+ * only.
+ *
+ * <p>A permit is bound to one connection of the replica, and only a holder with the dead-man lock
+ * can bind it again. A replica that is seen stopped during a promotion therefore renews no permit,
+ * even if it reconnects.
+ */
+public final class PermitExpiryTracker {
+  /** A transaction from before a crash is reported within a poll and a view. */
+  private static final long CRASH_REPORT_DELAY_NANOS = 2_500_000_000L;
+
+  private final ServiceTopology topology;
+  private final LeaseClock lease;
+  private final LocalPoolState localPool;
+  private final ServerDirectory directory;
+  private final LossAcceptance lossAcceptance;
+
+  /** Everything that the replica is known to have received; null before its first observation. */
+  private @Nullable GtidSet received;
+
+  /** An upper bound for the arrival of the last transaction in {@link #received}. */
+  private long lastReceiptAtNanos = LeaseClock.NEVER;
+
+  private Optional<FailsafeGrant> grant = Optional.empty();
+
+  // The current promotion.
+  private long promotionStartedAtNanos = LeaseClock.NEVER;
+  private @Nullable ServerAddress candidate;
+  private boolean candidateWasConnected;
+  private boolean writerFenced;
+  private boolean writerRefused;
+
+  /** An upper bound for the stopped replica's last receipt; {@link LeaseClock#NEVER} until then. */
+  private long finalReceiptAtNanos = LeaseClock.NEVER;
+
+  public PermitExpiryTracker(ServiceContext context) {
+    this.topology = context.topology();
+    this.lease = context.lease();
+    this.localPool = context.localPool();
+    this.directory = context.directory();
+    this.lossAcceptance = context.lossAcceptance();
+  }
+
+  /** Records the replica's latest position; called in every evaluation. */
+  public void update(StepContext step) {
+    if (!grant.equals(lease.entry().failsafe())) {
+      grant = lease.entry().failsafe();
+      received = null;
+    }
+    findReplica(step)
+        .ifPresent(
+            replica ->
+                recordPosition(replica.requireFacts().executedOrReceived(), step.nowNanos()));
+  }
+
+  private void recordPosition(GtidSet position, long nowNanos) {
+    GtidSet known = received;
+    if (known == null || !known.contains(position)) {
+      received = known == null ? position : known.union(position);
+      lastReceiptAtNanos = nowNanos;
+    }
+  }
+
+  /** Discards the evidence of an earlier promotion. */
+  public void onPromotionStarted(LocalServerState server, long nowNanos) {
+    promotionStartedAtNanos = nowNanos;
+    candidate = server.address;
+    candidateWasConnected = server.polls.isConnectedToSource();
+    writerFenced = false;
+    writerRefused = false;
+    finalReceiptAtNanos = LeaseClock.NEVER;
+  }
+
+  /** Takes the result of a direct fence at the former ACTIVE site. */
+  public void onRemoteFenceDone(SiteEvent.FenceDone result) {
+    // With two servers, the sites may know the writer under different addresses.
+    if (!topology.hasMoreThanTwoServers() || isWriter(result.server())) {
+      writerFenced |= result.outcome() == FenceOutcome.FENCED;
+      writerRefused |= result.outcome() == FenceOutcome.DOWN;
+    }
+  }
+
+  /** Records that the candidate has stopped its I/O thread and executed everything it received. */
+  public void onCandidatePrepared(GtidSet executed, long nowNanos) {
+    if (isCandidateTheReplica()) {
+      recordStop(executed, nowNanos);
+    }
+  }
+
+  /** A forced takeover does not require an intact relay log, so receipts may have gone unseen. */
+  private void recordStop(GtidSet finalPosition, long nowNanos) {
+    if (finalReceiptAtNanos == LeaseClock.NEVER) {
+      recordPosition(finalPosition, nowNanos);
+      finalReceiptAtNanos = lossAcceptance.isLossAccepted(nowNanos) ? nowNanos : lastReceiptAtNanos;
+    }
+  }
+
+  /** Returns the current promotion's next step, after taking the latest polls into account. */
+  public Decision assess(StepContext step) {
+    update(step);
+    if (grant.isEmpty()) {
+      return Decision.CONTINUE;
+    }
+    long nowNanos = step.nowNanos();
+    ServerObservation replica = findReplica(step).orElse(null);
+    boolean seenStopped = replica != null && !replica.isIoThreadStarted();
+    if (replica != null
+        && seenStopped
+        && !isCandidateTheReplica()
+        && (isFromThisPromotion(replica, step) || hasWriterCrashed())) {
+      recordStop(replica.requireFacts().executedOrReceived(), nowNanos);
+    }
+    writerFenced |= isWriterSeenFenced(step);
+    boolean stopped = finalReceiptAtNanos != LeaseClock.NEVER;
+    return PermitExpiryRule.decide(
+        new Evidence(
+            writerFenced ? Writer.FENCED : hasWriterCrashed() ? Writer.CRASHED : Writer.UNKNOWN,
+            stopped
+                ? Replica.STOPPED
+                : isReplicaReplaced()
+                    ? Replica.REPLACED
+                    : replica != null ? Replica.RECEIVING : Replica.UNREACHABLE,
+            lossAcceptance.isLossAccepted(nowNanos),
+            stopped ? nowNanos - finalReceiptAtNanos : 0,
+            nowNanos - promotionStartedAtNanos),
+        topology.config().timing().permitWaitNanos());
+  }
+
+  /** Returns the replica to stop, unless it is the candidate, which its promotion stops. */
+  public Optional<ServerObservation> findReplicaToStop(StepContext step) {
+    return isCandidateTheReplica() ? Optional.empty() : findReplica(step);
+  }
+
+  private Optional<ServerObservation> findReplica(StepContext step) {
+    return grant.flatMap(
+        current ->
+            directory.findObservation(
+                server -> server.address().equals(current.replica()) && server.isReachable(),
+                step));
+  }
+
+  private boolean isCandidateTheReplica() {
+    return grant.filter(current -> current.replica().equals(candidate)).isPresent();
+  }
+
+  private boolean isWriter(ServerAddress server) {
+    return grant.filter(current -> current.server().equals(server)).isPresent();
+  }
+
+  private @Nullable LocalServerState localWriter() {
+    return grant.map(current -> localPool.localServerOrNull(current.server())).orElse(null);
+  }
+
+  private boolean isReplicaReplaced() {
+    RelayLogId inSync = lease.entry().relayLog();
+    return !inSync.server().isEmpty() && !inSync.belongsTo(grant.orElseThrow().replica());
+  }
+
+  private boolean isWriterSeenFenced(StepContext step) {
+    LocalServerState writer = localWriter();
+    if (writer != null) {
+      return writer.writability.fencedAtNanos() != LeaseClock.NEVER
+          && (!writer.writability.isFencedOnlyByRefusal()
+              || (writer.polls.wasPolledSince(writer.writability.fencedAtNanos())
+                  && writer.polls.requireFacts().isReadOnly()));
+    }
+    return directory
+        .findObservation(
+            server ->
+                isWriter(server.address())
+                    && server.isReachable()
+                    && server.requireFacts().isReadOnly()
+                    && isFromThisPromotion(server, step),
+            step)
+        .isPresent();
+  }
+
+  /** A writer that refuses MPP's connections but still reaches the replica is behind a firewall. */
+  private boolean hasWriterCrashed() {
+    LocalServerState writer = localWriter();
+    if (writer == null) {
+      return writerRefused && isCandidateTheReplica() && !candidateWasConnected;
+    }
+    long refusedAtNanos = writer.writability.fencedAtNanos();
+    return refusedAtNanos != LeaseClock.NEVER
+        && writer.polls.pollFailure() == PollFailure.REFUSED
+        && lastReceiptAtNanos <= refusedAtNanos + CRASH_REPORT_DELAY_NANOS;
+  }
+
+  /** Returns whether the server's site reported the observation after the promotion began (R17). */
+  private boolean isFromThisPromotion(ServerObservation server, StepContext step) {
+    return server.polledAfterNanos() >= promotionStartedAtNanos
+        || step.reachablePeer(server.site()).flatMap(PeerState::view).stream()
+            .flatMap(view -> view.links().stream())
+            .filter(link -> link.peer().equals(topology.localSite()))
+            .anyMatch(link -> step.viewCreatedAtNanos(link.afterView()) >= promotionStartedAtNanos);
+  }
+}

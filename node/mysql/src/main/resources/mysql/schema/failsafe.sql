@@ -1,0 +1,203 @@
+-- Failsafe mode: acknowledged heartbeats suspend the dead-man switch (rule R28 in docs/safety.md).
+--
+-- Each server numbers its heartbeats in a GTID stream of its own, which HeartbeatGtids.java recognizes:
+-- on MariaDB the domain 4000000000 + server_id % 200000000, and on MySQL the server's UUID with the last
+-- group replaced by 6d7070686274.
+
+DELIMITER ;;
+
+-- Internal: reads the semi-sync state. counters is NULL unless commits wait for exactly one replica.
+-- Otherwise it holds the counters that change when a commit completes without an ACK.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.read_semi_sync*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.read_semi_sync(
+  OUT counters TEXT, OUT acked_commits BIGINT UNSIGNED, OUT dump_threads TEXT)
+READS SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: reads the semi-sync state'
+BEGIN
+  SELECT IF(MAX(name = 'status' AND value = 'ON') AND MAX(name = 'clients' AND value = '1'),
+      GROUP_CONCAT(IF(name IN ('no_tx', 'no_times'), value, NULL) ORDER BY name), NULL),
+    MAX(IF(name = 'yes_tx', value, NULL))
+  INTO counters, acked_commits
+  FROM (SELECT LOWER(SUBSTRING(VARIABLE_NAME, 22)) AS name, VARIABLE_VALUE AS value
+    FROM /*M! information_schema*//*!80000 performance_schema*/.global_status
+    WHERE LEFT(VARIABLE_NAME, 21) IN ('Rpl_semi_sync_master_', 'Rpl_semi_sync_source_')) AS semi_sync;
+  SET SESSION group_concat_max_len = 60000;
+  SELECT CONCAT('[', COALESCE(GROUP_CONCAT(ID), ''), ']') INTO dump_threads
+  FROM information_schema.PROCESSLIST WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID');
+END;;
+
+-- Enables failsafe mode with permits of the given length, or disables it and voids the permit if the
+-- length is 0. The session must hold mpp_lease. Returns an empty verdict on success.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.set_failsafe*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.set_failsafe(IN p_permit_micros BIGINT)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: enables or disables failsafe mode'
+BEGIN
+  DECLARE saved_log_bin INT DEFAULT @@SESSION.sql_log_bin;
+  DECLARE problem TEXT DEFAULT '';
+  DECLARE counters, threads TEXT;
+  DECLARE acked_commits BIGINT UNSIGNED;
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+    SET SESSION sql_log_bin = saved_log_bin;
+    RESIGNAL;
+  END;
+  CALL mpp.read_semi_sync(counters, acked_commits, threads);
+  SET SESSION sql_log_bin = 0;
+  IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
+    SET problem = 'the dead-man lock is not held by this session';
+  ELSEIF p_permit_micros = 0 THEN
+    DELETE FROM mpp.failsafe;
+  ELSEIF p_permit_micros NOT BETWEEN 1 AND 61000000 THEN
+    SET problem = 'a permit cannot last longer than 61 seconds';
+  ELSEIF ${read-only} <> 0 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
+    SET problem = 'the server is read-only';
+  ELSEIF counters IS NULL THEN
+    SET problem = 'commits do not wait for exactly one semi-sync replica';
+  ELSE
+    REPLACE INTO mpp.failsafe (id, enabled_at, permit_micros, replica_threads, known_threads)
+    VALUES (1, UTC_TIMESTAMP(6), p_permit_micros, threads, threads);
+  END IF;
+  SET SESSION sql_log_bin = saved_log_bin;
+  SELECT problem AS verdict;
+END;;
+
+-- Internal: commits one heartbeat with the given GTID. The heartbeat inserts and deletes a row, so the data
+-- is the same with and without it.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.commit_heartbeat*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.commit_heartbeat(IN p_gtid VARCHAR(80))
+MODIFIES SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: commits a failsafe heartbeat'
+BEGIN
+  DECLARE row_key VARCHAR(64) DEFAULT CONCAT('#', p_gtid);
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+    ROLLBACK;
+    /*M! SET SESSION gtid_domain_id = DEFAULT, server_id = DEFAULT, gtid_seq_no = 0; */
+    /*!80000 SET SESSION gtid_next = 'AUTOMATIC'; */
+    RESIGNAL;
+  END;
+  SET SESSION sql_log_bin = 1;
+  /*M! SET SESSION gtid_domain_id = CAST(SUBSTRING_INDEX(p_gtid, '-', 1) AS UNSIGNED),
+    server_id = CAST(SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) AS UNSIGNED);
+  SET SESSION gtid_seq_no = CAST(SUBSTRING_INDEX(p_gtid, '-', -1) AS UNSIGNED); */
+  /*!80000 SET SESSION gtid_next = p_gtid; */
+  START TRANSACTION;
+  -- super_read_only allows only an empty transaction.
+  IF TRUE /*!80000 AND NOT @@GLOBAL.super_read_only*/ THEN
+    INSERT INTO mpp.canary (service, epoch, site) VALUES (row_key, 0, '');
+    DELETE FROM mpp.canary WHERE service = row_key;
+  END IF;
+  COMMIT;
+  /*M! IF NOT (BINARY @@SESSION.last_gtid <=> BINARY p_gtid) THEN
+    SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT =
+      'the heartbeat is not in the binary log: check log_bin and the binlog_ filters';
+  END IF;
+  SET SESSION gtid_domain_id = DEFAULT, server_id = DEFAULT; */
+  /*!80000 SET SESSION gtid_next = 'AUTOMATIC'; */
+END;;
+
+-- Internal, MariaDB: returns the highest sequence number of a domain that the server has logged or applied.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.read_last_seq_no(
+  IN p_domain BIGINT UNSIGNED, OUT seq_no BIGINT UNSIGNED)
+READS SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: reads the position in a GTID domain'
+BEGIN
+  DECLARE pattern TEXT DEFAULT CONCAT(',', p_domain, '-[0-9]+-', CHAR(92 USING utf8mb4), 'K[0-9]+');
+  SET seq_no = GREATEST(
+    CAST(CONCAT('0', REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_binlog_pos), pattern)) AS UNSIGNED),
+    CAST(CONCAT('0', REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_slave_pos), pattern)) AS UNSIGNED));
+END */;;
+
+-- Internal: commits a heartbeat and, if the right replica acknowledged it, renews the permit from the time
+-- before the commit. The dead-man event calls this procedure last, so that a waiting heartbeat delays no
+-- fence. At most one heartbeat is in flight.
+--
+-- The server does not show which dump thread is the semi-sync connection. That connection is one of
+-- replica_threads, and it is still the only one if all of these threads exist, or if no new thread has
+-- appeared that could have replaced it. In every other case, failsafe mode ends until MPP enables it again.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.renew_permit*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.renew_permit()
+MODIFIES SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: renews the failsafe permit'
+BEGIN
+  DECLARE began_at, enabled_since DATETIME(6);
+  DECLARE candidates, known, threads, counters_before, counters TEXT;
+  DECLARE acked_before, acked, seq_no BIGINT UNSIGNED;
+  DECLARE stream VARCHAR(80);
+  DECLARE checks, same_connection INT DEFAULT 0;
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION DO RELEASE_LOCK('mpp_heartbeat');
+  IF GET_LOCK('mpp_heartbeat', 0) = 1 THEN renewal: BEGIN
+    SET began_at = UTC_TIMESTAMP(6);
+    SELECT MAX(enabled_at), MAX(replica_threads), MAX(known_threads) INTO enabled_since, candidates, known
+    FROM mpp.failsafe;
+    IF enabled_since IS NULL THEN
+      LEAVE renewal;
+    END IF;
+    -- The connection is checked before and after the heartbeat.
+    WHILE checks < 2 DO
+      SET checks = checks + 1, counters_before = counters, acked_before = acked;
+      CALL mpp.read_semi_sync(counters, acked, threads);
+      SET same_connection = JSON_CONTAINS(threads, candidates);
+      IF NOT same_connection AND JSON_CONTAINS(known, threads) THEN
+        SELECT COUNT(*) > 0, CONCAT('[', GROUP_CONCAT(id), ']') INTO same_connection, candidates
+        FROM JSON_TABLE(candidates, '$[*]' COLUMNS (id BIGINT PATH '$')) AS candidate
+        WHERE JSON_CONTAINS(threads, CONCAT(id));
+      END IF;
+      SET known = threads;
+      IF ${read-only} <> 0 THEN
+        LEAVE renewal;
+      ELSEIF counters IS NULL OR same_connection IS NOT TRUE THEN
+        SET SESSION sql_log_bin = 0;
+        DELETE FROM mpp.failsafe WHERE enabled_at = enabled_since;
+        LEAVE renewal;
+      ELSEIF checks = 1 THEN
+        /*M! SET stream = 4000000000 + @@GLOBAL.server_id MOD 200000000;
+        CALL mpp.read_last_seq_no(stream, seq_no);
+        CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1)); */
+        /*!80000 SET stream = CONCAT(LEFT(@@GLOBAL.server_uuid, 24), '6d7070686274');
+        CALL mpp.commit_heartbeat(CONCAT(stream, ':', REGEXP_SUBSTR(
+          GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), @@GLOBAL.gtid_executed), '[0-9]+', 38))); */
+      END IF;
+    END WHILE;
+    SET SESSION sql_log_bin = 0;
+    UPDATE mpp.failsafe SET replica_threads = candidates, known_threads = known,
+      permit_from = IF(counters = counters_before AND acked > acked_before, began_at, permit_from)
+    WHERE enabled_at = enabled_since;
+  END renewal;
+    DO RELEASE_LOCK('mpp_heartbeat');
+  END IF;
+END;;
+
+-- Commits a heartbeat that only other servers have, unless this server has it already. The GTID must belong
+-- to a heartbeat stream, so the call cannot hide an application's transaction. Returns an empty verdict on
+-- success.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.repeat_heartbeat*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.repeat_heartbeat(IN p_gtid VARCHAR(80))
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: repeats a failsafe heartbeat of another server'
+BEGIN
+  DECLARE problem TEXT DEFAULT '';
+  /*M! DECLARE seq_no BIGINT UNSIGNED;
+  IF p_gtid NOT REGEXP '^[0-9]+-[0-9]+-[0-9]+$' OR SUBSTRING_INDEX(p_gtid, '-', 1) <>
+      4000000000 + SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) MOD 200000000 THEN
+    SET problem = 'the GTID is not that of a heartbeat';
+  ELSE
+    CALL mpp.read_last_seq_no(SUBSTRING_INDEX(p_gtid, '-', 1), seq_no);
+    IF seq_no < CAST(SUBSTRING_INDEX(p_gtid, '-', -1) AS UNSIGNED) THEN
+      CALL mpp.commit_heartbeat(p_gtid);
+    END IF;
+  END IF; */
+  /*!80000 IF p_gtid NOT REGEXP '^[0-9a-f-]{24}6d7070686274:[0-9]+$' THEN
+    SET problem = 'the GTID is not that of a heartbeat';
+  ELSEIF NOT GTID_SUBSET(p_gtid, @@GLOBAL.gtid_executed) AND NOT LOCATE(CONCAT(p_gtid, '#'), @@GLOBAL.gtid_owned) THEN
+    CALL mpp.commit_heartbeat(p_gtid);
+  END IF; */
+  SELECT problem AS verdict;
+END;;
+
+DELIMITER ;

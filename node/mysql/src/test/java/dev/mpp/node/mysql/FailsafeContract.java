@@ -1,0 +1,272 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HeartbeatGtids;
+import dev.mpp.core.model.SemiSyncAckMode;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests when acknowledged heartbeats keep a server writable without MPP (R28). */
+abstract class FailsafeContract extends RealServerTestBase {
+  private static final String WAITING_HEARTBEAT =
+      "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE '%semi-sync ACK%'";
+
+  private ServerProcess source;
+  private ServerProcess replica;
+  private ServerProcess other;
+  private ManagedServerFixture server;
+  private DeadManLockRenewer renewals;
+  private long epoch;
+
+  FailsafeContract() {
+    super(seconds(60));
+  }
+
+  @BeforeAll
+  void start() throws Exception {
+    source = startPrepared(43);
+    replica = startPrepared(44);
+    other = startPrepared(45);
+    replica.configureSource(source);
+    other.configureSource(source);
+  }
+
+  @BeforeEach
+  void enableFailsafe() throws Exception {
+    server = manage(source).awaitReachable();
+    server.fence();
+    server.setSemiSyncSource(false);
+    server.promote(++epoch);
+    renewals = closeLater(new DeadManLockRenewer(server));
+    connect(replica, true);
+    server.setSemiSyncSource(true);
+    server.awaitFacts("one replica sends ACKs", facts -> facts.semiSync().clients() == 1);
+  }
+
+  @AfterEach
+  void disconnectReplicas() throws Exception {
+    replica.thaw();
+    source.executeInDialect("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
+    for (ServerProcess db : List.of(replica, other)) {
+      db.executeInDialect("STOP SLAVE");
+    }
+    killDumpThreads();
+  }
+
+  private void connect(ServerProcess db, boolean sendAcks) throws Exception {
+    db.executeInDialect("SET GLOBAL rpl_semi_sync_slave_enabled = " + (sendAcks ? "ON" : "OFF"));
+    db.executeInDialect("START SLAVE");
+    await("it replicates", () -> !db.runningSource().isEmpty());
+  }
+
+  private List<String> query(String sql) throws SQLException {
+    try (Connection connection = source.connectAsRoot()) {
+      return Rows.queryColumn(connection, sql);
+    }
+  }
+
+  private void killDumpThreads() throws Exception {
+    String dumpThreads =
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'";
+    source.execute("CALL mpp.kill_sessions('" + String.join(",", query(dumpThreads)) + "')");
+    await(
+        "no dump thread remains", () -> query(dumpThreads + " OR STATE LIKE '%binlog%'").isEmpty());
+  }
+
+  private void awaitPermit() throws Exception {
+    server.assertSucceeds(new ServerCommand.SetFailsafe(true));
+    server.awaitFacts("a heartbeat is acknowledged", facts -> facts.failsafe().permitValid());
+  }
+
+  private void stopManager() throws Exception {
+    renewals.close();
+    server.close();
+  }
+
+  private String permitStart() throws SQLException {
+    return String.valueOf(query("SELECT permit_from FROM mpp.failsafe"));
+  }
+
+  private void awaitHeartbeats(int count) throws Exception {
+    for (int i = 0; i < count; i++) {
+      String before = permitStart();
+      await("the permit is renewed", () -> !permitStart().equals(before));
+    }
+  }
+
+  /** On MySQL, a heartbeat that waits for its ACK keeps the dead-man switch's statement pending. */
+  private void awaitFence() throws Exception {
+    String pending =
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SET GLOBAL super_read_only%'";
+    await(
+        "the dead-man switch acts",
+        () -> source.isFenced() || (!mariaDb && !query(pending).isEmpty()));
+  }
+
+  @Test
+  void staysWritableWithoutManagerUntilReplicaStopsAcknowledging() throws Exception {
+    awaitPermit();
+    ManagedServerFixture standby = manage(replica);
+    long first =
+        standby
+            .awaitFacts("a heartbeat arrives", facts -> facts.failsafe().sourceHeartbeat() > 0)
+            .failsafe()
+            .sourceHeartbeat();
+    stopManager();
+
+    try (WriteLoad writer = WriteLoad.throttled(source, 1)) {
+      awaitHeartbeats(5);
+      writer.awaitWrites(20);
+    }
+    standby.awaitFacts(
+        "more heartbeats arrive", facts -> facts.failsafe().sourceHeartbeat() > first);
+    assertFalse(source.isFenced());
+
+    // The source keeps counting a frozen replica.
+    replica.freeze();
+    awaitFence();
+  }
+
+  @Test
+  void survivesAsynchronousReplicasComingAndGoing() throws Exception {
+    connect(other, false);
+    awaitPermit();
+    stopManager();
+
+    String newest =
+        "SELECT MAX(ID) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'";
+    other.executeInDialect("STOP SLAVE");
+    source.execute("CALL mpp.kill_sessions((" + newest + "))");
+    awaitHeartbeats(2);
+    connect(other, false);
+    awaitHeartbeats(3);
+
+    assertFalse(source.isFenced());
+  }
+
+  @Test
+  void ignoresAcksOfAnotherReplica() throws Exception {
+    awaitPermit();
+    // No run of the event sees the exchange.
+    source.execute("SET GLOBAL event_scheduler = OFF");
+    await(
+        "no heartbeat is in flight",
+        () -> query("SELECT IS_FREE_LOCK('mpp_heartbeat')").equals(List.of("1")));
+    replica.executeInDialect("STOP SLAVE");
+    killDumpThreads();
+    connect(other, true);
+    server.awaitFacts("one replica sends ACKs", facts -> facts.semiSync().clients() == 1);
+    source.execute("SET GLOBAL event_scheduler = ON");
+
+    server.awaitFacts("failsafe mode ends", facts -> !facts.failsafe().enabled());
+    stopManager();
+    await("the dead-man switch fences", source::isFenced);
+  }
+
+  @Test
+  void grantsNoPermitForHeartbeatThatCompletedWithoutAck() throws Exception {
+    awaitPermit();
+    replica.freeze();
+    await("a heartbeat waits", () -> !query(WAITING_HEARTBEAT).isEmpty());
+    String waiter = query(WAITING_HEARTBEAT).getFirst();
+    String before = permitStart();
+
+    source.executeInDialect(
+        byFlavor(
+            "KILL QUERY " + waiter,
+            "SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_master_enabled = ON"));
+
+    await(
+        "the heartbeat ends",
+        () -> !query("SELECT IS_USED_LOCK('mpp_heartbeat')").contains(waiter));
+    assertTrue(List.of(before, "[]").contains(permitStart()), permitStart());
+  }
+
+  @Test
+  void revocationAndPromotionEndFailsafeMode() throws Exception {
+    awaitPermit();
+    server.assertSucceeds(new ServerCommand.SetFailsafe(false));
+    assertEquals("[]", permitStart());
+
+    awaitPermit();
+    server.fence();
+    server.promote(++epoch);
+    assertEquals("[]", permitStart());
+  }
+
+  @Test
+  void refusesToEnableWithSecondSemiSyncReplica() throws Exception {
+    connect(other, true);
+    server.awaitFacts("two replicas send ACKs", facts -> facts.semiSync().clients() == 2);
+
+    server.assertFails(new ServerCommand.SetFailsafe(true), "exactly one semi-sync replica");
+  }
+
+  @Test
+  void refusesToRepeatTransactionThatIsNoHeartbeat() {
+    String gtid = byFlavor("0-44-7", "3e11fa47-71ca-11e1-9e33-c80aa9429562:7");
+
+    server.assertFails(
+        new ServerCommand.RepeatHeartbeats(List.of(gtid)), "not that of a heartbeat");
+  }
+
+  @Test
+  void replicatesInBothDirectionsAfterUnacknowledgedHeartbeatIsRepeated() throws Exception {
+    awaitPermit();
+    manage(replica).awaitCaughtUpWith(server);
+    replica.freeze();
+    await("a heartbeat waits", () -> !query(WAITING_HEARTBEAT).isEmpty());
+    replica.kill();
+    replica.restart();
+    ManagedServerFixture standby = manage(replica).awaitReachable();
+    renewals.close();
+    server.fence();
+    server.setSemiSyncSource(false);
+    GtidSet formerPosition = server.awaitFacts("it is fenced", ServerFacts::isReadOnly).executed();
+    standby.preparePromotion();
+    List<String> missing =
+        HeartbeatGtids.findIfOnlyMissing(formerPosition, standby.executedGtids());
+    assertFalse(missing.isEmpty(), formerPosition + " and " + standby.executedGtids());
+
+    // The server is still read-only, as in strict mode.
+    standby.assertSucceeds(new ServerCommand.RepeatHeartbeats(missing));
+    standby.assertSucceeds(new ServerCommand.RepeatHeartbeats(missing));
+    standby.promote(++epoch);
+    DeadManLockRenewer standbyRenewals = closeLater(new DeadManLockRenewer(standby));
+    replicate(server, replica, standby);
+    standbyRenewals.close();
+
+    standby.fence();
+    server.awaitCaughtUpWith(standby);
+    server.preparePromotion();
+    server.promote(++epoch);
+    closeLater(new DeadManLockRenewer(server));
+    replicate(standby, source, server);
+    assertEquals(Map.of(), standby.integrity().risks());
+  }
+
+  private void replicate(
+      ManagedServerFixture from, ServerProcess sourceDb, ManagedServerFixture sourceServer)
+      throws Exception {
+    sourceDb.execute("CREATE DATABASE after_epoch_" + epoch);
+    from.assertSucceeds(
+        new ServerCommand.ReplicateFrom(
+            sourceDb.address(), SemiSyncAckMode.NEVER, Optional.of(sourceServer.executedGtids())));
+    from.awaitCaughtUpWith(sourceServer);
+    assertTrue(sourceServer.executedGtids().contains(from.executedGtids()));
+  }
+}

@@ -26,6 +26,7 @@ import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
 import dev.mpp.node.leasestore.LeaseStore;
+import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
@@ -48,7 +49,8 @@ import org.xbill.DNS.Type;
  * ends before another site could obtain the lease, and is 0 from the first sign of a failover or
  * switchover until the next confirmation. The name gets no answer (SERVFAIL by default) if the
  * local lease state is missing or older than a lease, or if the answer would be this site while it
- * knows that it is isolated.
+ * knows that it is isolated. While this site's servers show fresh failsafe heartbeats, the names
+ * are answered with TTL 0 however old the lease state is ({@link FailsafeWriter}).
  *
  * <p>If clients use the servers' own addresses, the site's view identifies the ACTIVE server
  * ({@code ActiveServerResolver}) and must be younger than {@link NodeSnapshot#STALE_AFTER_NANOS}.
@@ -68,6 +70,9 @@ public final class DnsTables {
   private static final long STATIC_TTL = 300;
   private static final String SRV_PREFIX = "_mysql._tcp.";
   private static final Rdata WITHHELD_TXT = Rdata.txt("not told here");
+
+  /** The age of the lease state from which every snapshot refreshes failsafe answers. */
+  private static final long FAILSAFE_REFRESH_NANOS = 1_000_000_000L;
 
   /** Record types reserved for the node at service names, even while it publishes none. */
   private static final Set<Integer> GENERATED_TYPES =
@@ -171,6 +176,13 @@ public final class DnsTables {
           || !a.addresses().equals(b.addresses())) {
         return false;
       }
+      // Without a quorum, only new snapshots move the deadlines of a failsafe writer.
+      boolean hasFailsafeWriter = after.findFailsafeAddress(b).isPresent();
+      if (hasFailsafeWriter != before.findFailsafeAddress(a).isPresent()
+          || (hasFailsafeWriter
+              && !after.hasQuorum(after.takenAtNanos(), FAILSAFE_REFRESH_NANOS))) {
+        return false;
+      }
     }
     return true;
   }
@@ -236,12 +248,22 @@ public final class DnsTables {
       writerSites.add(route.get().siteAddress().site());
       snapshot.additionalWriterSites(s).forEach(site -> writerSites.add(site.site()));
     }
+    Optional<SiteAddress> failsafeAddress = snapshot.findFailsafeAddress(s);
+    boolean caughtUp = snapshot.leaseStoreFreshAtNanos() != Long.MIN_VALUE;
     List<ServiceAnswers.Reader> readers =
-        snapshot.leaseStoreFreshAtNanos() == Long.MIN_VALUE
-            ? List.of()
-            : readSites.eligibleReaders(s);
+        caughtUp || failsafeAddress.isPresent() ? readSites.eligibleReaders(s) : List.of();
+    if (readers.isEmpty() && failsafeAddress.isPresent()) {
+      readers = readSites.unreportedWriter(s, failsafeAddress.get());
+    }
     // Reads need no lease, but an isolated site's peer views are as old as its lease state.
-    long staleAfterNanos = snapshot.leaseStoreFreshAtNanos() + settings.leaseNanos();
+    long cacheUntilNanos =
+        caughtUp
+            ? snapshot.leaseStoreFreshAtNanos() + settings.leaseNanos()
+            : snapshot.takenAtNanos();
+    long staleAfterNanos =
+        failsafeAddress.isPresent()
+            ? snapshot.takenAtNanos() + settings.leaseNanos()
+            : cacheUntilNanos;
     boolean confirmed = route.isPresent() && route.get().activeConfirmed();
     return new ServiceAnswers(
         new ServiceAnswers.Content(
@@ -252,7 +274,7 @@ public final class DnsTables {
                     cacheDeadlineNanos(v, s, snapshot), v.staleAfterNanos(), settings.stale())),
         readers.isEmpty()
             ? Optional.empty()
-            : Optional.of(new AnswerTtl.Lease(staleAfterNanos, staleAfterNanos, settings.stale())));
+            : Optional.of(new AnswerTtl.Lease(cacheUntilNanos, staleAfterNanos, settings.stale())));
   }
 
   /**
@@ -684,6 +706,17 @@ public final class DnsTables {
         }
       }
       return eligible;
+    }
+
+    /** Returns the failsafe writer as the only reader, if its site does not report it as ACTIVE. */
+    List<ServiceAnswers.Reader> unreportedWriter(Service service, SiteAddress writer) {
+      PoolView pool = pools.getOrDefault(writer.site(), Map.of()).get(service.name());
+      return sitesInMaintenance.contains(writer.site())
+              || (pool != null && pool.isAcceptingWrites())
+          ? List.of()
+          : List.of(
+              new ServiceAnswers.Reader(
+                  writer.site(), writer.servers().isEmpty() ? List.of() : writer.activeServers()));
     }
 
     /**

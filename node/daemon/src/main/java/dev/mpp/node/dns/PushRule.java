@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>Not the lease holder, or the passive instance: no update.
  *   <li>Lease expired, or lease state older than a lease: no update.
- *   <li>Holder and serving: the site's addresses.
+ *   <li>Holder and serving: the site's addresses, also while a restarted node resumes a server that
+ *       stayed writable in failsafe mode.
  *   <li>Holder but not serving (fencing, promoting, FAIL): no update, or no addresses if
  *       withdrawing.
  * </ul>
@@ -59,7 +60,8 @@ record PushRule(ServiceName service, long leaseNanos, boolean withdraw) {
             .filter(
                 a ->
                     (a.site().equals(self.site()) || snapshot.additionalWriterSites(s).contains(a))
-                        && a.serverReport().currentlyActive())
+                        && (a.serverReport().currentlyActive()
+                            || snapshot.findFailsafeAddress(s).equals(Optional.of(a))))
             .flatMap(a -> a.addresses().stream())
             .map(PushRule::canonical)
             .collect(Collectors.toSet());

@@ -100,7 +100,8 @@ final class TransferZonePublisher extends OutboundDnsWorker {
   }
 
   /**
-   * Offers the snapshot's zone for transfer until its lease state is older than a lease.
+   * Offers the snapshot's zone for transfer until its lease state is older than a lease. Fresh
+   * failsafe heartbeats of every service keep the zone current without a quorum.
    *
    * @return the serial if secondaries should be notified
    */
@@ -116,7 +117,13 @@ final class TransferZonePublisher extends OutboundDnsWorker {
     if (serialStuck) {
       return OptionalLong.empty();
     }
-    long staleAtNanos = snapshot.leaseStoreFreshAtNanos() + tables.settings().leaseNanos();
+    boolean confirmedByHeartbeats =
+        !snapshot.services().isEmpty()
+            && snapshot.services().stream()
+                .allMatch(s -> snapshot.findFailsafeAddress(s).isPresent());
+    long staleAtNanos =
+        (confirmedByHeartbeats ? snapshot.takenAtNanos() : snapshot.leaseStoreFreshAtNanos())
+            + tables.settings().leaseNanos();
     long serial = tables.serial(snapshot);
     if (tables.equals(publishedTables) && zones.extendFreshness(apex, serial, staleAtNanos)) {
       return OptionalLong.empty();

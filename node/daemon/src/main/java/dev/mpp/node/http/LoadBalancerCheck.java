@@ -13,6 +13,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import java.time.Duration;
@@ -35,7 +36,8 @@ import java.util.function.Supplier;
  * </pre>
  *
  * <p>The snapshot must be younger than the lease. So must the lease state for {@code rw} and,
- * except in pair mode, for {@code ro}. See also {@link NodeSnapshot#findRoute}.
+ * except in pair mode, for {@code ro}. See also {@link NodeSnapshot#findRoute}. Fresh failsafe
+ * heartbeats at this site replace both the lease and the lease state ({@link FailsafeWriter}).
  *
  * <p>For {@code ro} and {@code local}, another site's view must be current. For {@code rw}, the
  * lease state suffices for an unreachable site with one server, unless a view sent after the role
@@ -168,7 +170,11 @@ public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit)
           server + ": this node's event loop has been stalled for " + ageNanos / 1_000_000 + " ms");
     }
     // A pair's surviving site may wait a long time for proof that its peer is down.
-    boolean needsLeaseState = kind == Kind.RW || (kind == Kind.RO && !snapshot.runsWithoutRaft());
+    boolean needsLeaseState =
+        (kind == Kind.RW || (kind == Kind.RO && !snapshot.runsWithoutRaft()))
+            && memberships.stream()
+                .anyMatch(
+                    member -> FailsafeWriter.findLocally(snapshot, member.service()).isEmpty());
     if (needsLeaseState && snapshot.leaseStoreFreshAtNanos() == Long.MIN_VALUE) {
       return unknown(
           server + ": this node has just started and does not know the ACTIVE server yet");
@@ -235,6 +241,16 @@ public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit)
     Verdict confirmation = confirmWriter(member, snapshot, nowNanos);
     if (confirmation.answer() == Answer.UP) {
       return new Verdict(Answer.UP, confirmation.reason(), member.writers());
+    }
+    if (FailsafeWriter.findLocally(snapshot, member.service())
+        .filter(writer -> writer.server().equals(member.server()))
+        .isPresent()) {
+      return new Verdict(
+          Answer.UP,
+          member.server()
+              + " according to failsafe heartbeats, epoch "
+              + member.service().entry().epoch(),
+          List.of(member.server()));
     }
     return findReportedExclusion(member, snapshot)
         .or(() -> findReplacement(member, snapshot, nowNanos))

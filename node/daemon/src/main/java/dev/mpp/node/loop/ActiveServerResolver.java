@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.ClusterView;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Determines which of a site's servers clients are directed to when they use the servers' own
@@ -32,6 +34,9 @@ import java.util.Optional;
  * no ACTIVE server since this process started     no server: SERVFAIL
  * </pre>
  *
+ * <p>Unless a view of the current epoch names an ACTIVE server, the lease store's failsafe record
+ * does, because a promotion removes that record first.
+ *
  * <p>A site with a single server needs no report. The site may report a server that is not yet in
  * the local configuration. Event-loop thread only.
  */
@@ -42,12 +47,14 @@ final class ActiveServerResolver {
 
   private final Map<ServiceSite, List<ServerAddress>> lastActiveServers = new HashMap<>();
   private final Map<ServiceName, ConfirmedEpoch> confirmed = new HashMap<>();
+  private final Map<ServiceName, LeaseEntry> entries = new HashMap<>();
 
   /**
    * Records when the current epoch was confirmed. After a planned restart the same server continues
    * in the next epoch, so earlier views remain valid.
    */
   void onLeaseEntry(LeaseEntry entry, long nowNanos) {
+    entries.put(entry.service(), entry);
     ConfirmedEpoch before = confirmed.get(entry.service());
     if (entry.serving() && (before == null || before.epoch() != entry.epoch())) {
       long sinceNanos =
@@ -84,21 +91,28 @@ final class ActiveServerResolver {
     ServiceSite key = new ServiceSite(service, configured.site());
     List<ServerAddress> clusterWriters =
         pool.flatMap(PoolView::cluster).map(ClusterView::writers).orElse(List.of());
+    Predicate<ServerAddress> isPublishable =
+        server ->
+            !byServer || configured.servers().contains(server) || HostName.isLiteral(server.host());
     List<ServerAddress> active =
         pool.map(PoolView::servers).orElse(List.of()).stream()
             .filter(server -> server.state() == ServerState.ACTIVE)
             .map(ServerView::address)
-            .filter(
-                server ->
-                    !byServer
-                        || configured.servers().contains(server)
-                        || HostName.isLiteral(server.host()))
+            .filter(isPublishable)
             .sorted(Comparator.comparingInt(clusterWriters::indexOf))
             .toList();
     if (!active.isEmpty()) {
       lastActiveServers.put(key, active);
     }
-    List<ServerAddress> known = lastActiveServers.getOrDefault(key, List.of());
+    List<ServerAddress> known =
+        Optional.ofNullable(entries.get(service))
+            .filter(_ -> active.isEmpty() || !viewIsCurrent)
+            .filter(entry -> entry.serving() && entry.isHeldBySite(configured.site()))
+            .flatMap(LeaseEntry::failsafe)
+            .map(FailsafeGrant::server)
+            .filter(isPublishable)
+            .map(List::of)
+            .orElseGet(() -> lastActiveServers.getOrDefault(key, List.of()));
     return new SiteAddress(
         configured.site(),
         byServer

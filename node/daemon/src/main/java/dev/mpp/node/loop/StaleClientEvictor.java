@@ -12,6 +12,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.SessionKillResult;
+import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
@@ -132,7 +133,9 @@ public final class StaleClientEvictor extends PeriodicWorker {
       if (serviceState != null
           && service.roles() instanceof RoleRule.Failover
           && (isolated || serviceState.entry().serving())
-          && !current.isObserveOnly(serviceState)) {
+          && !current.isObserveOnly(serviceState)
+          && (serviceState.activeSite(nowNanos).isPresent()
+              || FailsafeWriter.findLocally(current, serviceState).isEmpty())) {
         Optional<StandbyReadiness.ActiveServer> writer =
             serviceState
                 .activeSite(nowNanos)

@@ -77,6 +77,7 @@ final class ViewChangeDetector {
         && a.assignment().equals(b.assignment())
         && a.stoppedReplicas().equals(b.stoppedReplicas())
         && a.isWriteSuspended() == b.isWriteSuspended()
+        && a.failsafe() == b.failsafe()
         && a.losses().equals(b.losses())
         && equivalent(a.cluster(), b.cluster(), ViewChangeDetector::sameCluster)
         && equivalent(a.alerts(), b.alerts(), (x, y) -> x.kind() == y.kind())

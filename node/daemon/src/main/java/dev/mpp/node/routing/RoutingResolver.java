@@ -35,7 +35,9 @@ final class RoutingResolver {
   }
 
   Routing resolve(NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
-    boolean writable = updateDestination(snapshot, service, nowNanos);
+    boolean writable =
+        updateDestination(snapshot, service, nowNanos)
+            || updateFromFailsafeWriter(snapshot, service, nowNanos);
     SiteView self = snapshot.localView();
     boolean leaseHolder =
         !self.passive()
@@ -99,9 +101,28 @@ final class RoutingResolver {
             .toList();
     var current =
         new Destination(service.entry().epoch(), Optional.of(address.site()), servers, endpoints);
-    if (!current.equals(destination)) {
+    if (!current.equals(destination) || (confirmed && sequence == 0)) {
       // An observed service changes sites without a new epoch, so its views have no order.
       sequence = confirmed ? view.sequence() : 0;
+      destination = current;
+    }
+    return true;
+  }
+
+  /** Like {@link #updateDestination}, with failsafe heartbeats in place of a lease and a view. */
+  private boolean updateFromFailsafeWriter(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    NodeSnapshot.SiteAddress address = snapshot.findFailsafeAddress(service).orElse(null);
+    if (address == null || nowNanos - snapshot.takenAtNanos() >= leaseNanos) {
+      return false;
+    }
+    List<ServerAddress> servers = address.activeServers();
+    List<ServerAddress> endpoints =
+        endpointsOf(servers.getFirst(), service, address).distinct().toList();
+    var current =
+        new Destination(service.entry().epoch(), Optional.of(address.site()), servers, endpoints);
+    if (!current.equals(destination)) {
+      sequence = 0; // No view orders this destination, so it replaces no other of its epoch.
       destination = current;
     }
     return true;

@@ -420,13 +420,38 @@ public record NodeSnapshot(
 
   /**
    * Returns the site to which clients of a service should be sent. DNS and the load balancer checks
-   * both use this method so that they agree (R9 and R10 in docs/safety.md).
+   * both use this method so that they agree (R9 and R10 in docs/safety.md). Failsafe heartbeats
+   * keep the route from going stale, but never extend the time for which it may be cached.
    *
    * @param leaseDurationNanos lease duration; older lease store state proves nothing
    * @return empty if the target is unknown or may be an outdated Galera member, or if it is the
    *     local site and the local pool is FAIL
    */
   public Optional<Route> findRoute(Service service, long leaseDurationNanos) {
+    Optional<Route> leased = findLeasedRoute(service, leaseDurationNanos);
+    return findFailsafeAddress(service)
+        .map(
+            address ->
+                new Route(
+                    address,
+                    true,
+                    leased.map(Route::leaseEndNanos).orElse(takenAtNanos),
+                    takenAtNanos + leaseDurationNanos,
+                    false))
+        .or(() -> leased);
+  }
+
+  /** Returns the addresses of the {@linkplain FailsafeWriter#findLocally failsafe writer}. */
+  public Optional<SiteAddress> findFailsafeAddress(Service service) {
+    return FailsafeWriter.findLocally(this, service)
+        .flatMap(
+            writer ->
+                service
+                    .findAddress(writer.site())
+                    .filter(address -> address.activeServers().equals(List.of(writer.server()))));
+  }
+
+  private Optional<Route> findLeasedRoute(Service service, long leaseDurationNanos) {
     Optional<SiteAddress> target = service.entry().publishedSite().flatMap(service::findAddress);
     if (target.isEmpty()
         || target.get().addresses().isEmpty()

@@ -11,6 +11,7 @@ import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.reachability.AddressProbeResult.ExpectedRoute;
 import dev.mpp.node.http.LoadBalancerCheck;
 import dev.mpp.node.loop.RunningNode;
+import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.time.Duration;
@@ -152,7 +153,7 @@ public final class ServiceAddressProber extends PeriodicWorker {
                   scheduled.probe.run(
                       () ->
                           expectedRoute(
-                              node.requireSnapshot(), service, scheduled.site, node.nanos()),
+                              check, node.requireSnapshot(), service, scheduled.site, node.nanos()),
                       nowNanos));
       scheduled.running = task;
       Thread.startVirtualThread(task);
@@ -160,8 +161,12 @@ public final class ServiceAddressProber extends PeriodicWorker {
   }
 
   /** Derives what the site's load balancer should do from this node's answers to health checks. */
-  private ExpectedRoute expectedRoute(
-      NodeSnapshot snapshot, ServiceName name, SiteId site, long nowNanos) {
+  static ExpectedRoute expectedRoute(
+      LoadBalancerCheck check,
+      NodeSnapshot snapshot,
+      ServiceName name,
+      SiteId site,
+      long nowNanos) {
     NodeSnapshot.Service service = snapshot.findService(name).orElse(null);
     if (service == null) {
       return new ExpectedRoute(0, false, List.of());
@@ -171,7 +176,22 @@ public final class ServiceAddressProber extends PeriodicWorker {
             || snapshot.additionalWriterSites(service).stream()
                 .anyMatch(address -> address.site().equals(site));
     boolean interrupted =
-        service.isRestarting() || snapshot.localView().traffic().findHold(name).isPresent();
+        (service.isRestarting() && !service.isLeaseExpired(nowNanos))
+            || snapshot.localView().traffic().findHold(name).isPresent();
+    // A failing address ends the standby's wait (R31), so the witness must also judge the probes.
+    Optional<FailsafeWriter> failsafeWriter =
+        FailsafeWriter.findAtAnySite(snapshot, service, nowNanos)
+            .filter(
+                _ ->
+                    snapshot
+                            .freshPool(site, name, nowNanos)
+                            .filter(SiteView.PoolView::isAcceptingWrites)
+                            .isEmpty()
+                        || service.activeSite(nowNanos).isEmpty());
+    if (writes && !interrupted && failsafeWriter.isPresent()) {
+      return new ExpectedRoute(
+          service.entry().epoch(), true, List.of(failsafeWriter.get().server()));
+    }
     LoadBalancerCheck.Kind kind = writes ? LoadBalancerCheck.Kind.RW : LoadBalancerCheck.Kind.RO;
     List<ServerAddress> servers =
         snapshot

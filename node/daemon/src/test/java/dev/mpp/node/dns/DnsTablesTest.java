@@ -24,6 +24,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -38,6 +39,7 @@ import dev.mpp.dns.record.QuerySource;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zonefile.ZoneFile;
+import dev.mpp.node.api.FailsafeSnapshots;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.ActiveServerReport;
@@ -433,5 +435,50 @@ final class DnsTablesTest {
     configure("extra", ZoneFile.parseExtraRecords("extra", records, "eraser.test."));
     assertEquals("NOERROR 60 192.0.2.80", query(withPeers(), "www.eraser.test.", Type.A));
     assertEquals("NOERROR 60 5 www.eraser.test.", query(withPeers(), NAME, Type.MX));
+  }
+
+  // ---- failsafe mode
+
+  private String queryFailsafe(NodeSnapshot snapshot, String prefix, int type, long afterSeconds)
+      throws IOException {
+    configure("zone", "eraser.com");
+    long nowNanos = SnapshotFixtures.NOW_NANOS + afterSeconds * SECOND_NANOS;
+    return query(snapshot, nowNanos, prefix + "mysql.eraser.com.", type);
+  }
+
+  @Test
+  void answersWithZeroTtlWhileFailsafeHeartbeatsAreFresh() throws IOException {
+    for (NodeSnapshot snapshot :
+        List.of(
+            FailsafeSnapshots.expired(FailsafeSnapshots.standbySite(FailsafeState.RUNNING)),
+            FailsafeSnapshots.expired(FailsafeSnapshots.writerSite(FailsafeState.RUNNING)),
+            FailsafeSnapshots.restarted(
+                FailsafeSnapshots.restartedWriterSite(FailsafeState.RUNNING)))) {
+      assertEquals("NOERROR 0 192.0.2.1", queryFailsafe(snapshot, "", Type.A, 0));
+      assertTrue(queryFailsafe(snapshot, "_mysql._tcp.", Type.SRV, 0).startsWith("NOERROR 0 "));
+      assertTrue(queryFailsafe(snapshot, "ro.", Type.A, 0).startsWith("NOERROR 0 "));
+      assertEquals("SERVFAIL", queryFailsafe(snapshot, "", Type.A, 6), "the event loop stalled");
+      assertFalse(DnsTables.hasSameAnswers(snapshot, snapshot), "the deadlines must move");
+    }
+  }
+
+  @Test
+  void answersServfailWithoutQuorumOrFailsafeHeartbeats() throws IOException {
+    NodeSnapshot silent =
+        FailsafeSnapshots.expired(FailsafeSnapshots.standbySite(FailsafeState.NONE));
+    assertEquals("SERVFAIL", queryFailsafe(silent, "", Type.A, 0));
+    assertEquals("SERVFAIL", queryFailsafe(silent, "ro.", Type.A, 0));
+    assertFalse(
+        DnsTables.hasSameAnswers(
+            FailsafeSnapshots.expired(FailsafeSnapshots.standbySite(FailsafeState.RUNNING)),
+            silent));
+  }
+
+  @Test
+  void failsafeHeartbeatsDoNotChangeTtlUnderValidLease() throws IOException {
+    NodeSnapshot ready =
+        FailsafeSnapshots.leased(FailsafeSnapshots.writerSite(FailsafeState.READY));
+    assertEquals("NOERROR 2 192.0.2.1", queryFailsafe(ready, "", Type.A, 0));
+    assertEquals("NOERROR 0 192.0.2.1", queryFailsafe(ready, "", Type.A, 4));
   }
 }

@@ -13,9 +13,11 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.node.api.FailsafeSnapshots;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.HookConfig.When;
@@ -277,5 +279,18 @@ class RoleHooksIT {
         SnapshotFixtures.SERVICE,
         7,
         new SwitchoverEntry(id, SITE2, 1, "mpp", "site1 is drained", Optional.empty()));
+  }
+
+  @Test
+  void expiredLeaseIsNoDemotionInFailsafeMode() {
+    NodeSnapshot running =
+        FailsafeSnapshots.expired(FailsafeSnapshots.writerSite(FailsafeState.RUNNING));
+    NodeSnapshot fenced = FailsafeSnapshots.expired(FailsafeSnapshots.fencedWriterSite());
+    assertEquals(
+        Optional.of(SnapshotFixtures.SITE1_PRIMARY),
+        RoleHooks.localActiveServer(running, running.service(SnapshotFixtures.SERVICE)));
+    assertEquals(
+        Optional.empty(),
+        RoleHooks.localActiveServer(fenced, fenced.service(SnapshotFixtures.SERVICE)));
   }
 }

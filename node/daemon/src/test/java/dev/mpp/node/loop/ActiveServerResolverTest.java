@@ -3,6 +3,7 @@ package dev.mpp.node.loop;
 import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.ServerAddress;
@@ -153,5 +154,33 @@ class ActiveServerResolverTest {
         resolver.resolve(SERVICE, single, Optional.empty(), false, LeaseClock.NEVER);
     assertEquals(List.of(FIRST.host()), resolved.addresses());
     assertEquals(ActiveServerReport.NONE, resolved.serverReport());
+  }
+
+  @Test
+  void usesFailsafeRecordUntilSiteReportsActiveServer() {
+    resolver.onLeaseEntry(
+        LeaseEntry.unclaimed(SERVICE).toBuilder()
+            .epoch(1)
+            .holder(SITE, "x")
+            .serving(true)
+            .failsafe(Optional.of(new FailsafeGrant(SECOND, ServerAddress.parse("192.0.2.1:3306"))))
+            .build(),
+        SECOND_NANOS);
+    assertResolves(
+        SECOND.host(),
+        new ActiveServerReport(LeaseClock.NEVER, false),
+        Optional.empty(),
+        LeaseClock.NEVER);
+    long laterNanos = 2 * SECOND_NANOS;
+    assertResolves(
+        SECOND.host(),
+        new ActiveServerReport(laterNanos, false),
+        pool(ServerState.STANDBY, ServerState.STANDBY),
+        laterNanos);
+    assertResolves(
+        FIRST.host(),
+        new ActiveServerReport(laterNanos, true),
+        pool(ServerState.ACTIVE, ServerState.STANDBY),
+        laterNanos);
   }
 }

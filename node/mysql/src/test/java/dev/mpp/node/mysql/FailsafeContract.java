@@ -1,5 +1,9 @@
 package dev.mpp.node.mysql;
 
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.account.ReplicationAccount;
+import dev.mpp.node.mysql.account.ServerOptions;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,7 +29,10 @@ abstract class FailsafeContract extends RealServerTestBase {
   private static final String WAITING_HEARTBEAT =
       "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE '%semi-sync ACK%'";
 
-  private ServerProcess source;
+  private static final String DUMP_THREADS = "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' ORDER BY ID";
+ private static final int ER_NO_SUCH_THREAD = 1094;
+
+ private ServerProcess source;
   private ServerProcess replica;
   private ServerProcess other;
   private ManagedServerFixture server;
@@ -47,7 +54,7 @@ abstract class FailsafeContract extends RealServerTestBase {
 
   @BeforeEach
   void enableFailsafe() throws Exception {
-    server = manage(source).awaitReachable();
+    server = manageReplication(source);
     server.fence();
     server.setSemiSyncSource(false);
     server.promote(++epoch);
@@ -67,7 +74,12 @@ abstract class FailsafeContract extends RealServerTestBase {
     killDumpThreads();
   }
 
-  private void connect(ServerProcess db, boolean sendAcks) throws Exception {
+  private ManagedServerFixture manageReplication(ServerProcess db) throws Exception {
+ var account = new ReplicationAccount(new Credentials("repl", () -> "repl"), false);
+ return manage(ServerOptions.of(db.address(), "orders", MANAGER, seconds(1)).withReplication(account)).awaitReachable();
+ }
+
+ private void connect(ServerProcess db, boolean sendAcks) throws Exception {
     db.executeInDialect("SET GLOBAL rpl_semi_sync_slave_enabled = " + (sendAcks ? "ON" : "OFF"));
     db.executeInDialect("START SLAVE");
     await("it replicates", () -> !db.runningSource().isEmpty());
@@ -80,11 +92,18 @@ abstract class FailsafeContract extends RealServerTestBase {
   }
 
   private void killDumpThreads() throws Exception {
-    String dumpThreads =
-        "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'";
-    source.execute("CALL mpp.kill_sessions('" + String.join(",", query(dumpThreads)) + "')");
-    await(
-        "no dump thread remains", () -> query(dumpThreads + " OR STATE LIKE '%binlog%'").isEmpty());
+    for (String id : query(DUMP_THREADS)) {
+      kill(id);
+    }
+  }
+
+  private void kill(String sessionId) throws Exception {
+    try {
+      source.execute("KILL " + sessionId);
+    } catch (SQLException e) {
+      assertEquals(ER_NO_SUCH_THREAD, e.getErrorCode(), e.getMessage());
+    }
+    await("the session exits", () -> source.countSessions("ID = " + sessionId) == 0);
   }
 
   private void awaitPermit() throws Exception {
@@ -144,13 +163,13 @@ abstract class FailsafeContract extends RealServerTestBase {
   @Test
   void survivesAsynchronousReplicasComingAndGoing() throws Exception {
     connect(other, false);
-    awaitPermit();
+await("both replicas receive", () -> query(DUMP_THREADS).size() == 2);
+awaitPermit();
     stopManager();
 
-    String newest =
-        "SELECT MAX(ID) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'";
+    String asynchronous = query(DUMP_THREADS).getLast();
     other.executeInDialect("STOP SLAVE");
-    source.execute("CALL mpp.kill_sessions((" + newest + "))");
+    kill(asynchronous);
     awaitHeartbeats(2);
     connect(other, false);
     awaitHeartbeats(3);
@@ -232,7 +251,7 @@ abstract class FailsafeContract extends RealServerTestBase {
     await("a heartbeat waits", () -> !query(WAITING_HEARTBEAT).isEmpty());
     replica.kill();
     replica.restart();
-    ManagedServerFixture standby = manage(replica).awaitReachable();
+    ManagedServerFixture standby = manageReplication(replica);
     renewals.close();
     server.fence();
     server.setSemiSyncSource(false);

@@ -37,6 +37,7 @@ nav:
       - concepts/address-probes.md
       - concepts/lease-and-quorum.md
       - concepts/fencing.md
+      - concepts/failsafe.md
       - concepts/replication.md
       - concepts/status.md
       - concepts/readiness.md
@@ -92,6 +93,7 @@ nav:
           - how-to/standby-instance.md
           - how-to/independent-paths.md
           - how-to/manual-takeover.md
+          - how-to/keep-writing.md
           - how-to/containers.md
           - how-to/peer-proxy.md
       - Data protection:
@@ -252,4 +254,5 @@ nav:
           - decisions/0056-release-packaging.md
           - decisions/0057-untested-server-versions.md
           - decisions/0058-address-probes.md
+          - decisions/0059-failsafe-mode.md
           - decisions/0054-fast-crash-detection.md

@@ -1,9 +1,5 @@
 package dev.mpp.node.mysql;
 
-import dev.mpp.node.mysql.account.Credentials;
-import dev.mpp.node.mysql.account.ReplicationAccount;
-import dev.mpp.node.mysql.account.ServerOptions;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +8,9 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.account.ReplicationAccount;
+import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
@@ -29,10 +28,11 @@ abstract class FailsafeContract extends RealServerTestBase {
   private static final String WAITING_HEARTBEAT =
       "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE '%semi-sync ACK%'";
 
-  private static final String DUMP_THREADS = "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' ORDER BY ID";
- private static final int ER_NO_SUCH_THREAD = 1094;
+  private static final String DUMP_THREADS =
+      "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' ORDER BY ID";
+  private static final int ER_NO_SUCH_THREAD = 1094;
 
- private ServerProcess source;
+  private ServerProcess source;
   private ServerProcess replica;
   private ServerProcess other;
   private ManagedServerFixture server;
@@ -75,11 +75,13 @@ abstract class FailsafeContract extends RealServerTestBase {
   }
 
   private ManagedServerFixture manageReplication(ServerProcess db) throws Exception {
- var account = new ReplicationAccount(new Credentials("repl", () -> "repl"), false);
- return manage(ServerOptions.of(db.address(), "orders", MANAGER, seconds(1)).withReplication(account)).awaitReachable();
- }
+    var account = new ReplicationAccount(new Credentials("repl", () -> "repl"), false);
+    return manage(
+            ServerOptions.of(db.address(), "orders", MANAGER, seconds(1)).withReplication(account))
+        .awaitReachable();
+  }
 
- private void connect(ServerProcess db, boolean sendAcks) throws Exception {
+  private void connect(ServerProcess db, boolean sendAcks) throws Exception {
     db.executeInDialect("SET GLOBAL rpl_semi_sync_slave_enabled = " + (sendAcks ? "ON" : "OFF"));
     db.executeInDialect("START SLAVE");
     await("it replicates", () -> !db.runningSource().isEmpty());
@@ -163,8 +165,8 @@ abstract class FailsafeContract extends RealServerTestBase {
   @Test
   void survivesAsynchronousReplicasComingAndGoing() throws Exception {
     connect(other, false);
-await("both replicas receive", () -> query(DUMP_THREADS).size() == 2);
-awaitPermit();
+    await("both replicas receive", () -> query(DUMP_THREADS).size() == 2);
+    awaitPermit();
     stopManager();
 
     String asynchronous = query(DUMP_THREADS).getLast();

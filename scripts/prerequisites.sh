@@ -150,6 +150,9 @@ require_test_tools() {
   require_program prometheus prometheus golang-github-prometheus prometheus
   require_program sqlite3 sqlite3 sqlite
   require_program shellcheck shellcheck ShellCheck
+  require_program spin spin spin
+  require_program gcc gcc gcc
+  [[ -e /usr/include/stdio.h ]] || add_package libc6-dev glibc-devel
   require_publisher_targets
 }
 

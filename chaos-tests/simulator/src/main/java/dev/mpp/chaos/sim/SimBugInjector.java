@@ -1,5 +1,8 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.core.model.SiteId;
+import java.util.Set;
+
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.core.event.SiteEvent;
@@ -14,6 +17,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +30,10 @@ final class SimBugInjector {
   private final BugSelection bugs;
   private final Map<Integer, CommandOrigin> lastProposed = new HashMap<>();
 
-  SimBugInjector(BugSelection bugs) {
+  /** The sites that have applied a release since the last failsafe record. */
+ private final Set<Integer> sitesAfterRelease = new HashSet<>();
+
+ SimBugInjector(BugSelection bugs) {
     this.bugs = bugs;
   }
 
@@ -183,7 +190,13 @@ final class SimBugInjector {
             .toList());
   }
 
-  /**
+  /** Hides the records of all servers at other sites. */
+ private static LeaseStoreState withoutFailsafeRecords(LeaseStoreState state, SiteId site) {
+ return state.withEntries(state.entries().values().stream()
+ .map(lease -> lease.wasLastWriter(site) ? lease : lease.toBuilder().failsafe(Optional.empty()).build()).toList());
+ }
+
+ /**
    * Builds the event that tells a member of an applied log entry, distorted by the injected bug if
    * there is one.
    */
@@ -205,7 +218,15 @@ final class SimBugInjector {
     if (bugs.isEnabled(InjectedBug.NO_GRACE) && entry.proposer() != site.index) {
       after = withoutRestartGrace(after);
     }
-    long backdateNanos = bugs.isEnabled(InjectedBug.COUNT_BEFORE) ? 2_000 * SimWorld.MS : 0;
+    if (c instanceof LeaseCommand.Release) {
+ sitesAfterRelease.add(site.index);
+ } else if (c instanceof LeaseCommand.SetFailsafe) {
+ sitesAfterRelease.remove(site.index);
+ }
+ if ((bugs.isEnabled(InjectedBug.RELEASE_IS_FENCE) && sitesAfterRelease.contains(site.index)) || bugs.isEnabled(InjectedBug.PERMIT_IGNORED)) {
+ after = withoutFailsafeRecords(after, site.id);
+ }
+ long backdateNanos = bugs.isEnabled(InjectedBug.COUNT_BEFORE) ? 2_000 * SimWorld.MS : 0;
     return new SiteEvent.LeaseCommandApplied(
         c, entry.outcome(), after, site.entryAgeNanos(entry.appendedAtNanos()) + backdateNanos);
   }

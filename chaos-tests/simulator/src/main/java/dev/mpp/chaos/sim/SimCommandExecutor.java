@@ -120,8 +120,9 @@ final class SimCommandExecutor {
       case SiteCommand.PersistClusterHistory _ ->
           throw new IllegalStateException("the simulator has no Galera services");
       case SiteCommand.ReleaseServer r -> sendChange(r.server(), r.commandId(), SimServer::release);
-      case SiteCommand.SetFailsafe _, SiteCommand.RepeatHeartbeats _ ->
-          throw new IllegalStateException("failsafe mode is not simulated");
+      case SiteCommand.SetFailsafe f -> setFailsafe(f);
+ case SiteCommand.RepeatHeartbeats r ->
+   sendChange(r.server(), r.commandId(), server -> server.failsafe.repeat(r.gtids()));
       case SiteCommand.PersistOverride _, SiteCommand.MarkRepaired _ -> {}
       case SiteCommand.PublishSnapshot _,
           SiteCommand.SetManaged _,
@@ -181,6 +182,10 @@ final class SimCommandExecutor {
         && command instanceof LeaseCommand.SetInSyncSites list
         && site.pollers.stream().noneMatch(p -> world.server(p.address).up)) {
       site.releaseNow(list.service());
+    } else if (world.bugs.isEnabled(InjectedBug.ENABLED_BEFORE_RECORD)
+        && command instanceof LeaseCommand.SetFailsafe update && update.grant().isPresent()) {
+      var _ = world.server(update.grant().get().server()).failsafe.enable();
+      site.after(3_000 * MS, () -> world.leaseStore.propose(site, command));
     } else {
       world.leaseStore.propose(site, command);
     }
@@ -216,8 +221,7 @@ final class SimCommandExecutor {
         () -> {
           if (neverArrives || !server.up || server.rejectsMpp || server.bootCount != bootCount) {
             reply(random.nanosBetweenMillis(1, neverArrives ? 700 : 5), false, answer);
-          } else if (server.frozen) {
-            reply(timeoutNanos, false, answer);
+          } else if (server.frozen || server.dropsMpp) { reply(timeoutNanos, false, answer);
           } else {
             boolean ok = effect.test(server);
             reply(random.nanosBetweenMillis(0, 10), ok && !replyLost, answer);
@@ -379,6 +383,23 @@ final class SimCommandExecutor {
         });
   }
 
+  /** Enables or disables failsafe mode in the session that holds the dead-man lock. */
+  private void setFailsafe(SiteCommand.SetFailsafe f) {
+    Predicate<SimServer> changes =
+        server -> {
+          if (!lock(f.server()).isHeld() || server.isDiskHung()) {
+            return false;
+          }
+          if (!f.enabled() && !world.bugs.isEnabled(InjectedBug.RECORD_REMOVED_EARLY)) {
+            server.failsafe.disable();
+          }
+          return !f.enabled() || server.failsafe.enable();
+        };
+    var answer = changeCallback(f.server(), f.commandId(), "no lock or no single replica");
+    Runnable send = () -> sendStatement(f.server(), CHANGE_TIMEOUT_NANOS, changes, answer);
+    runWhenLockHeld(f.server(), site.now() + CHANGE_TIMEOUT_NANOS, site.processGeneration, send);
+  }
+
   /** Adopts an already writable server by arming its dead-man switch while the lock is held. */
   private void adopt(SiteCommand.AdoptServer a) {
     SimDeadManLock lock = lock(a.server());
@@ -447,7 +468,11 @@ final class SimCommandExecutor {
             : random.nanosBetweenMillis(1, 160);
     long bootCount = server.bootCount;
     boolean replyArrives = server.site == site.index || world.net.canSend(server.site, site.index);
-    if (server.rejectsMpp) {
+    if (server.dropsMpp) {
+ reply(timeoutNanos, false, ok -> reportFenceDone(address, commandId, ok));
+ return;
+ }
+ if (server.rejectsMpp) {
       reply(
           Math.min(durationNanos, timeoutNanos),
           replyArrives,

@@ -67,7 +67,7 @@ final class SimDeadManLock {
       return;
     }
     if (!server.isResponsive()
-        || server.rejectsMpp
+        || server.rejectsMpp || server.dropsMpp
         || (server.isLocked() && !server.isLockedBy(session))) {
       acquire(random.nanosBetweenMillis(50, 150));
       return;

@@ -50,7 +50,7 @@ final class SimDurabilityFaults {
                         + " was fenced after a server or site returned"));
   }
 
-  private boolean isExemptFromFailback(SimServer active) {
+  boolean isExemptFromFailback(SimServer active) {
     return !world.deployment.siteFailback()
         && world.sites[active.site].pool(active.service.name).getFirst().equals(active.address);
   }

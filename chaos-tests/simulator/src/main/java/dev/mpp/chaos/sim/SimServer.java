@@ -55,6 +55,7 @@ final class SimServer {
   final int site;
   final SimService service;
   final SimTransactionLog log = new SimTransactionLog();
+ final SimFailsafe failsafe;
   private final SimWorld world;
   private final SimRandom random;
   private final SimClock clock;
@@ -65,7 +66,10 @@ final class SimServer {
   /** A firewall answers every MPP node with a TCP reset; clients and replicas are not affected. */
   boolean rejectsMpp;
 
-  /** A firewall resets the connections of replicas. */
+  /** A firewall drops the packets of every MPP node; clients and replicas are not affected. */
+ boolean dropsMpp;
+
+ /** A firewall resets the connections of replicas. */
   boolean rejectsReplicas;
 
   boolean up = true;
@@ -85,6 +89,11 @@ final class SimServer {
 
   boolean ioThreadStarted;
   boolean ioThreadConnected;
+
+ /** Identifies the I/O thread's connection, which survives a freeze and a short link failure. */
+ long connectionId;
+
+ private long sourceContactNanos;
 
   /**
    * The semi-sync replica setting in {@code my.cnf}. The runtime value is reset to it at each
@@ -124,6 +133,8 @@ final class SimServer {
 
   private long inFlightPosition;
   private long arrivedPosition;
+ private SimHeartbeatLog inFlightHeartbeats = SimHeartbeatLog.EMPTY;
+ private SimHeartbeatLog arrivedHeartbeats = SimHeartbeatLog.EMPTY;
 
   boolean sqlThreadRunning;
   boolean semiSync;
@@ -302,6 +313,7 @@ final class SimServer {
     this.site = site;
     this.clock = world.newClock();
     this.eventPhaseNanos = random.nanosBetweenMillis(0, 1000);
+ this.failsafe = new SimFailsafe(world, this);
   }
 
   boolean isWritable() {
@@ -338,6 +350,8 @@ final class SimServer {
     fencePending = false;
     lockUntilNanos = Long.MIN_VALUE;
     log.truncate(applied);
+ connectionId++;
+ failsafe.onCrashed();
     service.notifyChecker(this);
   }
 
@@ -584,6 +598,7 @@ final class SimServer {
           .forEach(s -> s.firstMissingRows.put(newPeriod.number(), 0L));
     } else {
       log.reset();
+ failsafe.replaceLog(SimHeartbeatLog.EMPTY);
       writePeriod = new WritePeriod(world.nextWritePeriod(), id, 1);
     }
     for (SimServer s : service.servers) {
@@ -615,6 +630,7 @@ final class SimServer {
     crash();
     service.catchUp();
     log.copyFrom(other.log, other.applied);
+ failsafe.replaceLog(other.failsafe.executed);
     applied = log.total();
     acked = applied;
     firstMissingRows.clear();
@@ -692,10 +708,14 @@ final class SimServer {
       return;
     }
     eventScheduled = true;
-    long local = clock.toLocalTime(Math.max(from, world.time.now())) - eventPhaseNanos;
-    long nextRunNanos =
-        (Math.floorDiv(local, EVENT_PERIOD_NANOS) + 1) * EVENT_PERIOD_NANOS + eventPhaseNanos;
-    world.time.at(clock.toTrueTime(nextRunNanos), this::runDeadManEvent);
+    world.time.at(nextEventRunNanos(Math.max(from, world.time.now())), this::runDeadManEvent);
+  }
+
+  /** Returns the true time of the dead-man event's first run after the given true time. */
+  long nextEventRunNanos(long afterNanos) {
+    long local = clock.toLocalTime(afterNanos) - eventPhaseNanos;
+    return clock.toTrueTime(
+        (Math.floorDiv(local, EVENT_PERIOD_NANOS) + 1) * EVENT_PERIOD_NANOS + eventPhaseNanos);
   }
 
   private void runDeadManEvent() {
@@ -707,7 +727,10 @@ final class SimServer {
       scheduleDeadManEvent(lockUntilNanos);
     } else if (world.time.now() < toleratedUntilNanos || checkContinuityReplicas()) {
       scheduleDeadManEvent(world.time.now()); // The exemption may end early, so check every second.
-    } else if (!world.bugs.isEnabled(InjectedBug.DEAD_MAN_LIES)) {
+    } else if (failsafe.hasPermit()) {
+ world.checker.checkPermitIsRecorded(this, world.time.now());
+ scheduleDeadManEvent(world.time.now());
+ } else if (!world.bugs.isEnabled(InjectedBug.DEAD_MAN_LIES)) {
       long boot = bootCount;
       long killSessionsNanos =
           random.oneIn(4) ? random.nanosBetweenMillis(0, 950) : random.nanosBetweenMillis(0, 100);
@@ -794,6 +817,7 @@ final class SimServer {
       resumedWritable = false;
       fencePending = false;
       acked = log.total();
+ failsafe.onFenced();
       service.notifyChecker(this);
     }
   }
@@ -822,7 +846,8 @@ final class SimServer {
     logBeforeRestore = null;
     deadManArmed = true;
     toleratedUntilNanos = Long.MIN_VALUE;
-    continuityReplicas = null;
+    failsafe.disable();
+ continuityReplicas = null;
     readOnly = false;
     writableByAdministrators = false;
     hasAmbiguousGtids = false; // This server's data is now authoritative.
@@ -845,6 +870,7 @@ final class SimServer {
   /** Disarms the dead-man switch without changing whether the server is writable. */
   void release() {
     deadManArmed = false;
+ failsafe.disable();
   }
 
   /** Returns whether the dead-man switch or a fence could make the server read-only. */
@@ -889,7 +915,8 @@ final class SimServer {
     epoch = inEpoch;
     promotedAtNanos = world.time.now();
     deadManArmed = true;
-    world.checker.recordAdoption(this, world.time.now());
+    failsafe.disable();
+ world.checker.recordAdoption(this, world.time.now());
     scheduleDeadManEvent(lockUntilNanos);
     return true;
   }
@@ -900,7 +927,8 @@ final class SimServer {
    */
   void writeGtidJump(long inEpoch) {
     service.catchUp();
-    log.truncate(applied);
+    failsafe.replaceLog(failsafe.executed);
+ log.truncate(applied);
     long next = log.lastSequence() + 1;
     if (world.bugs.isEnabled(InjectedBug.REUSED_GTIDS)) {
       writePeriod = new WritePeriod(world.nextWritePeriod(), id, next);
@@ -925,7 +953,8 @@ final class SimServer {
     if (world.bugs.isEnabled(InjectedBug.LOST_RELAY)) {
       log.truncate(applied);
     }
-    applied = log.total();
+    failsafe.executed = failsafe.received;
+ applied = log.total();
     return true;
   }
 
@@ -943,7 +972,9 @@ final class SimServer {
     ioThreadStarted = true;
     ioThreadConnected = false;
     sqlThreadRunning = true;
-    log.truncate(applied); // MariaDB discards the relay log if both threads were stopped.
+    connectionId++;
+ log.truncate(applied); // MariaDB discards the relay log if both threads were stopped.
+ failsafe.replaceLog(failsafe.executed);
   }
 
   /** Starts the stopped replication threads with the current source. */
@@ -975,6 +1006,7 @@ final class SimServer {
 
   void stopIoThread() {
     service.catchUp();
+ connectionId++;
     ackSessionSource = null;
     falselyReportsStopped = false;
     ioThreadStarted = false;
@@ -990,6 +1022,7 @@ final class SimServer {
       }
       case DISCONNECT_REPLICAS -> {
         service.catchUp();
+ failsafe.onReplicasDisconnected();
         service.servers.stream()
             .filter(s -> s.ackSessionSource == this)
             .forEach(s -> s.ackSessionSource = null);
@@ -1010,7 +1043,8 @@ final class SimServer {
   void releaseWaitingCommits() {
     service.catchUp();
     if (isWritable()) {
-      releasedCommits += log.total() - acked;
+      failsafe.killWaitingHeartbeat();
+ releasedCommits += log.total() - acked;
       acknowledgeCommits(log.total());
     }
   }
@@ -1072,7 +1106,7 @@ final class SimServer {
   /** Returns whether the I/O thread has been connected since the last event. */
   boolean isConnectedToSource() {
     SimServer s = source;
-    return s != null && canReach(s) && s.canServe(log);
+    return s != null && canReach(s) && s.canServe(this);
   }
 
   /** Returns whether this server's I/O thread is started and can connect to the given source. */
@@ -1087,13 +1121,13 @@ final class SimServer {
   /** Returns whether the source lacks this server's position and answers with error 1236. */
   private boolean isRejectedAsDiverged() {
     SimServer s = source;
-    return s != null && canReach(s) && !s.canServe(log);
+    return s != null && canReach(s) && !s.canServe(this);
   }
 
   /** Returns whether the binary log contains the position from which the replica would continue. */
-  private boolean canServe(SimTransactionLog replica) {
-    long position = log.positionOf(replica);
-    return position >= 0 && position <= applied;
+  private boolean canServe(SimServer replica) {
+    long position = log.positionOf(replica.log);
+    return position >= 0 && position <= applied && failsafe.executed.contains(replica.failsafe.received);
   }
 
   /**
@@ -1116,7 +1150,11 @@ final class SimServer {
       arrivalNanos = Long.MIN_VALUE;
       arrivedPosition = 0;
       inFlightPosition = 0;
+      arrivedHeartbeats = SimHeartbeatLog.EMPTY;
+      inFlightHeartbeats = SimHeartbeatLog.EMPTY;
+      connectionId += world.time.now() - sourceContactNanos < NET_TIMEOUT_NANOS ? 0 : 1;
     }
+    sourceContactNanos = ioThreadConnected || frozen ? world.time.now() : sourceContactNanos;
   }
 
   /**
@@ -1140,7 +1178,8 @@ final class SimServer {
         && !ackSessionFails
         && from != null
         && isConnectedToSource()) {
-      ackSessionSource = from;
+      connectionId++;
+ ackSessionSource = from;
       ackSessionStartPosition = from.log.positionOf(log);
       ackSessionBootCount = from.bootCount;
       ackSessionStartNanos = world.time.now();
@@ -1157,6 +1196,7 @@ final class SimServer {
     if (on != acksEnabled) {
       acksEnabled = on;
       ioThreadConnected = false;
+ connectionId++;
       updateConnection();
     }
   }
@@ -1209,12 +1249,15 @@ final class SimServer {
     long now = world.time.now();
     long latencyNanos = world.net.extraLatencyNanos(from.site, site);
     if (latencyNanos == 0) {
-      arrivalNanos = Long.MIN_VALUE;
+      arrivedHeartbeats = from.failsafe.executed;
+ arrivalNanos = Long.MIN_VALUE;
       return from.applied;
     }
     if (now >= arrivalNanos) {
       arrivedPosition = inFlightPosition;
       inFlightPosition = from.applied;
+ arrivedHeartbeats = inFlightHeartbeats;
+ inFlightHeartbeats = from.failsafe.executed;
       arrivalNanos = now + latencyNanos;
     }
     return arrivedPosition;
@@ -1228,13 +1271,14 @@ final class SimServer {
     SimServer s = source;
     if (!ioThreadConnected || s == null || s.frozen || isDiskHung()) {
       // Another server may be waiting to fetch these transactions from here.
-      if (service.servers.size() > 2 && isResponsive() && !isDiskHung() && applied < log.total()) {
+      if (service.servers.size() > 2 && isResponsive() && !isDiskHung()) {
         apply();
       }
       return;
     }
     long from = s.log.positionOf(log);
-    long to = advanceArrivedPosition(s) - (random.oneIn(4) ? random.nextInt(3) : 0);
+    long arrived = advanceArrivedPosition(s);
+ long to = arrived - (random.oneIn(4) ? random.nextInt(3) : 0);
     if (from >= 0 && to > from) {
       for (Map.Entry<Integer, Long> gap : s.firstUnlogged.entrySet()) {
         if (log.countInPeriod(gap.getKey(), log.total()) <= gap.getValue()) {
@@ -1246,6 +1290,12 @@ final class SimServer {
       received = to;
     } else {
       received = Math.max(from, 0);
+    }
+    if (received >= arrived) { // A heartbeat follows the transactions before it.
+      failsafe.received = failsafe.received.union(arrivedHeartbeats);
+    }
+    if (sendsAcksTo(s)) {
+      s.failsafe.onReplicaAcknowledges(this);
     }
     if (sendsAcksTo(s)
         && s.semiSync
@@ -1289,6 +1339,9 @@ final class SimServer {
       }
       applied += random.nextInt(3) > 0 ? behind : random.nextInt((int) Math.min(behind, 9));
     }
+    if (sqlThreadRunning && !delayed && applied == log.total()) {
+      failsafe.executed = failsafe.received;
+    }
   }
 
   // Poll results
@@ -1309,7 +1362,7 @@ final class SimServer {
    * Returns the executed GTID set that the server reports, which an injected fault can overstate.
    */
   GtidSet executed() {
-    GtidSet gtids = log.gtids(applied);
+    GtidSet gtids = failsafe.executed.addTo(log.gtids(applied));
     GtidSet previous = falselyReportedGtids;
     return previous != null && previous.contains(gtids) ? previous : gtids;
   }
@@ -1335,7 +1388,7 @@ final class SimServer {
    * Counts the semi-sync clients. By assumption A13, an unknown replica appears as an extra client
    * even if a known one left at the same time.
    */
-  private int countSemiSyncClients() {
+  int countSemiSyncClients() {
     boolean visible =
         hasUnknownReplica() && !world.bugs.isEnabled(InjectedBug.UNKNOWN_REPLICA_UNSEEN);
     boolean justCame = visible && world.time.now() - unknownReplicaSinceNanos < 2_000 * MS;
@@ -1356,14 +1409,14 @@ final class SimServer {
             stalledMillis() < 5_000)
         .withApplicationsRefused(readOnly)
         .withIntegrity(integrity())
-        .withVitals(vitals());
+        .withVitals(vitals()).withFailsafe(failsafe.status());
   }
 
   private ReplicationStatus replication() {
     String from = source == null ? "" : source.name;
     boolean started = ioThreadStarted && !falselyReportsStopped;
     boolean runs = ioThreadConnected && !falselyReportsStopped;
-    GtidSet gtids = log.gtids(log.total());
+    GtidSet gtids = failsafe.received.addTo(log.gtids(log.total()));
     boolean diverged = isRejectedAsDiverged();
     return new ReplicationStatus(
         from,

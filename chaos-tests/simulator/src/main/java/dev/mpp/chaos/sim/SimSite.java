@@ -579,6 +579,10 @@ final class SimSite {
       view = current.view(now(), Map.of());
       world.routers.onView(this, view);
     }
+ if (world.scenario.has(Feature.FAILSAFE)) {
+ view = view == null ? current.view(now(), Map.of()) : view;
+ reportFailsafeDnsAnswers(current, view);
+ }
     for (SimSite peer : world.sites) {
       if (peer != this
           && !peer.votingOnly
@@ -748,7 +752,17 @@ final class SimSite {
     }
   }
 
-  // Queries
+  /** Tells the checker about the answers with TTL 0 that fresh heartbeats allow. */
+ private void reportFailsafeDnsAnswers(SiteController current, SiteView view) {
+ for (SiteView.PoolView pool : view.pools()) {
+ if (pool.failsafe().hasFreshHeartbeats()) {
+ LeaseEntry entry = current.lease(pool.service()).entry();
+ world.checker.checkFailsafeDnsAnswer(index, world.service(pool.service()), entry.epoch(), world.index(entry.lastActiveSite().orElseThrow()), world.time.now());
+ }
+ }
+ }
+
+ // Queries
 
   @Nullable SiteController controller() {
     return controller;

@@ -1,5 +1,7 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.core.lease.FailsafeGrant;
+
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.DecisionListener;
 import dev.mpp.chaos.sim.base.Feature;
@@ -85,7 +87,10 @@ final class SimWorld {
   /** Whether the sites are configured with {@code semi-sync-strict}. */
   private boolean strict;
 
-  private long sessions;
+  /** Whether the sites are configured with {@code failsafe}. */
+ private boolean failsafe;
+
+ private long sessions;
 
   /**
    * Builds the deployment and starts its nodes.
@@ -117,6 +122,7 @@ final class SimWorld {
     this.scenario = scenario;
     scenario.features().stream().filter(f -> !f.isConditional()).forEach(exercised::add);
     this.skipIdleTicks = skipIdleTicks;
+ this.failsafe = scenario.has(Feature.FAILSAFE);
     this.listener = listener;
     this.deployment = deployment;
     this.random = randomStream("hosts");
@@ -210,6 +216,8 @@ final class SimWorld {
         draft -> {
           draft.rpoZero = rpoZero;
           draft.semiSyncStrict = strict;
+ draft.failsafe = failsafe;
+ draft.failsafeTakeoverDelayNanos = failsafeTakeoverDelayNanos();
           draft.fastCrashDetection = !scenario.has(Feature.SLOW_CRASH_DETECTION);
           draft.semiSync = deployment.rpoZero();
           draft.managedReplication = deployment.managed();
@@ -226,6 +234,21 @@ final class SimWorld {
   void configureStrict(boolean on) {
     strict = on;
     servers.values().forEach(SimServer::onStrictModeChanged);
+ reloadAllSites();
+ }
+
+ /** Changes {@code failsafe} and reloads the configuration at every site. */
+ void configureFailsafe(boolean on) {
+ failsafe = on;
+ reloadAllSites();
+ }
+
+ /** With short timers, random faults outlast the delay. */
+ long failsafeTakeoverDelayNanos() {
+ return scenario.has(Feature.SHORT_TIMERS) ? 3_000 * MS : new SiteSettings.ServiceOptions().failsafeTakeoverDelayNanos;
+ }
+
+ private void reloadAllSites() {
     for (SimService service : services) {
       for (SimSite site : sitesWith(service)) {
         site.reload(
@@ -352,7 +375,10 @@ final class SimWorld {
     if (!(e.outcome() instanceof LeaseCommandResult.Accepted accepted)) {
       return;
     }
-    SimSite proposer = sites[e.proposer()];
+    if (e.command() instanceof LeaseCommand.ServiceCommand command) {
+ checker.recordFailsafeServer(service(command.service()).index, e.after().entry(command.service()).failsafe().map(FailsafeGrant::server));
+ }
+ SimSite proposer = sites[e.proposer()];
     long now = time.now();
     long leaseEndNanos = leaseEndNanos(proposer, e.proposedAtNanos());
     switch (e.command()) {
@@ -363,16 +389,9 @@ final class SimWorld {
       }
       case LeaseCommand.ExtendForRestart x ->
           checker.recordRenewal(service(x.service()).index, leaseEndNanos);
-      case LeaseCommand.SetFailsafe _, LeaseCommand.ResumeFromFailsafe _ -> {}
-      case LeaseCommand.ResumeAfterRestart f -> {
-        LeaseEntry lease = e.after().entry(f.service());
-        int service = service(f.service()).index;
-        checker.recordResumeAfterRestart(
-            service, lease.epoch(), proposer.index, leaseEndNanos, now);
-        if (lease.serving()) {
-          checker.recordActiveConfirmed(service, lease.epoch(), proposer.index);
-        }
-      }
+      case LeaseCommand.SetFailsafe _ -> {}
+ case LeaseCommand.ResumeFromFailsafe f -> reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
+ case LeaseCommand.ResumeAfterRestart f -> reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
       case LeaseCommand.TakeOverInstance a -> {
         for (ServiceName name : accepted.services()) {
           long epoch = e.after().entry(name).epoch();
@@ -408,7 +427,15 @@ final class SimWorld {
     }
   }
 
-  /**
+  private void reportResumed(LeaseEntry lease, SimSite holder, long leaseEndNanos) {
+ int service = service(lease.service()).index;
+ checker.recordResumeAfterRestart(service, lease.epoch(), holder.index, leaseEndNanos, time.now());
+ if (lease.serving()) {
+ checker.recordActiveConfirmed(service, lease.epoch(), holder.index);
+ }
+ }
+
+ /**
    * Returns the true expiry time using the deployment's lease duration, regardless of the site's
    * own configuration.
    */

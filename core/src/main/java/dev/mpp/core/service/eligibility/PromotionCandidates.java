@@ -89,7 +89,14 @@ public final class PromotionCandidates {
     failbackDeferred = deferred;
   }
 
-  /** Returns whether the PRIMARY could replace a healthy ACTIVE server without harm. */
+  /**
+ * Returns whether only failsafe mode keeps the ACTIVE server writable. The site could then fence that server, but not promote another (R30).
+ */
+ public boolean isActiveWithoutLease(long nowNanos) {
+ return lease.entry().failsafe().isPresent() && localPool.pool().active().isPresent() && !lease.canActAsHolder(nowNanos);
+ }
+
+ /** Returns whether the PRIMARY could replace a healthy ACTIVE server without harm. */
   public boolean isReadyForFailback(LocalServerState primary) {
     return primary.health.isCaughtUp()
         && !failbackBlocked.contains(primary.address)
@@ -115,7 +122,7 @@ public final class PromotionCandidates {
       LocalServerState primary = localPool.localServer(localPool.pool().byPriority().getFirst());
       boolean behind =
           !primary.address.equals(active.address())
-              && (failbackDeferred || !isReadyForFailback(primary));
+              && (failbackDeferred || isActiveWithoutLease(nowNanos) || !isReadyForFailback(primary));
       return localPool.pool().withBehind(behind ? Set.of(primary.address) : Set.of());
     }
     return localPool.pool().withBehind(findInferiorCandidates(nowNanos));

@@ -1,5 +1,7 @@
 package dev.mpp.core.service.failsafe;
 
+import dev.mpp.core.model.ServerFacts;
+
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteEvent;
@@ -43,8 +45,16 @@ public final class PermitExpiryTracker {
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
 
-  /** Everything that the replica is known to have received; null before its first observation. */
+  /** What the replica had received at its latest observation; null before the first. */
   private @Nullable GtidSet received;
+
+  private RelayLogId relayLog = RelayLogId.UNKNOWN;
+
+  /**
+   * Whether the replica's latest connection ended by itself. A connection that MPP stopped, for
+   * example in an earlier promotion, says nothing about the writer.
+   */
+  private boolean connectionLost;
 
   /** An upper bound for the arrival of the last transaction in {@link #received}. */
   private long lastReceiptAtNanos = LeaseClock.NEVER;
@@ -54,7 +64,7 @@ public final class PermitExpiryTracker {
   // The current promotion.
   private long promotionStartedAtNanos = LeaseClock.NEVER;
   private @Nullable ServerAddress candidate;
-  private boolean candidateWasConnected;
+  private boolean connectionLostAtStart;
   private boolean writerFenced;
   private boolean writerRefused;
 
@@ -74,17 +84,30 @@ public final class PermitExpiryTracker {
     if (!grant.equals(lease.entry().failsafe())) {
       grant = lease.entry().failsafe();
       received = null;
+      connectionLost = false;
     }
-    findReplica(step)
-        .ifPresent(
-            replica ->
-                recordPosition(replica.requireFacts().executedOrReceived(), step.nowNanos()));
+    findReplica(step).ifPresent(replica -> observe(replica.requireFacts(), step.nowNanos()));
   }
 
+  private void observe(ServerFacts replica, long nowNanos) {
+    RelayLogId previous = relayLog;
+    relayLog = replica.integrity().relayLog();
+    if (!relayLog.equals(previous) && !relayLog.isContinuationOf(previous)) {
+      lastReceiptAtNanos = nowNanos; // The discarded relay log may have had later receipts.
+    }
+    recordPosition(replica.executedOrReceived(), nowNanos);
+    // MySQL's I/O thread stops with an error when it loses an acknowledging connection.
+    boolean wantsConnection =
+        replica.isIoThreadStarted()
+            || replica.replication().filter(status -> !status.error().isEmpty()).isPresent();
+    connectionLost = !replica.isConnectedToSource() && (connectionLost || wantsConnection);
+  }
+
+  /** A position that goes back also counts, because a reset binary log reuses its GTIDs. */
   private void recordPosition(GtidSet position, long nowNanos) {
     GtidSet known = received;
-    if (known == null || !known.contains(position)) {
-      received = known == null ? position : known.union(position);
+    if (known == null || !known.contains(position) || !position.contains(known)) {
+      received = position;
       lastReceiptAtNanos = nowNanos;
     }
   }
@@ -93,7 +116,7 @@ public final class PermitExpiryTracker {
   public void onPromotionStarted(LocalServerState server, long nowNanos) {
     promotionStartedAtNanos = nowNanos;
     candidate = server.address;
-    candidateWasConnected = server.polls.isConnectedToSource();
+    connectionLostAtStart = connectionLost;
     writerFenced = false;
     writerRefused = false;
     finalReceiptAtNanos = LeaseClock.NEVER;
@@ -148,7 +171,7 @@ public final class PermitExpiryTracker {
                 : isReplicaReplaced()
                     ? Replica.REPLACED
                     : replica != null ? Replica.RECEIVING : Replica.UNREACHABLE,
-            lossAcceptance.isLossAccepted(nowNanos),
+            lossAcceptance.isFailsafeServerConfirmedDown(nowNanos),
             stopped ? nowNanos - finalReceiptAtNanos : 0,
             nowNanos - promotionStartedAtNanos),
         topology.config().timing().permitWaitNanos());
@@ -207,7 +230,7 @@ public final class PermitExpiryTracker {
   private boolean hasWriterCrashed() {
     LocalServerState writer = localWriter();
     if (writer == null) {
-      return writerRefused && isCandidateTheReplica() && !candidateWasConnected;
+      return writerRefused && isCandidateTheReplica() && connectionLostAtStart;
     }
     long refusedAtNanos = writer.writability.fencedAtNanos();
     return refusedAtNanos != LeaseClock.NEVER

@@ -1,5 +1,7 @@
 package dev.mpp.core.service.operator;
 
+import dev.mpp.core.lease.FailsafeGrant;
+
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -116,6 +118,7 @@ public final class ForcedTakeoverHandler {
       poolDriver.evaluateFirstActive(step);
     } else if (result.isAccepted()) {
       lossAcceptance.onMakingWritable(candidates.findContinuingWriter().orElse(null));
+ lossAcceptance.recordFailsafeServerConfirmedDown(findUnstoppableGrant(step).isPresent());
       if (pairPeer.isUnreachable()) {
         step.emit(
             new SiteCommand.ForceTakeover(
@@ -225,8 +228,8 @@ public final class ForcedTakeoverHandler {
                 describeFailsafeHazard(step)));
   }
 
-  /** Returns what the operator must confirm if MPP can stop neither failsafe server (R29). */
-  private String describeFailsafeHazard(StepContext step) {
+  /** Returns the failsafe record if its writer may be writable and its replica is unreachable. */
+  private Optional<FailsafeGrant> findUnstoppableGrant(StepContext step) {
     return lease
         .entry()
         .failsafe()
@@ -236,13 +239,18 @@ public final class ForcedTakeoverHandler {
                     .findObservation(
                         server ->
                             server.isReachable()
-                                && (server.address().equals(grant.server())
-                                    || server.address().equals(grant.replica())),
+                                && (server.address().equals(grant.replica())
+ || (server.address().equals(grant.server()) && server.requireFacts().isReadOnly())),
                         step)
-                    .isEmpty())
+                    .isEmpty());
+ }
+
+ /** Returns what the operator must confirm if MPP can stop neither failsafe server (R29). */
+ private String describeFailsafeHazard(StepContext step) {
+ return findUnstoppableGrant(step)
         .map(
             grant ->
-                (". In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can reach neither server. Make sure that one of them is down and stays down, or this causes split brain")
+                (". In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can stop neither server. Make sure that one of them is down and stays down, or this causes split brain")
                     .formatted(grant.server(), grant.replica()))
         .orElse("");
   }

@@ -15,9 +15,6 @@
  *     one step, which is possible at any time in the epoch.
  *   - Polls are accurate, relay logs are intact (R15), and a crash is a real crash (R25).
  *   - An unknown replica stays connected, and acknowledges only heartbeats (A13).
- *   - The command that enables failsafe mode binds whichever semi-sync connection exists. The model
- *     assumes that no other replica takes the place of the recorded one while that command is in
- *     flight. Variants 128 and 129 show the consequence if one does.
  *   - Local promotions, planned restarts, pair mode, routing and GTIDs are not modelled. Neither is
  *     R31, which only delays a claim.
  *
@@ -57,8 +54,7 @@
 #define STALE_RENEWAL 125 /* R6 */
 #define EARLY_RELEASE 126 /* R7 */
 #define BLIND_CLAIM 127 /* A2 */
-#define REPLICAS_EXCHANGED_DURING_ENABLE 128 /* A13 */
-#define REPLACEMENT_DURING_ENABLE 129 /* see the bounds */
+#define ENABLE_BINDS_LATER_CONNECTION 128 /* R28 */
 
 /* Variants 2xx break one rule each, and must lose an acknowledged commit. */
 #define FALLBACK_BEFORE_SHRINK 201 /* in-sync set */
@@ -191,6 +187,8 @@ inline completeHeartbeat(counts) {
 }
 
 inline closeConnection() {
+  /* mpp.set_failsafe refuses any connection other than the one that the node has verified. */
+  enableInFlight = enableInFlight && IS(ENABLE_BINDS_LATER_CONNECTION);
   mode = (attached && mode == bound -> replaced : mode);
   attached = false; receiving = false
 }
@@ -254,8 +252,7 @@ active proctype deployment() {
          !(confirmedDown && assigned == record) ->
        printf("the assigned replica connects\n");
        closeConnection(); attached = true; receiving = true }
-  :: d_step { writable && !unknownReplica &&
-         (!enableInFlight || IS(REPLICAS_EXCHANGED_DURING_ENABLE)) ->
+  :: d_step { writable && !unknownReplica ->
        printf("an unknown semi-sync replica connects\n"); unknownReplica = true }
 
   /* ---- Heartbeats (R28) ---- */
@@ -310,8 +307,7 @@ active proctype deployment() {
        REACHED(REACH_FALLBACK_WITH_PERMIT, writable && permitLeft > 0);
        semiSync = false }
   :: d_step { canAct && !semiSync -> printf("the node turns semi-sync on\n"); semiSync = true }
-  :: d_step { canAct && (!mayBeInSync || IS(REPLACEMENT_BEFORE_SHRINK)) &&
-         (!enableInFlight || IS(REPLACEMENT_DURING_ENABLE)) ->
+  :: d_step { canAct && (!mayBeInSync || IS(REPLACEMENT_BEFORE_SHRINK)) ->
        printf("the node kills the connection and assigns the other replica\n");
        closeConnection(); assigned = OTHER(assigned) }
   :: d_step { canAct && writable && proposal == noProposal && inSync == NONE &&

@@ -28,9 +28,11 @@ BEGIN
 END;;
 
 -- Enables failsafe mode with permits of the given length, or disables it and voids the permit if the
--- length is 0. The session must hold mpp_lease. Returns an empty verdict on success.
+-- length is 0. p_verified_threads is a JSON array of the dump threads that existed when MPP last saw the
+-- in-sync replica connected. The session must hold mpp_lease. Returns an empty verdict on success.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.set_failsafe*/;;
-CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.set_failsafe(IN p_permit_micros BIGINT)
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.set_failsafe(
+  IN p_permit_micros BIGINT, IN p_verified_threads TEXT)
 MODIFIES SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: enables or disables failsafe mode'
@@ -55,6 +57,8 @@ BEGIN
     SET problem = 'the server is read-only';
   ELSEIF counters IS NULL THEN
     SET problem = 'commits do not wait for exactly one semi-sync replica';
+  ELSEIF JSON_CONTAINS(p_verified_threads, threads) IS NOT TRUE THEN
+    SET problem = 'a replica has connected since the semi-sync replica was identified';
   ELSE
     REPLACE INTO mpp.failsafe (id, enabled_at, permit_micros, replica_threads, known_threads)
     VALUES (1, UTC_TIMESTAMP(6), p_permit_micros, threads, threads);

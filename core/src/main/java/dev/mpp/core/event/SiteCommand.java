@@ -166,9 +166,17 @@ public sealed interface SiteCommand {
   }
 
   /**
+   * Has the node remember the server's current replication connections. The next {@link
+   * SetFailsafe} enables failsafe mode only if no connection has been added since (R28).
+   */
+  record PrepareFailsafe(ServiceName service, ServerAddress server, long commandId)
+      implements SiteCommand {}
+
+  /**
    * Enables or disables failsafe heartbeats in the session that holds the dead-man lock (R28).
    * Enabling binds the permit to the server's only semi-sync connection, and fails unless there is
-   * exactly one. Disabling also voids the current permit.
+   * exactly one, which already existed at the last {@link PrepareFailsafe}. Disabling also voids
+   * the current permit.
    */
   record SetFailsafe(ServiceName service, ServerAddress server, long commandId, boolean enabled)
       implements SiteCommand {}

@@ -89,6 +89,7 @@ final class SimCommandExecutor {
       case SiteCommand.PreparePromotion p -> prepare(p);
       case SiteCommand.MakeWritable w -> makeWritable(w);
       case SiteCommand.AdoptServer a -> adopt(a);
+      case SiteCommand.PrepareFailsafe p -> sendChange(p.server(), p.commandId(), _ -> {});
       case SiteCommand.SetReadOnly r -> sendChange(r.server(), r.commandId(), SimServer::fence);
       case SiteCommand.StartReplication r ->
           sendChange(

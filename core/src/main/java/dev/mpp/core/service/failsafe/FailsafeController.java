@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * record in the lease store   next step
  * --------------------------  ---------------------------------------------------------
  * none, and one is wanted     propose the record
- * as wanted                   enable failsafe mode on the server, if a poll shows it off
+ * as wanted                   if a poll shows the mode off: note the server's connections,
+ *                             see the replica connected afterwards, and enable the mode
  * no longer wanted            disable it on the server, and then propose the removal
  * </pre>
  *
@@ -43,6 +44,14 @@ public final class FailsafeController {
 
   /** Longer than the command's own timeout, so that two commands never overlap. */
   private static final long LOST_COMMAND_NANOS = 10_000_000_000L;
+
+  private enum Action {
+    PREPARE,
+    ENABLE,
+    DISABLE
+  }
+
+  private record PendingCommand(long id, Action action) {}
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
@@ -55,7 +64,10 @@ public final class FailsafeController {
   private final StrictSemiSync strictMode;
 
   /** The unanswered command, or null. */
-  private SiteCommand.@Nullable SetFailsafe pendingCommand;
+  private @Nullable PendingCommand pendingCommand;
+
+  /** Whether the last command noted the server's connections, and may be followed by enabling. */
+  private boolean prepared;
 
   private long nextCommandAtNanos = LeaseClock.NEVER;
   private long commandDoneAtNanos = LeaseClock.NEVER;
@@ -103,6 +115,7 @@ public final class FailsafeController {
     boolean removalMayCommit =
         removalEpoch == entry.epoch() && entry.inSyncSequence() < removalSequence;
     if (recorded == null) {
+      prepared = false;
       findAcknowledgingReplica(active, step)
           .ifPresent(
               replica ->
@@ -110,13 +123,14 @@ public final class FailsafeController {
     } else if (removalMayCommit || (revokedInEpoch == entry.epoch() && !isWanted(recorded))) {
       propose(Optional.empty(), step);
     } else if (!isWanted(recorded)) {
-      send(active, false, step);
+      send(active, Action.DISABLE, step);
     } else if (active.polls.wasPolledSince(commandDoneAtNanos)
-        && findAcknowledgingReplica(active, step)
-            .filter(replica -> replica.address().equals(recorded.replica()))
-            .isPresent()
         && !active.polls.requireFacts().failsafe().enabled()) {
-      send(active, true, step);
+      findAcknowledgingReplica(active, step)
+          .filter(replica -> replica.address().equals(recorded.replica()))
+          // The replica's connection is then one of those that were noted.
+          .filter(replica -> !prepared || replica.polledAfterNanos() >= commandDoneAtNanos)
+          .ifPresent(_ -> send(active, prepared ? Action.ENABLE : Action.PREPARE, step));
     }
   }
 
@@ -175,48 +189,53 @@ public final class FailsafeController {
     }
   }
 
-  private void send(LocalServerState active, boolean enabled, StepContext step) {
+  private void send(LocalServerState active, Action action, StepContext step) {
     if (step.nowNanos() < nextCommandAtNanos) {
       return;
     }
     revokedInEpoch = -1;
+    prepared = false;
     nextCommandAtNanos = step.nowNanos() + LOST_COMMAND_NANOS;
-
-    pendingCommand =
-        new SiteCommand.SetFailsafe(topology.name(), active.address, commandIds.next(), enabled);
-    step.emit(pendingCommand);
+    long id = commandIds.next();
+    pendingCommand = new PendingCommand(id, action);
+    step.emit(
+        action == Action.PREPARE
+            ? new SiteCommand.PrepareFailsafe(topology.name(), active.address, id)
+            : new SiteCommand.SetFailsafe(
+                topology.name(), active.address, id, action == Action.ENABLE));
   }
 
-  /** Handles the result of enabling or disabling failsafe mode. Other results are ignored. */
+  /** Handles the result of this class's last command. Other results are ignored. */
   public void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
-    SiteCommand.SetFailsafe command = pendingCommand;
-    if (command == null || command.commandId() != result.commandId()) {
+    PendingCommand command = pendingCommand;
+    if (command == null || command.id() != result.commandId()) {
       return;
     }
     pendingCommand = null;
     commandDoneAtNanos = step.nowNanos();
-    nextCommandAtNanos = step.nowNanos() + RETRY_NANOS;
+    prepared = result.ok() && command.action() == Action.PREPARE;
+    nextCommandAtNanos = step.nowNanos() + (prepared ? 0 : RETRY_NANOS);
     if (!result.ok()) {
       if (!result.detail().equals(lastJournaledFailure)) {
         lastJournaledFailure = result.detail();
-        journal(command, "FAILED", "could not change failsafe mode: " + result.detail(), step);
+        journal(result, "FAILED", "could not change failsafe mode: " + result.detail(), step);
       }
-    } else if (command.enabled()) {
+    } else if (command.action() == Action.ENABLE) {
       lastJournaledFailure = "";
       String reason = "failsafe mode is ready: the server stays writable if MPP fails";
-      journal(command, "ALLOWED", reason, step);
-    } else {
+      journal(result, "ALLOWED", reason, step);
+    } else if (command.action() == Action.DISABLE) {
       revokedInEpoch = lease.entry().epoch();
       String reason =
           topology.service().failsafe()
               ? "its replica has left the in-sync set"
               : "it is turned off in mpp.yml";
-      journal(command, "REVOKED", "failsafe mode has ended: " + reason, step);
+      journal(result, "REVOKED", "failsafe mode has ended: " + reason, step);
     }
   }
 
   private void journal(
-      SiteCommand.SetFailsafe command, String outcome, String reason, StepContext step) {
-    journal.append(step, JournalKind.UNATTENDED_WRITES, command.server(), outcome, reason);
+      SiteEvent.ChangeDone result, String outcome, String reason, StepContext step) {
+    journal.append(step, JournalKind.UNATTENDED_WRITES, result.server(), outcome, reason);
   }
 }

@@ -188,6 +188,12 @@ public final class CommandExecutor implements AutoCloseable {
               request.server(),
               request.commandId(),
               server -> allowUnmanagedWrites(server, request));
+      case SiteCommand.PrepareFailsafe request ->
+          executeChange(
+              request.service(),
+              request.server(),
+              request.commandId(),
+              server -> server.execute(new ServerCommand.PrepareFailsafe(), CHANGE_TIMEOUT));
       case SiteCommand.SetFailsafe request ->
           executeChange(
               request.service(),

@@ -102,10 +102,14 @@ public sealed interface ServerCommand {
    */
   record StayWritableUnmanaged(List<String> replicas) implements ServerCommand {}
 
+  /** Remembers the server's current dump threads for the next {@link SetFailsafe}. */
+  record PrepareFailsafe() implements ServerCommand {}
+
   /**
    * Enables failsafe heartbeats, or disables them and voids the permit. Requires the dead-man lock.
-   * Enabling fails unless commits wait for exactly one replica. A promotion, an adoption, a release
-   * or the loss of that replica's connection also disables them.
+   * Enabling fails unless commits wait for exactly one replica, or if a dump thread has appeared
+   * since {@link PrepareFailsafe}. A promotion, an adoption, a release or the loss of that
+   * replica's connection also disables them.
    */
   record SetFailsafe(boolean enabled) implements ServerCommand {}
 

@@ -109,6 +109,7 @@ abstract class FailsafeContract extends RealServerTestBase {
   }
 
   private void awaitPermit() throws Exception {
+    server.assertSucceeds(new ServerCommand.PrepareFailsafe());
     server.assertSucceeds(new ServerCommand.SetFailsafe(true));
     server.awaitFacts("a heartbeat is acknowledged", facts -> facts.failsafe().permitValid());
   }
@@ -235,6 +236,17 @@ abstract class FailsafeContract extends RealServerTestBase {
     server.awaitFacts("two replicas send ACKs", facts -> facts.semiSync().clients() == 2);
 
     server.assertFails(new ServerCommand.SetFailsafe(true), "exactly one semi-sync replica");
+  }
+
+  @Test
+  void refusesToEnableForReplicaThatConnectedAfterPreparation() throws Exception {
+    server.assertSucceeds(new ServerCommand.PrepareFailsafe());
+    replica.executeInDialect("STOP SLAVE");
+    killDumpThreads();
+    connect(other, true);
+    server.awaitFacts("one replica sends ACKs", facts -> facts.semiSync().clients() == 1);
+
+    server.assertFails(new ServerCommand.SetFailsafe(true), "a replica has connected since");
   }
 
   @Test

@@ -617,6 +617,7 @@ final class ManagedServer implements MySqlServer {
           promoter.tolerateMissingLock(tolerate.gracePeriod(), deadlineNanos);
       case ServerCommand.StayWritableUnmanaged stayWritable ->
           promoter.allowUnmanagedWrites(stayWritable.replicas(), deadlineNanos);
+      case ServerCommand.PrepareFailsafe _ -> promoter.prepareFailsafe(deadlineNanos);
       case ServerCommand.SetFailsafe failsafe ->
           promoter.setFailsafe(failsafe.enabled(), deadlineNanos);
       case ServerCommand.RepeatHeartbeats repeat ->

@@ -119,6 +119,13 @@ final class ServerPromoter {
   /** The time limit for killing one of MPP's statements that would block the next fence. */
   private static final Duration KILL_TIMEOUT = Duration.ofMillis(200);
 
+  private static final String DUMP_THREADS_QUERY =
+      "SELECT ID FROM information_schema.PROCESSLIST"
+          + " WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID')";
+
+  /** The IDs that the last {@link #prepareFailsafe} read. */
+  private volatile List<String> preparedDumpThreads = List.of();
+
   private final ManagedServerContext context;
   private final ApplicationLoginBlocker loginBlocker;
   private final ServerFencer fence;
@@ -873,13 +880,24 @@ final class ServerPromoter {
         problem, "the server stays writable without MPP" + condition);
   }
 
+  /** Executes {@link ServerCommand.PrepareFailsafe}. */
+  CommandResult prepareFailsafe(long deadlineNanos) throws ServerCallException {
+    preparedDumpThreads =
+        context.adminSession.call(
+            deadlineNanos, connection -> Rows.queryColumn(connection, DUMP_THREADS_QUERY));
+    return CommandResult.of(true, "dump threads " + preparedDumpThreads);
+  }
+
   /** Executes {@link ServerCommand.SetFailsafe}. */
   CommandResult setFailsafe(boolean enabled, long deadlineNanos) throws ServerCallException {
     long permitNanos = context.options.lockTimeout().toNanos() + LeaseTiming.PERMIT_MARGIN_NANOS;
     try {
       String problem =
           callUnderLock(
-              deadlineNanos, "CALL mpp.set_failsafe(?)", enabled ? permitNanos / 1000 : 0);
+              deadlineNanos,
+              "CALL mpp.set_failsafe(?, ?)",
+              enabled ? permitNanos / 1000 : 0,
+              "[" + String.join(",", preparedDumpThreads) + "]");
       return CommandResult.failedIfProblem(problem, "failsafe mode is " + (enabled ? "on" : "off"));
     } finally {
       context.flavor.poller().onFailsafeChanged();

@@ -332,8 +332,9 @@ active proctype deployment() {
        printf("W enables failsafe mode for its current connection\n");
        enableInFlight = false; endHeartbeat(); mode = bound }
   :: d_step { enableInFlight -> printf("mpp.set_failsafe fails\n"); enableInFlight = false }
-  :: d_step { canAct && lockLeft > 0 && record != NONE && !enableInFlight &&
-         proposal == noProposal ->
+  /* Both commands run in the session that holds the lock, so the revocation comes last. */
+  :: d_step { canAct && lockLeft > 0 && record != NONE && proposal == noProposal &&
+         (!enableInFlight || IS(ENABLE_WITHOUT_LOCK)) ->
        printf("the node revokes the permit and proposes to remove the record\n");
        proposal = removal;
        if

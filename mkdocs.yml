@@ -124,6 +124,7 @@ nav:
       - Service and quorum:
           - runbooks/no-active-site.md
           - runbooks/quorum-lost.md
+          - runbooks/failsafe-mode.md
           - runbooks/peer-not-proven-down.md
           - runbooks/split-brain.md
           - runbooks/failover-in-progress.md

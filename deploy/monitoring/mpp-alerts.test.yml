@@ -40,6 +40,42 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/split-brain.md
       - {alertname: MppSplitBrain, eval_time: 7m, exp_alerts: []}
 
+  - name: MppFailsafeMode needs only one node that sees the heartbeats
+    interval: 1m
+    input_series:
+      - series: 'mpp_service_failsafe{job="mpp", instance="a", service="db"}'
+        values: 1+0x4 2+0x1 1
+      - series: 'mpp_service_failsafe{job="mpp", instance="b", service="db"}'
+        values: 3+0x7
+    alert_rule_test:
+      - {alertname: MppFailsafeMode, eval_time: 5m15s, exp_alerts: []}
+      - alertname: MppFailsafeMode
+        eval_time: 5m30s
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mpp, service: db}
+            exp_annotations:
+              summary: db is running in failsafe mode. Writes stop if its in-sync replica fails.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/failsafe-mode.md
+      - {alertname: MppFailsafeMode, eval_time: 7m, exp_alerts: []}
+
+  - name: MppServiceStatusUnknown requires that no node has evidence
+    interval: 1m
+    input_series:
+      - series: 'mpp_service_failsafe{job="mpp", instance="a", service="db"}'
+        values: 2+0x4 3+0x1 1
+      - series: 'mpp_service_failsafe{job="mpp", instance="b", service="db"}'
+        values: 3+0x7
+    alert_rule_test:
+      - {alertname: MppServiceStatusUnknown, eval_time: 5m15s, exp_alerts: []}
+      - alertname: MppServiceStatusUnknown
+        eval_time: 5m30s
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mpp, service: db}
+            exp_annotations:
+              summary: No MPP node can tell whether db accepts writes.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/failsafe-mode.md
+      - {alertname: MppServiceStatusUnknown, eval_time: 7m, exp_alerts: []}
+
   - name: MppNoFailoverTarget ignores observe mode
     interval: 1m
     input_series:

@@ -23,6 +23,25 @@ groups:
           summary: 'Two servers of {{ $labels.service }} were writable, and their data must be reconciled.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/split-brain.md'
 
+      - alert: MppFailsafeMode
+        expr: count by (job, service) (mpp_service_failsafe == 2) > 0
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.service }} is running in failsafe mode. Writes stop if its in-sync replica fails.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/failsafe-mode.md'
+
+      # Such nodes do not report DOWN, so MppServiceDown cannot fire.
+      - alert: MppServiceStatusUnknown
+        expr: min by (job, service) (mpp_service_failsafe) == 3
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No MPP node can tell whether {{ $labels.service }} accepts writes.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/failsafe-mode.md'
+
       - alert: MppNoFailoverTarget
         expr: |
           max by (job, service) (mpp_service_without_standby) == 1

@@ -160,6 +160,13 @@ public final class LabMain implements Callable<Integer> {
   @Option(names = "--strict", description = "With soak, enable semi-sync-strict.")
   private boolean strict;
 
+  @Option(
+      names = "--failsafe",
+      description =
+          "Enable failsafe mode, in which the loss of an MPP node must not stop writes."
+              + " Implied by the cases of the 'mpp-outages' group.")
+  private boolean failsafe;
+
   @Option(names = "--auto-rejoin", description = "With soak, enable automatic rejoin.")
   private boolean autoRejoin;
 
@@ -186,7 +193,15 @@ public final class LabMain implements Callable<Integer> {
           "--overlap, --strict and --auto-rejoin apply only to the soak test",
           "omit them, or run ./mpp chaos soak");
     }
-    LabTopology topology = LabTopology.ofSites(sites);
+    List<ChaosCase> chosen =
+        soak || names.equals(List.of("manual-changes")) ? List.of() : ChaosCases.named(names);
+    failsafe |= chosen.stream().anyMatch(ChaosCases.MPP_OUTAGES::contains);
+    if (failsafe && (sites < 3 || dataSites < 2 || resolvers)) {
+      throw new LabException(
+          "failsafe mode needs two data sites and a witness, and does not support --resolvers",
+          "omit --sites, --data-sites and --resolvers");
+    }
+    LabTopology topology = withFailsafeOption(LabTopology.ofSites(sites));
     if (noIndependentPaths) {
       topology = topology.withoutIndependentPaths();
     }
@@ -202,7 +217,6 @@ public final class LabMain implements Callable<Integer> {
     if (soak) {
       return runSoak(topology);
     }
-    List<ChaosCase> chosen = ChaosCases.named(names);
     if (dataSites != 2
         || requestsSeveralServers()
         || chosen.stream().anyMatch(ChaosCases.MULTI_SERVER_FAULTS::contains)) {
@@ -216,7 +230,8 @@ public final class LabMain implements Callable<Integer> {
             "run that group: ./mpp chaos servers");
       }
       // Hundreds of runs: a short hold-down lets servers return sooner.
-      LabTopology multiServer = LabTopology.ofDataSites(dataSites).withServers(servers);
+      LabTopology multiServer =
+          withFailsafeOption(LabTopology.ofDataSites(dataSites).withServers(servers));
       return runCases(
           multiServer.withSetting("hold-down", "2s"),
           Program.installed(LabNode.SMALL_JVM_OPTIONS),
@@ -270,6 +285,10 @@ public final class LabMain implements Callable<Integer> {
         OverlappingFaultsTrial.script(writers), () -> options.startLab(topology, node));
   }
 
+  private LabTopology withFailsafeOption(LabTopology topology) {
+    return failsafe ? topology.withFailsafe() : topology;
+  }
+
   private boolean requestsSeveralServers() {
     return servers > 1 && spec.commandLine().getParseResult().hasMatchedOption("--servers");
   }
@@ -303,6 +322,7 @@ public final class LabMain implements Callable<Integer> {
     printCases(
         "Database server failures (./mpp chaos CASE; group name: failures)",
         ChaosCases.SERVER_FAULTS);
+    printCases("MPP outages in failsafe mode (./mpp chaos mpp-outages)", ChaosCases.MPP_OUTAGES);
     printCases("Firewalls (./mpp chaos firewalls)", ChaosCases.FIREWALL_FAULTS);
     printCases("Demo scenarios (./mpp chaos CASE or ./mpp demo --script CASE)", ChaosCases.DEMO);
     printCases(

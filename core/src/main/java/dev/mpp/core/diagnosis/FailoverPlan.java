@@ -126,6 +126,7 @@ public record FailoverPlan(
    * @param peerDownProofNanos in pair mode, how long the lost site must be completely unreachable
    *     before its peer takes over; empty if a quorum decides
    * @param withoutIndependentPath in pair mode, the sites whose loss the peer cannot prove
+   * @param failsafeTakeoverDelayNanos empty unless failsafe mode is configured
    */
   public record PlanSettings(
       ServiceName service,
@@ -137,13 +138,14 @@ public record FailoverPlan(
       OptionalLong ttlNanos,
       Optional<RpoBound> rpoBound,
       OptionalLong peerDownProofNanos,
-      Set<SiteId> withoutIndependentPath) {}
+      Set<SiteId> withoutIndependentPath,
+      OptionalLong failsafeTakeoverDelayNanos) {}
 
   /**
    * The queried node's knowledge of the deployment.
    *
    * @param views its own view and the recent views of its peers
-   * @param activeSite the site that is ACTIVE with an unexpired lease
+   * @param activeSite the site that is ACTIVE with an unexpired lease or in failsafe mode
    * @param leader the Raft leader; empty if unknown
    * @param leaseStoreAgeNanos the time since the node's copy of the lease store was known to be
    *     current; {@link Long#MAX_VALUE} if it never was
@@ -174,6 +176,30 @@ public record FailoverPlan(
       }
     }
     return new Planner(settings, known, lostSites).plan();
+  }
+
+  /**
+   * Describes what failsafe mode does if the ACTIVE site's node fails, as a conditional clause
+   * without its leading "if". Empty unless failsafe mode is configured and its heartbeats are
+   * fresh.
+   */
+  public static Optional<String> describeNodeFailure(PlanSettings settings, KnownState known) {
+    OptionalLong delayNanos = settings.failsafeTakeoverDelayNanos();
+    return known
+        .activeSite()
+        .filter(_ -> delayNanos.isPresent() && hasFailsafeHeartbeats(settings, known))
+        .map(
+            site ->
+                ("only the MPP node at %s fails, its server stays writable in failsafe mode,"
+                        + " and a takeover waits %s longer")
+                    .formatted(site, formatNanosAsSeconds(delayNanos.getAsLong())));
+  }
+
+  private static boolean hasFailsafeHeartbeats(PlanSettings settings, KnownState known) {
+    return known.entry().failsafe().isPresent()
+        && known.views().values().stream()
+            .flatMap(view -> view.pool(settings.service()).stream())
+            .anyMatch(pool -> pool.failsafe().hasFreshHeartbeats());
   }
 
   /** Returns the sum of the worst-case durations of all steps. */
@@ -541,6 +567,20 @@ public record FailoverPlan(
           : OptionalLong.empty();
     }
 
+    // Failsafe mode
+
+    /** Returns whether heartbeats are fresh, and both their source and their replica survive. */
+    private boolean survivesWithoutQuorum() {
+      return survivingActiveSite.isPresent()
+          && hasFailsafeHeartbeats(settings, known)
+          && entry.inSyncSites().stream().noneMatch(lostSites::contains)
+          // A site with two instances fences its server without a quorum (R30).
+          && survivingActiveSite
+              .map(known.views()::get)
+              .filter(view -> !view.instance().isEmpty())
+              .isEmpty();
+    }
+
     // Descriptions
 
     private String summarize(Outcome outcome, Optional<SiteId> nextActiveSite, List<Step> steps) {
@@ -555,7 +595,12 @@ public record FailoverPlan(
         case NO_QUORUM ->
             survivingActiveSite
                     .filter(_ -> serviceKind().usesFencing())
-                    .map(s -> s + " fences itself when its lease expires. ")
+                    .map(
+                        s ->
+                            s
+                                + (survivesWithoutQuorum()
+                                    ? " stays writable in failsafe mode while its in-sync replica is connected. "
+                                    : " fences itself when its lease expires. "))
                     .orElse("")
                 + ("No site can acquire the lease: %d of %d voters remain connected, and quorum"
                         + " requires %d.")
@@ -593,8 +638,10 @@ public record FailoverPlan(
                 + " as soon as it is writable";
         case NO_ELIGIBLE_SITE -> interimAnswer;
         case NO_QUORUM ->
-            "within one lease duration, every remaining site answers SERVFAIL because it"
-                + " has no quorum";
+            survivesWithoutQuorum()
+                ? "the sites that see failsafe heartbeats keep answering, with TTL 0"
+                : "within one lease duration, every remaining site answers SERVFAIL because it"
+                    + " has no quorum";
       };
     }
 
@@ -649,8 +696,13 @@ public record FailoverPlan(
           && connectedVoters.size() == quorumSize
           && settings.peerDownProofNanos().isEmpty()) {
         notes.add(
-            "%d of %d voters would remain: one more failure would lose quorum and stop writes."
-                .formatted(connectedVoters.size(), settings.members().size()));
+            "%d of %d voters would remain: one more failure would lose quorum and stop writes%s."
+                .formatted(
+                    connectedVoters.size(),
+                    settings.members().size(),
+                    settings.failsafeTakeoverDelayNanos().isPresent()
+                        ? ", unless failsafe mode is ready then"
+                        : ""));
       }
       boolean hasActiveSite = outcome == Outcome.UNCHANGED || outcome == Outcome.FAILS_OVER;
       if (hasActiveSite && sites.stream().noneMatch(s -> s.role() == FailoverRole.STANDBY)) {
@@ -675,6 +727,9 @@ public record FailoverPlan(
                     "Commits also wait until Galera has evicted the lost members (evs.suspect_timeout). This plan assumes that garbd, if used, survives.");
           };
       lostSiteNote.ifPresent(notes::add);
+      if (known.activeSite().filter(lostSites::contains).isPresent()) {
+        describeNodeFailure(settings, known).ifPresent(text -> notes.add("If " + text + "."));
+      }
       return notes;
     }
 

@@ -25,6 +25,7 @@ public enum FaultCode {
   DATA_LOSS("data-loss"),
   ERRANT_TRANSACTIONS("errant-transactions"),
   FAILOVER_IN_PROGRESS("failover-in-progress"),
+  FAILSAFE_MODE("failsafe-mode"),
   FENCE_FAILED("fence-failed"),
   INDEPENDENT_PATH_DOWN("independent-path-down"),
   LOGIN_REFUSED("login-refused"),

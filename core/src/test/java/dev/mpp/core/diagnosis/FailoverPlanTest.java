@@ -71,7 +71,8 @@ final class FailoverPlanTest {
             OptionalLong.of(1000 * MS),
             Optional.empty(),
             OptionalLong.empty(),
-            Set.of());
+            Set.of(),
+            OptionalLong.empty());
     Map<SiteId, SiteView> views = new HashMap<>();
     ALL.stream().filter(s -> !unreachable.contains(s)).forEach(s -> views.put(s, view(s)));
     LeaseEntry entry =

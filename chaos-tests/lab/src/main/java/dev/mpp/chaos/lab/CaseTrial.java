@@ -121,7 +121,9 @@ final class CaseTrial extends Trial {
       Waits.pause(Duration.ofSeconds(1));
       // The old ACTIVE server must reject writes from now on, even after it restarts.
       fencedFromNanos = hasNoViolations() ? Optional.of(System.nanoTime()) : Optional.empty();
-    } else if (expectedRole == ExpectedRole.NEVER_FENCED && !chaosCase.has(Trait.FLAPS)) {
+    } else if (expectedRole == ExpectedRole.NEVER_FENCED
+        && !chaosCase.has(Trait.FLAPS)
+        && !chaosCase.has(Trait.NO_DNS)) {
       // In pair mode, commits block until an unreachable standby can no longer take over (P7).
       long waitStartNanos = System.nanoTime();
       awaitWriters(TAKEOVER_LIMIT, ANY_SERVER, injectedNanos);
@@ -152,6 +154,13 @@ final class CaseTrial extends Trial {
       // Any server may have taken over, so report the metrics for the one that did.
       failoverTarget =
           load.writableServer().filter(p -> !p.equals(oldActive)).orElse(failoverTarget);
+    }
+    if (chaosCase.has(Trait.MAY_RESUME)
+        && !Waits.await(
+            RECOVERY_LIMIT,
+            POLL_INTERVAL,
+            () -> lab.activeSite().isPresent() && lab.notReadyReason().isEmpty())) {
+      addViolation("the ACTIVE site did not resume its lease: " + lab.describe());
     }
     if (expectedRole == ExpectedRole.UNNOTICED) {
       checkUnnoticed(injectedNanos);
@@ -271,7 +280,8 @@ final class CaseTrial extends Trial {
     if (!failed.isEmpty()) {
       addViolation(failed.size() + " writes failed, the first: " + failed.getFirst().reason());
     }
-    if (maxAcrossSites(ScrapedMetrics::epoch) != expectedEpoch) {
+    if (!chaosCase.has(Trait.MAY_RESUME)
+        && maxAcrossSites(ScrapedMetrics::epoch) != expectedEpoch) {
       addViolation(
           "the epoch is %d, not %d"
               .formatted(maxAcrossSites(ScrapedMetrics::epoch), expectedEpoch));
@@ -322,7 +332,10 @@ final class CaseTrial extends Trial {
             ? OptionalInt.of(moves ? 1 : 0)
             : chaosCase.maxRoleChanges;
     boolean checkReadOnlyFlags =
-        !chaosCase.has(Trait.SERVER_FROZEN) && !chaosCase.has(Trait.LOOKS_CRASHED);
+        !chaosCase.has(Trait.SERVER_FROZEN)
+            && !chaosCase.has(Trait.LOOKS_CRASHED)
+            && !(chaosCase.has(Trait.UNACKNOWLEDGED_HEARTBEAT)
+                && scene.localLab().flavor().pick(false, true));
     return new Expectation(moves, fencedFromNanos, changes, mustStayWritable(), checkReadOnlyFlags);
   }
 
@@ -343,6 +356,10 @@ final class CaseTrial extends Trial {
       }
       if (chaosCase.has(Trait.LOOKS_CRASHED)) {
         takeover.checkFencedWithin(FirewallFaults.READ_ONLY_MILLIS).forEach(this::addViolation);
+      }
+      if (chaosCase.has(Trait.POSTPONED)
+          && takeover.lastWriteMs().orElse(0) < ChaosCases.FAILSAFE_DELAY_MILLIS) {
+        addViolation("the old ACTIVE server stopped writing before the takeover delay had passed");
       }
       if (chaosCase.has(Trait.DEAD_MAN)) {
         takeover.checkFencedWithin(ChaosCases.DEAD_MAN_MILLIS).forEach(this::addViolation);

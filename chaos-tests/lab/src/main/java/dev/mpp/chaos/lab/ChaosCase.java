@@ -76,6 +76,17 @@ public final class ChaosCase implements ListedCase {
     NON_ACTIVE_LEADER,
     /** A new process continues as ACTIVE in the next epoch. */
     NEXT_EPOCH,
+    /** The ACTIVE site continues in the same or a later epoch, depending on who returns first. */
+    MAY_RESUME,
+    /** All of MPP's name servers are down, so only direct connections can be expected to write. */
+    NO_DNS,
+    /** The old ACTIVE server stays writable until the failsafe takeover delay has passed. */
+    POSTPONED,
+    /**
+     * The server must fence itself while a heartbeat waits for its ACK, which can take longer on
+     * MySQL. It must acknowledge no commit meanwhile.
+     */
+    UNACKNOWLEDGED_HEARTBEAT,
     /**
      * Requires a witness, because a pair cannot prove that the site is down and waits for an
      * operator.
@@ -108,6 +119,7 @@ public final class ChaosCase implements ListedCase {
   long busyRecoveryMillis;
   OptionalInt maxRoleChanges = OptionalInt.empty();
   Optional<Pattern> expectedAlert = Optional.empty();
+  private boolean survivedInFailsafeMode;
 
   /**
    * Creates a case without a fault.
@@ -148,6 +160,24 @@ public final class ChaosCase implements ListedCase {
             ? ChaosCases.LEASE_TAKEOVER_MILLIS
             : takeoverTargetMillis;
     return maxRoleChanges(role.requiresFailover() ? 1 : 0);
+  }
+
+  /** Expects no failed write instead of a takeover if the deployment uses failsafe mode. */
+  ChaosCase unnoticedInFailsafeMode() {
+    survivedInFailsafeMode = true;
+    return noteExpectation("with --failsafe: no failed writes and no role change for 30 s");
+  }
+
+  /** Returns the case with the expectations that apply to the deployment. */
+  ChaosCase adaptTo(boolean failsafe) {
+    return failsafe && survivedInFailsafeMode
+        ? new ChaosCase(label, description).injecting(faultFactory).expectFailsafeMode(30)
+        : this;
+  }
+
+  /** Expects no failed write while the fault lasts for the given time, nor during its repair. */
+  ChaosCase expectFailsafeMode(int seconds) {
+    return with(Trait.MAY_RESUME).expectRole(ExpectedRole.UNNOTICED).lastingSeconds(seconds);
   }
 
   ChaosCase lastingSeconds(int seconds) {
@@ -297,7 +327,8 @@ public final class ChaosCase implements ListedCase {
         scene -> {
           RunContext startScene =
               has(Trait.NON_ACTIVE_LEADER) ? scene.withNonActiveLeader() : scene;
-          return new CaseTrial(startScene, this, observers.apply(startScene));
+          boolean failsafe = scene.lab() instanceof Lab lab && lab.topology().hasFailsafe();
+          return new CaseTrial(startScene, adaptTo(failsafe), observers.apply(startScene));
         };
     // Faults on MPP's connection to its server must not affect the checker's connections.
     return new ChaosScript(label, clients, expectedAlert.isPresent(), metricTargets, trial);

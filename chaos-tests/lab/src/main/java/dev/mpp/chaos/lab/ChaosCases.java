@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -52,6 +53,9 @@ public final class ChaosCases {
 
   /** From the last refresh of the dead-man's lock: time-out 2 s, period 1 s, kill budget 1 s. */
   static final long DEAD_MAN_MILLIS = 4_000;
+
+  /** The default of {@code failsafe-takeover-delay}. */
+  static final long FAILSAFE_DELAY_MILLIS = 60_000;
 
   /** The speed target from the loss of an uplink until another site accepts writes. */
   private static final long ISOLATION_MILLIS = 60_000;
@@ -150,7 +154,8 @@ public final class ChaosCases {
           new ChaosCase("kill-active-node", "SIGKILL to the ACTIVE site's mpp node")
               .injecting(s -> s.kill(s.active(), NODE))
               .with(Trait.DEAD_MAN)
-              .expectTakeover(LEASE_TAKEOVER_MILLIS),
+              .expectTakeover(LEASE_TAKEOVER_MILLIS)
+              .unnoticedInFailsafeMode(),
           new ChaosCase("kill-active-mysql", "SIGKILL to the ACTIVE site's mysqld")
               .injecting(s -> s.kill(s.active(), MYSQL))
               .expectTakeover(LEASE_TAKEOVER_MILLIS)
@@ -160,7 +165,8 @@ public final class ChaosCases {
                   "SIGSTOP to the ACTIVE site's mpp node; SIGCONT after the failover")
               .injecting(s -> s.freeze(s.active(), NODE))
               .with(Trait.DEAD_MAN)
-              .expectTakeover(LEASE_TAKEOVER_MILLIS),
+              .expectTakeover(LEASE_TAKEOVER_MILLIS)
+              .unnoticedInFailsafeMode(),
           new ChaosCase(
                   "freeze-active-mysql",
                   "SIGSTOP to the ACTIVE site's mysqld; SIGCONT after the takeover")
@@ -273,6 +279,41 @@ public final class ChaosCases {
               .expectAlert("commits have been stalled")
               .expectRole(ExpectedRole.KEPT));
 
+  /** Failures of MPP itself, in failsafe mode. */
+  public static final List<ChaosCase> MPP_OUTAGES =
+      List.of(
+          new ChaosCase(
+                  "only-active-node", "SIGKILL to all nodes but the ACTIVE site's, for 2 minutes")
+              .injecting(s -> killNodes(s, site -> !site.equals(s.active())))
+              .expectFailsafeMode(120),
+          new ChaosCase(
+                  "only-standby-node", "SIGKILL to all nodes but the standby site's, for 2 minutes")
+              .injecting(s -> killNodes(s, site -> !site.equals(s.standby())))
+              .expectFailsafeMode(120),
+          new ChaosCase("no-nodes", "SIGKILL to all nodes, and so to MPP's DNS, for 2 minutes")
+              .injecting(s -> killNodes(s, _ -> true))
+              .with(Trait.NO_DNS)
+              .with(Trait.MAY_RESUME)
+              .expectNoFence(120),
+          new ChaosCase(
+                  "failsafe-takeover",
+                  "SIGKILL to the ACTIVE site's node until the standby takes over")
+              .injecting(s -> s.kill(s.active(), NODE))
+              .with(Trait.POSTPONED)
+              .lastingSeconds((int) (FAILSAFE_DELAY_MILLIS / 1_000))
+              .expectTakeover(FAILSAFE_DELAY_MILLIS + LEASE_TAKEOVER_MILLIS),
+          new ChaosCase(
+                  "failsafe-partition",
+                  "SIGKILL to the ACTIVE site's node; 10 s later, cut the link between the data sites")
+              .injecting(s -> duringFailsafeMode(s, s.cutLink(s.active(), s.standby())))
+              .with(Trait.UNACKNOWLEDGED_HEARTBEAT)
+              .expectTakeover(LEASE_TAKEOVER_MILLIS),
+          new ChaosCase(
+                  "failsafe-crash",
+                  "SIGKILL to the ACTIVE site's node, and 10 s later to its mysqld")
+              .injecting(s -> duringFailsafeMode(s, s.kill(s.active(), MYSQL)))
+              .expectTakeover(LEASE_TAKEOVER_MILLIS));
+
   /** Firewalls on the ACTIVE server's host. */
   public static final List<ChaosCase> FIREWALL_FAULTS = FirewallFaults.CASES;
 
@@ -382,11 +423,13 @@ public final class ChaosCases {
               .expectTakeover(0),
           new ChaosCase("node-kill", "SIGKILL to the ACTIVE site's MPP")
               .injecting(s -> s.kill(s.active(), NODE))
-              .expectTakeover(LEASE_TAKEOVER_MILLIS + 500),
+              .expectTakeover(LEASE_TAKEOVER_MILLIS + 500)
+              .unnoticedInFailsafeMode(),
           new ChaosCase(
                   "node-freeze", "SIGSTOP to the ACTIVE site's MPP; SIGCONT after the failover")
               .injecting(s -> s.freeze(s.active(), NODE))
-              .expectTakeover(LEASE_TAKEOVER_MILLIS + 500),
+              .expectTakeover(LEASE_TAKEOVER_MILLIS + 500)
+              .unnoticedInFailsafeMode(),
           new ChaosCase("isolate", "the ACTIVE site loses its uplink and the private link")
               .injecting(
                   s ->
@@ -475,6 +518,7 @@ public final class ChaosCases {
             SITE_FAULTS,
             SERVER_FAULTS,
             FIREWALL_FAULTS,
+            MPP_OUTAGES,
             DEMO,
             MULTI_SERVER_FAULTS,
             SWITCHOVER_FAULTS)
@@ -483,8 +527,8 @@ public final class ChaosCases {
   }
 
   /**
-   * Looks up cases by label. {@code failures}, {@code firewalls}, {@code servers} and {@code
-   * switchover-faults} select whole groups.
+   * Looks up cases by label. {@code failures}, {@code firewalls}, {@code mpp-outages}, {@code
+   * servers} and {@code switchover-faults} select whole groups.
    */
   public static List<ChaosCase> named(List<String> labels) {
     List<ChaosCase> found = new ArrayList<>();
@@ -493,6 +537,7 @@ public final class ChaosCases {
         case "failures" -> found.addAll(SERVER_FAULTS);
         case "switchover-faults" -> found.addAll(SWITCHOVER_FAULTS);
         case "firewalls" -> found.addAll(FIREWALL_FAULTS);
+        case "mpp-outages" -> found.addAll(MPP_OUTAGES);
         case "servers" -> found.addAll(MULTI_SERVER_FAULTS);
         default -> found.add(LabException.requireByLabel("case", all(), ChaosCase::label, label));
       }
@@ -565,6 +610,29 @@ public final class ChaosCases {
         };
     return new InjectedFault(
         "large write, switchover", List.of(), begin, s.switchover().inject(), () -> {});
+  }
+
+  private static InjectedFault killNodes(RunContext s, Predicate<LabSite> affected) {
+    List<LabSite> sites = s.lab().sites().stream().filter(affected).toList();
+    return new InjectedFault(
+        "kill the nodes of " + sites,
+        () -> sites.forEach(site -> s.lab().control(Action.KILL, NODE, site)));
+  }
+
+  /** Injects the fault after the ACTIVE site's node has been dead for longer than its lease. */
+  private static InjectedFault duringFailsafeMode(RunContext s, InjectedFault fault) {
+    InjectedFault kill = s.kill(s.active(), NODE);
+    Runnable enterFailsafeMode =
+        () -> {
+          kill.inject().run();
+          Waits.pause(Duration.ofSeconds(10));
+        };
+    return new InjectedFault(
+        kill.description() + ", " + fault.description(),
+        List.of(),
+        enterFailsafeMode,
+        fault.inject(),
+        fault.heal());
   }
 
   private static InjectedFault cutOneLink(RunContext s) {

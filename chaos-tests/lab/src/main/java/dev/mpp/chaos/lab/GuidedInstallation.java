@@ -28,7 +28,9 @@ record GuidedInstallation(Lab lab) {
   /** Requires running servers. Leaves them restarted and read-only, and the nodes configured. */
   void run() {
     startReplication();
-    LabTopology configured = lab.topology().withSetting("services", generateServiceDefinition());
+    // The topology decides on failsafe mode, whatever mpp init proposes.
+    String services = generateServiceDefinition().replaceFirst("\n    failsafe: .*", "");
+    LabTopology configured = lab.topology().withSetting("services", services);
     lab.sites().forEach(site -> lab.node(site).configure(configured.renderConfig(site)));
     prepareServers();
     Lab.inParallel(

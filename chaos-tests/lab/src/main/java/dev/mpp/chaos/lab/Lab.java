@@ -270,6 +270,17 @@ public final class Lab implements Deployment {
     return topology;
   }
 
+  LabFlavor flavor() {
+    return flavor;
+  }
+
+  private Optional<String> findFailsafeProblem() {
+    return !topology.hasFailsafe()
+            || dataSites().stream().allMatch(s -> metricsMatch(s, ScrapedMetrics::isFailsafeReady))
+        ? Optional.empty()
+        : Optional.of("failsafe mode is not ready");
+  }
+
   /** Returns the site's writable server, or else its first running one, or else its first. */
   public DatabaseServer server(LabSite site) {
     List<DatabaseServer> responsive =
@@ -710,7 +721,7 @@ public final class Lab implements Deployment {
   /** With more than two servers, also requires an OK status and every server ACTIVE or STANDBY. */
   @Override
   public Optional<String> notReadyReason() {
-    Optional<String> missing = Deployment.super.notReadyReason();
+    Optional<String> missing = Deployment.super.notReadyReason().or(this::findFailsafeProblem);
     if (missing.isPresent() || !hasMoreThanTwoServers()) {
       return missing;
     }

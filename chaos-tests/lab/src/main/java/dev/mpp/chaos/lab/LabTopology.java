@@ -38,6 +38,7 @@ public record LabTopology(
 
   private static final String NO_INDEPENDENT_PATHS = "no-independent-paths";
 
+  private static final String FAILSAFE = "failsafe";
   private static final String REJOIN = "rejoin";
   private static final String AUTOMATIC = "automatic";
 
@@ -126,6 +127,15 @@ public record LabTopology(
   /** Returns a copy whose service never falls back to asynchronous replication. */
   public LabTopology withStrictMode() {
     return withExtraConfig("    semi-sync-strict: true");
+  }
+
+  /** Returns a copy whose service stays writable when MPP fails. */
+  public LabTopology withFailsafe() {
+    return withExtraConfig("    failsafe: true").withSetting(FAILSAFE, "true");
+  }
+
+  boolean hasFailsafe() {
+    return settings.containsKey(FAILSAFE);
   }
 
   /**

@@ -141,8 +141,20 @@ public final class OverlappingFaultsTrial extends Trial {
   @Override
   protected Expectation expectation() {
     boolean checkReadOnlyFlags =
-        plan.faults().stream().noneMatch(entry -> entry.fault().canDelayReadOnlyFlag());
+        plan.faults().stream().noneMatch(entry -> entry.fault().canDelayReadOnlyFlag())
+            && !canHeartbeatDelayFence();
     return new Expectation(false, Optional.empty(), OptionalInt.empty(), false, checkReadOnlyFlags);
+  }
+
+  /**
+   * On MySQL, an unacknowledged failsafe heartbeat delays the dead-man switch like any waiting
+   * commit. The old ACTIVE server must still acknowledge no commit after a promotion.
+   */
+  private boolean canHeartbeatDelayFence() {
+    return localLab.topology().hasFailsafe()
+        && localLab.flavor().pick(false, true)
+        && plan.faults().stream().anyMatch(entry -> entry.fault().leavesFenceToServer())
+        && plan.faults().stream().anyMatch(entry -> entry.fault().withholdsAcks());
   }
 
   @Override

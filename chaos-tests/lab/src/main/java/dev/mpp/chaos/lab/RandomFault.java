@@ -37,6 +37,28 @@ enum RandomFault {
     return this == FREEZE_ACTIVE_SERVER || this == FREEZE_ACTIVE_SITE || this == ADMIT_ONLY_CLIENTS;
   }
 
+  /** Returns whether the ACTIVE site's node cannot fence its server. */
+  boolean leavesFenceToServer() {
+    return this == KILL_ACTIVE_NODE || this == FREEZE_ACTIVE_NODE || this == BLOCK_POLLS;
+  }
+
+  /** Returns whether the ACTIVE server's commits wait for a semi-sync ACK that does not arrive. */
+  boolean withholdsAcks() {
+    return switch (this) {
+      case KILL_SEMI_SYNC_REPLICA,
+          FREEZE_SEMI_SYNC_REPLICA,
+          ISOLATE_ACTIVE_SITE,
+          ISOLATE_STANDBY_SITE,
+          DROP_FROM_ACTIVE_SITE,
+          DROP_TO_ACTIVE_SITE,
+          CUT_DATA_SITE_LINK,
+          DROP_ACTIVE_TO_STANDBY,
+          BLOCK_REPLICATION ->
+          true;
+      default -> false;
+    };
+  }
+
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -59,6 +59,10 @@ public record ScrapedMetrics(Map<String, Double> samples) {
     return (long) sum("mpp_service_epoch");
   }
 
+  boolean isFailsafeReady() {
+    return valuesOf("mpp_service_failsafe").allMatch(value -> value == 1);
+  }
+
   /** Returns the Raft term. */
   long term() {
     return samples.getOrDefault("mpp_lease_store_term", 0.0).longValue();

@@ -225,7 +225,8 @@ final class FailoverForecastTest {
             OptionalLong.empty(),
             Optional.empty(),
             OptionalLong.empty(),
-            Set.of());
+            Set.of(),
+            OptionalLong.empty());
     return FailoverPlan.of(
         setting,
         new FailoverPlan.KnownState(queriedSite.id, views, lease, active, Optional.empty(), 0),

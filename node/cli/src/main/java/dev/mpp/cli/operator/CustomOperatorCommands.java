@@ -5,6 +5,7 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
 import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.show.StatusSummary;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.core.text.ElapsedTime;
@@ -322,6 +323,12 @@ public final class CustomOperatorCommands {
             "%s is ACTIVE. No site can take over until its lease expires.", s.getActiveSite());
         return;
       }
+      if (StatusSummary.mayBeWritableWithoutLease(s)) {
+        printLine(
+            "The server at %s %s writable in failsafe mode. A takeover interrupts its clients.",
+            s.getHolder(), StatusSummary.isInFailsafeMode(s) ? "is still" : "may still be");
+        return;
+      }
       boolean pairPeerUnreachable =
           status.getPeersCount() == 1 && !status.getPeers(0).getConnected();
       boolean noOtherActivePossible =
@@ -579,7 +586,7 @@ public final class CustomOperatorCommands {
       if (last == null) {
         throw CliFailure.unreachable(
             ("the node did not come back within %d s: start it on its host (systemctl"
-                    + " start). Its services fail over when lease.restart-grace expires")
+                    + " start). Its services fail over when lease.restart-grace expires, or failsafe-takeover-delay later in failsafe mode")
                 .formatted(waitSeconds));
       }
       return last;

@@ -89,7 +89,18 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
       String killed =
           "MPP killed or frozen at the ACTIVE site (its servers fence themselves: %s, before the lease ends)"
               .formatted(deadManTerm("").formula());
-      plans.add(siteFailover(killed, electionTerm(), leaseExpiryTerm()));
+      if (service.failsafe() && config.sites().size() >= 3) {
+        Duration delay = service.failsafeTakeoverDelay();
+        plans.add(
+            siteFailover(
+                "MPP killed or frozen at the ACTIVE site (writes continue in failsafe mode until the takeover)",
+                electionTerm(),
+                leaseExpiryTerm(),
+                new Term(
+                    "failsafe mode", "", "failsafe-takeover-delay = " + format(delay), delay)));
+      } else {
+        plans.add(siteFailover(killed, electionTerm(), leaseExpiryTerm()));
+      }
       Duration budget = config.lease().fenceBudget();
       String fences = "it fences itself " + format(budget) + " before its lease ends";
       plans.add(

@@ -3,6 +3,7 @@ package dev.mpp.cli.show;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.terminal.AnsiColors;
 import dev.mpp.cli.terminal.CliText;
+import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
@@ -132,10 +133,26 @@ public final class StatusSummary {
    */
   public static boolean isServing(ServiceStatus s, SiteView site, PoolView pool) {
     boolean holdsLease = s.getHolder().equals(site.getSite());
-    return !s.getActiveSite().isEmpty()
+    return (!s.getActiveSite().isEmpty() || isInFailsafeMode(s))
         && s.getActiveConfirmed()
         && holdsLease
         && !isPoolFailed(pool);
+  }
+
+  /** Returns whether the recorded holder's server is writable without a lease. */
+  public static boolean isInFailsafeMode(ServiceStatus s) {
+    return s.getVerdict().getFaultCode().equals(FaultCode.FAILSAFE_MODE.externalName());
+  }
+
+  /**
+   * Returns whether the holder's server is or may be writable although its lease has expired. Only
+   * failsafe mode keeps such a service from being DOWN.
+   */
+  public static boolean mayBeWritableWithoutLease(ServiceStatus s) {
+    return s.getActiveSite().isEmpty()
+        && s.getActiveConfirmed()
+        && !s.getObserved()
+        && s.getVerdict().getLevel() == Level.DEGRADED;
   }
 
   /** Returns whether the queried node's lease holders and in-sync sets may be outdated. */

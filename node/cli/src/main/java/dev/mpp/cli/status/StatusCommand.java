@@ -168,6 +168,7 @@ public final class StatusCommand extends Subcommand.WithOutput {
       // A holder is recorded, but its lease has expired.
       if (!s.getHolder().isEmpty()
           && s.getActiveSite().isEmpty()
+          && !StatusSummary.isInFailsafeMode(s)
           && StatusSummary.hasLostQuorum(reply)) {
         page.warning(
             "This node has lost quorum. Another site may be ACTIVE; run mpp status there.");
@@ -228,6 +229,12 @@ public final class StatusCommand extends Subcommand.WithOutput {
     private String formatRole(ServiceStatus s) {
       if (s.getObserved()) {
         return page.paint.warning("OBSERVING: MPP makes no changes");
+      }
+      if (StatusSummary.isInFailsafeMode(s)) {
+        return page.paint.warning("ACTIVE at " + s.getHolder() + ", in failsafe mode");
+      }
+      if (StatusSummary.mayBeWritableWithoutLease(s)) {
+        return page.paint.warning("NO CONFIRMED LEASE (last: " + s.getHolder() + ")");
       }
       if (s.getActiveSite().isEmpty()) {
         String last = s.getHolder().isEmpty() ? s.getLastActiveSite() : s.getHolder();

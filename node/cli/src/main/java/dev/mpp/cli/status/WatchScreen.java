@@ -180,7 +180,7 @@ final class WatchScreen {
         s.getHoldsLease() ? s.getOwnLeaseRemainingMillis() : s.getLeaseRemainingMillis();
     String prefix = s.getService() + " epoch " + s.getEpoch() + ": ";
     return s.getActiveSite().isEmpty()
-        ? prefix + "no lease"
+        ? prefix + "no lease" + (StatusSummary.isInFailsafeMode(s) ? ", failsafe mode" : "")
         : prefix + "lease held by " + s.getActiveSite() + ", " + remainingMillis / 1000 + " s left";
   }
 

@@ -9,6 +9,8 @@ import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.CliTestBase;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.FailsafeState;
+import dev.mpp.node.api.FailsafeSnapshots;
 import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.SnapshotFixtures;
 import java.util.List;
@@ -99,5 +101,39 @@ final class TakeoverCommandTest extends CliTestBase {
     String output = collapseWhitespace(result.combinedOutput());
     assertContains(output, "has no quorum", "permanent-quorum-loss.md");
     assertEquals(List.of(), control.submittedEvents);
+  }
+
+  @Test
+  void warnsOfFailsafeWriterBeforePrompt() {
+    control.snapshot =
+        FailsafeSnapshots.expired(
+            FailsafeSnapshots.standbySite(FailsafeState.RUNNING), FailsafeSnapshots.witness());
+    control.nextResults = FakeNodeControl.done("Make sure that one of them is down");
+    takeover("no\n")
+        .assertExit(1)
+        .assertOutContains(
+            "The server at site1 is still writable in failsafe mode",
+            "If you continue:\n  Make sure that one of them is down")
+        .assertOutOmits("No other site is ACTIVE");
+  }
+
+  @Test
+  void statusShowsFailsafeModeAndItsReadiness() {
+    control.failsafeConfigured = true;
+    control.snapshot =
+        FailsafeSnapshots.expired(FailsafeSnapshots.writerSite(FailsafeState.RUNNING));
+    fixture
+        .shell()
+        .run("status --all")
+        .assertExit(1)
+        .assertOutContains("ACTIVE at site1, in failsafe mode")
+        .assertOutOmits("NO ACTIVE SITE");
+    control.snapshot =
+        FailsafeSnapshots.leased(
+            FailsafeSnapshots.writerSite(FailsafeState.READY),
+            FailsafeSnapshots.standbySite(FailsafeState.READY),
+            FailsafeSnapshots.witness());
+    assertContains(
+        collapseWhitespace(fixture.shell().run("status").combinedOutput()), "failsafe mode ready");
   }
 }

@@ -917,6 +917,7 @@ final class OperatorRequestHandler {
                       .stream())
           .forEach(reply::addWarnings);
       snapshot.explainWhyVoteIsNeeded(startNanos).ifPresent(reply::addWarnings);
+      snapshot.explainFailsafeOnStop(startNanos).ifPresent(reply::addWarnings);
     }
     return submitToController(
         new SiteEvent.ShutdownRequested("stopped by " + user + ": " + reason));

@@ -25,6 +25,7 @@ import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
 import dev.mpp.node.snapshot.NodeSnapshot.Service;
@@ -188,6 +189,9 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setDriftSummary(StandbyReadiness.summary(readiness.standbys()));
     ServiceVerdict verdict =
         ServiceVerdict.of(snapshot, service, control.outageHistory(), readiness, nowNanos);
+    if (control.isFailsafeConfigured(service.name())) {
+      verdict = verdict.withFailsafeReadiness(FailsafeCondition.of(snapshot, service, nowNanos));
+    }
     builder
         .getVerdictBuilder()
         .setLevel(encodeLevel(verdict.level()))
@@ -270,7 +274,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     boolean stale =
         peer.map(p -> !p.isFresh(nowNanos)).orElse(ageNanos > NodeSnapshot.STALE_AFTER_NANOS);
     boolean witness = peer.map(Peer::witness).orElse(snapshot.localView().witness());
-    boolean active = service.activeSite(nowNanos).equals(Optional.of(site));
+    boolean active = snapshot.writerSite(service, nowNanos).equals(Optional.of(site));
     Optional<PoolView> pool = view.flatMap(v -> v.pool(name));
     List<PromotionBlocker> blockers = new ArrayList<>();
     if (stale) {
@@ -298,7 +302,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setService(name.name())
             .setSite(site.name())
             .setEpoch(service.entry().epoch())
-            .setActiveSite(siteNameOrEmpty(service.activeSite(nowNanos)))
+            .setActiveSite(siteNameOrEmpty(snapshot.writerSite(service, nowNanos)))
             .setActiveConfirmed(serving)
             .setQueriedSite(localSite().name())
             .setInsecure(snapshot.insecure())
@@ -497,7 +501,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         localSite(),
         views,
         service.entry(),
-        snapshot.isObserveOnly(service) ? primary : service.activeSite(nowNanos),
+        snapshot.isObserveOnly(service) ? primary : snapshot.writerSite(service, nowNanos),
         leader.isEmpty() ? Optional.empty() : Optional.of(new SiteId(leader)),
         freshAtNanos == LeaseClock.NEVER ? Long.MAX_VALUE : nowNanos - freshAtNanos);
   }
@@ -624,6 +628,10 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         failedPromotion
             .map(s -> "; the last promotion of " + s.server().address() + " failed")
             .orElse("");
+    if (failoverPossible) {
+      explanation +=
+          FailoverPlan.describeNodeFailure(setting, input).map(text -> "; if " + text).orElse("");
+    }
     Service service = snapshot.service(name);
     ServiceVerdict status =
         ServiceVerdict.of(snapshot, service, control.outageHistory(), readiness, nowNanos);

@@ -35,6 +35,8 @@ public record NotifyConfig(
     DATA_LOSS,
     /** A site loses or regains quorum. */
     NO_QUORUM,
+    /** A service enters or leaves failsafe mode. */
+    FAILSAFE,
     /** A site's reach falls below {@code require-reachability}, and recovers. */
     ISOLATED,
     /** A site's service address fails, and recovers. */

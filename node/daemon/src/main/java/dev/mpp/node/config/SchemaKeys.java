@@ -1572,6 +1572,7 @@ final class SchemaKeys {
                     "server-failed",
                     "data-loss",
                     "no-quorum",
+                    "failsafe",
                     "isolated",
                     "address-failing",
                     "split-brain",

@@ -12,6 +12,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
 import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
@@ -147,8 +148,8 @@ public final class NodeMetrics {
       siteSamples.booleanGauge(
           "mpp_service_active",
           "1 for the site that this node considers ACTIVE; 0 for all sites when the"
-              + " lease has expired",
-          v.activeSite(nowNanos).equals(Optional.of(site)));
+              + " lease has expired, except in failsafe mode",
+          s.writerSite(v, nowNanos).equals(Optional.of(site)));
       s.freshPool(site, v.name(), nowNanos)
           .ifPresent(
               pool ->
@@ -189,6 +190,15 @@ public final class NodeMetrics {
         "1 while no other site can take over; in a single-site deployment, while no"
             + " other server can",
         s.explainNoFailoverTarget(v, nowNanos).isPresent());
+    samples.gauge(
+        "mpp_service_failsafe",
+        "Failsafe mode: 0 off or not ready, 1 ready, 2 running, 3 unknown to this node",
+        switch (FailsafeCondition.of(s, v, nowNanos)) {
+          case NOT_READY -> 0;
+          case READY -> 1;
+          case RUNNING -> 2;
+          case UNKNOWN -> 3;
+        });
     samples.booleanGauge(
         "mpp_service_paused",
         "1 while an operator has paused automatic failover",

@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.node.loop.FailoverTimeline.Kind;
 import dev.mpp.node.loop.FailoverTimeline.Segment;
+import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory.ActiveLocation;
 import java.util.ArrayList;
@@ -61,6 +62,10 @@ final class FailoverPhaseTracker {
         && !released
         && last.isHeldBySite(snapshot.localView().site())) {
       before = null; // This site was isolated and did not see when the other site took over.
+    }
+    if (!confirmed && FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos)) {
+      renewedAtNanos = Math.max(renewedAtNanos, nowNanos - FailsafeCondition.EVIDENCE_AGE_NANOS);
+      return finish(snapshot, entry);
     }
     boolean expired = service.isLeaseExpired(nowNanos);
     Optional<FailoverPhase> reported =

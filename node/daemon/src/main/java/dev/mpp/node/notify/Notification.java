@@ -104,6 +104,7 @@ record Notification(
         case SERVER_FAILED -> Optional.of(FaultCode.SERVER_FAILED);
         case DATA_LOSS -> Optional.of(FaultCode.DATA_LOSS);
         case NO_QUORUM -> Optional.of(FaultCode.QUORUM_LOST);
+        case FAILSAFE -> Optional.of(FaultCode.FAILSAFE_MODE);
         case ADDRESS_FAILING -> Optional.of(FaultCode.ADDRESS_FAILING);
         case ISOLATED -> Optional.of(FaultCode.SITE_ISOLATED);
         case SPLIT_BRAIN -> Optional.of(FaultCode.SPLIT_BRAIN);

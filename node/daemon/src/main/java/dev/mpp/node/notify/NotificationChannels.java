@@ -187,7 +187,13 @@ final class NotificationChannels implements AutoCloseable {
     private static String severity(Event event) {
       return switch (event) {
         case DOWN, DATA_LOSS, NO_QUORUM, SPLIT_BRAIN -> "critical";
-        case FAILOVER, SERVER_FAILED, NO_FAILOVER_TARGET, ISOLATED, ADDRESS_FAILING, DISK ->
+        case FAILOVER,
+            SERVER_FAILED,
+            NO_FAILOVER_TARGET,
+            FAILSAFE,
+            ISOLATED,
+            ADDRESS_FAILING,
+            DISK ->
             "error";
         case CERTIFICATE, NOT_READY, WARNING -> "warning";
         case SWITCHOVER -> "info";

@@ -15,6 +15,7 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.notify.Notification.Topic;
+import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory;
 import dev.mpp.node.snapshot.ServiceVerdict;
@@ -256,7 +257,9 @@ final class NotificationPlanner {
         return false; // The acting instance sends the notifications.
       }
       SiteId self = snapshot.localView().site();
-      boolean needsQuorum = notification.topic().event() != Event.SERVER_FAILED;
+      boolean needsQuorum =
+          notification.topic().event() != Event.SERVER_FAILED
+              && notification.topic().event() != Event.FAILSAFE;
       List<SiteId> candidates =
           notification.topic().senderSites().stream()
               .filter(site -> alive.contains(site) && !(needsQuorum && lacksQuorum(site)))
@@ -397,9 +400,12 @@ final class NotificationPlanner {
     boolean quorum = snapshot.hasQuorum(nowNanos);
     // A new deployment starts site by site, initially without a quorum.
     boolean served = watermarks.lastDelivered(ANY_TARGET, "served/" + self) > 0;
+    boolean hasFailsafeRecord =
+        snapshot.services().stream().anyMatch(service -> service.entry().failsafe().isPresent());
     String noQuorumText =
-        " has lost quorum. Unless the other sites still have quorum, no service"
-            + " accepts writes; check the status at another site";
+        " has lost quorum. Unless the other sites still have quorum, no service accepts writes"
+            + (hasFailsafeRecord ? " except in failsafe mode" : "")
+            + "; check the status at another site";
     List<Condition> result = new ArrayList<>();
     result.add(
         new Condition(
@@ -418,6 +424,7 @@ final class NotificationPlanner {
             resolvedAsUnmanaged(service.name(), "no-failover-target/", Event.NO_FAILOVER_TARGET));
         result.add(resolvedAsUnmanaged(service.name(), "not-ready/", Event.NOT_READY));
       }
+      failsafeCondition(snapshot, service, nowNanos).ifPresent(result::add);
       snapshot.findRelease(service).ifPresent(m -> released.add(service.name()));
     }
     for (SiteView view : snapshot.freshViews(nowNanos)) {
@@ -533,6 +540,35 @@ final class NotificationPlanner {
                     + fault.describe(OptionalLong.empty())
                     + " -> "
                     + fault.remoteRemedy());
+  }
+
+  /** Needs no quorum. Returns empty if this site cannot tell whether failsafe mode is running. */
+  private Optional<Condition> failsafeCondition(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    FailsafeCondition state = FailsafeCondition.of(snapshot, service, nowNanos);
+    boolean running = state == FailsafeCondition.RUNNING;
+    if (state == FailsafeCondition.UNKNOWN || (!running && !snapshot.isLeaseStoreLoaded())) {
+      return Optional.empty();
+    }
+    ServiceName name = service.name();
+    String subject = "failsafe/" + name;
+    List<SiteId> senderSites =
+        service
+            .entry()
+            .lastActiveSite()
+            .map(site -> Notification.senderOrder(site, sites.get()))
+            .orElse(sites.get());
+    // Most services never use failsafe mode, so avoid evaluating their verdict again.
+    boolean relevant = running || service.entry().failsafe().isPresent();
+    String verdict =
+        relevant
+            ? ServiceVerdict.of(snapshot, service, outageHistory, nowNanos).toSingleLine()
+            : "";
+    return Optional.of(
+        new Condition(
+            new Topic(subject, Event.FAILSAFE, Optional.of(name), senderSites, "mpp status"),
+            running ? Optional.of(name + " is DEGRADED: " + verdict) : Optional.empty(),
+            name + " is no longer running in failsafe mode" + (relevant ? ": " + verdict : "")));
   }
 
   private Condition dataLossCondition(NodeSnapshot snapshot, NodeSnapshot.Service service) {

@@ -19,6 +19,7 @@ import dev.mpp.node.api.control.CheckpointControl;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.loop.FailoverTimingRecorder;
@@ -172,6 +173,11 @@ public record LocalNodeControl(
   @Override
   public FailoverPlan.PlanSettings failoverSettings(ServiceName service) {
     return ServiceWiring.failoverSettings(node.config(), service);
+  }
+
+  @Override
+  public boolean isFailsafeConfigured(ServiceName service) {
+    return node.config().service(service).filter(ServiceConfig::failsafe).isPresent();
   }
 
   @Override

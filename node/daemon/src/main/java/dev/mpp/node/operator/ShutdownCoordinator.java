@@ -6,6 +6,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import java.time.Duration;
@@ -225,7 +226,26 @@ public final class ShutdownCoordinator {
     } else {
       effect = galeraEffect + "; in the other services, " + failoverEffect;
     }
-    return OperatorResult.started("stopping the node; " + effect);
+    return OperatorResult.started(
+        "stopping the node; " + (snapshot == null ? effect : withFailsafeEffect(effect, snapshot)));
+  }
+
+  /** Without a lease there is nothing to hand over, so a failsafe writer is not fenced. */
+  private static String withFailsafeEffect(String effect, NodeSnapshot snapshot) {
+    List<String> continuing =
+        snapshot.services().stream()
+            .filter(
+                service ->
+                    FailsafeCondition.findRunningWriter(snapshot, service, snapshot.takenAtNanos())
+                        .filter(writer -> writer.site().equals(snapshot.localView().site()))
+                        .isPresent())
+            .map(service -> service.name().name())
+            .toList();
+    return continuing.isEmpty()
+        ? effect
+        : "these services stay writable in failsafe mode: "
+            + String.join(", ", continuing)
+            + (continuing.size() < snapshot.services().size() ? "; in the others, " + effect : "");
   }
 
   /** Exits the process with this status on another thread after a short delay. */

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -273,6 +274,16 @@ public record NodeSnapshot(
   public List<SiteView> lastKnownViews() {
     return Stream.concat(Stream.of(localView), peers.stream().flatMap(p -> p.view().stream()))
         .toList();
+  }
+
+  /** Returns the holder of a valid lease, or else the site that is running in failsafe mode. */
+  public Optional<SiteId> writerSite(Service service, long nowNanos) {
+    return service
+        .activeSite(nowNanos)
+        .or(
+            () ->
+                FailsafeCondition.findRunningWriter(this, service, nowNanos)
+                    .map(FailsafeWriter::site));
   }
 
   /** Returns the service's ACTIVE server according to the last known views. */
@@ -551,12 +562,39 @@ public record NodeSnapshot(
 
   /**
    * Explains why another site or the site's other instance would lose its lease if this process
-   * stopped voting now. Empty if the process can stop without that effect.
+   * stopped voting now, and with the lease its writes. Empty if the process can stop without that
+   * effect.
    */
   public Optional<String> explainWhyVoteIsNeeded(long nowNanos) {
+    return explainQuorumLossOnStop(
+        service -> !survivesQuorumLoss(service, nowNanos), "stop accepting writes", nowNanos);
+  }
+
+  /** Like {@link #explainWhyVoteIsNeeded}, for the services that would stay writable. */
+  public Optional<String> explainFailsafeOnStop(long nowNanos) {
+    return explainQuorumLossOnStop(
+        service -> survivesQuorumLoss(service, nowNanos),
+        "continue in failsafe mode, without automatic failover",
+        nowNanos);
+  }
+
+  /** A site with two instances fences its server without a quorum (R30). */
+  private boolean survivesQuorumLoss(Service service, long nowNanos) {
+    return service
+        .activeSite(nowNanos)
+        .flatMap(site -> freshView(site, nowNanos))
+        .filter(view -> view.instance().isEmpty())
+        .flatMap(view -> view.pool(service.name()))
+        .filter(pool -> pool.failsafe().hasFreshHeartbeats())
+        .isPresent();
+  }
+
+  private Optional<String> explainQuorumLossOnStop(
+      Predicate<Service> included, String effect, long nowNanos) {
     boolean votes = leaseStoreHealth.participation() != LeaseStore.Participation.RAFT_LISTENER;
     SiteId self = localView.site();
     return services.stream()
+        .filter(included)
         .flatMap(s -> s.activeSite(nowNanos).stream())
         .filter(
             site ->
@@ -569,7 +607,9 @@ public record NodeSnapshot(
                     .map(
                         reason ->
                             site
-                                + " would lose quorum and stop accepting writes; according to this node's mpp.yml, "
+                                + " would lose quorum and "
+                                + effect
+                                + "; according to this node's mpp.yml, "
                                 + reason)
                     .stream())
         .findFirst();

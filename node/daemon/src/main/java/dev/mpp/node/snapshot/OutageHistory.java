@@ -249,6 +249,8 @@ public final class OutageHistory {
     private long leaseEndNanos = Long.MIN_VALUE;
 
     private long renewedAtNanos = Long.MIN_VALUE;
+
+    private @Nullable FailsafePeriod failsafe;
   }
 
   /**
@@ -263,6 +265,9 @@ public final class OutageHistory {
       boolean startObserved,
       Fault fault,
       boolean journaled) {}
+
+  /** A period in which failsafe heartbeats were the only evidence of a writable server. */
+  private record FailsafePeriod(long epoch, long startedAtNanos, long lastSeenAtNanos) {}
 
   private record FaultKey(ServiceName service, String subject) {}
 
@@ -333,6 +338,7 @@ public final class OutageHistory {
         updateServerStates(snapshot, nowNanos);
         lastScanAtNanos = nowNanos;
       }
+      snapshot.services().forEach(service -> trackFailsafeMode(snapshot, service, nowNanos));
       // Without a quorum, the lease store may still be replaying old lease changes.
       if (snapshot.hasQuorum(nowNanos)) {
         for (Service service : snapshot.services()) {
@@ -380,7 +386,7 @@ public final class OutageHistory {
     if (snapshot.freshView(site, nowNanos).isEmpty()) {
       return List.of(Fault.ofUnreachableSite(site, false));
     }
-    boolean isActiveSite = service.activeSite(nowNanos).filter(site::equals).isPresent();
+    boolean isActiveSite = snapshot.writerSite(service, nowNanos).filter(site::equals).isPresent();
     List<Fault> found = new ArrayList<>();
     snapshot
         .freshPool(site, service.name(), nowNanos)
@@ -637,6 +643,31 @@ public final class OutageHistory {
   }
 
   /**
+   * Counts the time in failsafe mode as writable. Heartbeats still look fresh for some seconds
+   * after a site is lost, so they vouch for the present only if a claim ends a longer period.
+   */
+  private void trackFailsafeMode(NodeSnapshot snapshot, Service service, long nowNanos) {
+    ServiceHistory history = histories.get(service.name());
+    if (history == null) {
+      return;
+    }
+    FailsafePeriod period = history.failsafe;
+    history.failsafe = null;
+    if (FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos)) {
+      long startedAtNanos = period == null ? nowNanos : period.startedAtNanos();
+      history.failsafe = new FailsafePeriod(service.entry().epoch(), startedAtNanos, nowNanos);
+      history.lastWritableAtNanos =
+          Math.max(history.lastWritableAtNanos, nowNanos - FailsafeCondition.EVIDENCE_AGE_NANOS);
+      history.outageObserved = false;
+    } else if (period != null
+        && period.epoch() != service.entry().epoch()
+        && period.lastSeenAtNanos() - period.startedAtNanos()
+            > FailsafeCondition.EVIDENCE_AGE_NANOS) {
+      history.lastWritableAtNanos = period.lastSeenAtNanos();
+    }
+  }
+
+  /**
    * Updates the service's writable location, and returns the outage that ended since the previous
    * update, if any.
    */
@@ -654,6 +685,10 @@ public final class OutageHistory {
       SiteId last = service.entry().lastActiveSite().get();
       history.activeLocation = new ActiveLocation(last, service.entry().epoch(), Optional.empty());
       history.lastFinishedSwitchoverId = lastFinishedSwitchoverId(service);
+    }
+    if (history.failsafe != null
+        || FailsafeCondition.of(snapshot, service, nowNanos) == FailsafeCondition.UNKNOWN) {
+      return Optional.empty();
     }
     Optional<SiteId> active =
         service.entry().serving() ? service.activeSite(nowNanos) : Optional.empty();

@@ -45,6 +45,7 @@ import java.util.stream.Stream;
  *   apparently observe mode, but no quorum since the start            DEGRADED
  *   observe mode                                                      OBSERVING
  *   a server is writable, but MPP has not adopted it yet              DEGRADED
+ *   failsafe mode is running, or may be                               DEGRADED
  *   no site is ACTIVE, or its server is not writable yet              DOWN
  *   the ACTIVE site cannot fence a server                             DOWN
  *   the ACTIVE site is unreachable                                    DEGRADED
@@ -106,6 +107,16 @@ public record ServiceVerdict(
     return text.description()
         + (dataImpact.isEmpty() ? "" : "; " + dataImpact)
         + (remedy.isEmpty() ? "" : " -> " + remedy);
+  }
+
+  /**
+   * Adds to an OK verdict whether failsafe mode is ready, for a service that is configured for it.
+   */
+  public ServiceVerdict withFailsafeReadiness(FailsafeCondition condition) {
+    String fact = "failsafe mode " + (condition == FailsafeCondition.READY ? "ready" : "not ready");
+    return level == Level.OK
+        ? new ServiceVerdict(level, code, text.withDetail(fact), durationMillis, dataImpact, remedy)
+        : this;
   }
 
   /** The verdict from polls alone, for messages about an outage or a failed server. */
@@ -184,6 +195,10 @@ public record ServiceVerdict(
                         text,
                         "if this persists, run mpp why-not " + service.name()));
       }
+      Optional<ServiceVerdict> failsafe = FailsafeVerdict.of(snapshot, service, nowNanos);
+      if (failsafe.isPresent()) {
+        return failsafe.get();
+      }
       Optional<SiteId> active = service.activeSite(nowNanos);
       if (active.isEmpty()) {
         return evaluateWithoutActiveSite(localSite);
@@ -229,7 +244,8 @@ public record ServiceVerdict(
       Optional<Fault> failing =
           networkFaults()
               .filter(fault -> fault.type() == Fault.FaultType.ADDRESS_FAILING)
-              .filter(fault -> service.activeSite(nowNanos).equals(Optional.of(fault.site())))
+              .filter(
+                  fault -> snapshot.writerSite(service, nowNanos).equals(Optional.of(fault.site())))
               .findFirst();
       if (failing.isPresent()) {
         Fault fault = failing.get();
@@ -708,7 +724,12 @@ public record ServiceVerdict(
       String when =
           snapshot.runsWithoutRaft()
               ? " if that site is proven down"
-              : " in " + remainingSeconds + " s";
+              : " in "
+                  + remainingSeconds
+                  + " s"
+                  + (service.entry().failsafe().isPresent()
+                      ? ", unless the server continues in failsafe mode"
+                      : "");
       String outlook =
           renews
               ? "it is still renewing its lease through other sites"

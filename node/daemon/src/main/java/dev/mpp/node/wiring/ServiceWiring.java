@@ -162,7 +162,10 @@ public final class ServiceWiring {
         config.sites().stream()
             .filter(s -> config.mode() == MppConfig.Mode.PAIR && s.independentPaths().isEmpty())
             .map(SiteConfig::id)
-            .collect(Collectors.toSet()));
+            .collect(Collectors.toSet()),
+        service.failsafe()
+            ? OptionalLong.of(service.failsafeTakeoverDelay().toNanos())
+            : OptionalLong.empty());
   }
 
   private static SiteSettings.Service serviceSettings(ServiceConfig s, PoolConfig pool) {

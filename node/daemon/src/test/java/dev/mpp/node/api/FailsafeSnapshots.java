@@ -57,20 +57,37 @@ public final class FailsafeSnapshots {
 
   private static SiteView site(String name, SiteView.ServerView server, FailsafeState state) {
     var view = SnapshotFixtures.site(name, List.of(server), HealthLevel.OK, true, "");
-    return with(withPoolChanges(view, "failsafe", state), "links", List.of());
+    return withPoolChanges(view, "failsafe", state);
+  }
+
+  private static SiteView linkedTo(SiteView view, List<SiteView> running) {
+    var links =
+        running.stream()
+            .map(SiteView::site)
+            .filter(peer -> !peer.equals(view.site()))
+            .map(
+                peer ->
+                    new SiteView.LinkView(
+                        peer, true, 1, 1, Optional.empty(), SiteView.ViewId.NONE));
+    return with(view, "links", links.toList());
   }
 
   /** Returns a snapshot with a valid lease. Sites without a view are unreachable. */
   public static NodeSnapshot leased(SiteView local, SiteView... reachable) {
     NodeSnapshot base = SnapshotFixtures.standard();
     NodeSnapshot.Service service = base.service(SERVICE);
+    List<SiteView> running = Stream.concat(Stream.of(local), Stream.of(reachable)).toList();
     var peers =
         Stream.of("site1", "site2", "site3")
             .map(SiteId::new)
             .filter(site -> !site.equals(local.site()))
             .map(
                 site -> {
-                  var view = Stream.of(reachable).filter(v -> v.site().equals(site)).findFirst();
+                  var view =
+                      Stream.of(reachable)
+                          .filter(v -> v.site().equals(site))
+                          .map(v -> linkedTo(v, running))
+                          .findFirst();
                   long contactNanos = view.isPresent() ? NOW_NANOS : LONG_AGO_NANOS;
                   return new NodeSnapshot.Peer(
                       site, site.name().equals("site3"), view.isPresent(), contactNanos, 1, view);
@@ -78,7 +95,14 @@ public final class FailsafeSnapshots {
     var grant = Optional.of(new FailsafeGrant(SITE1_PRIMARY, SITE2_PRIMARY));
     var writers = List.of(SITE1_PRIMARY);
     return withServiceChanges(
-        with(base, "localView", local, "peers", peers.toList(), "insecure", false),
+        with(
+            base,
+            "localView",
+            linkedTo(local, running),
+            "peers",
+            peers.toList(),
+            "insecure",
+            false),
         "entry",
         with(service.entry(), "failsafe", grant, "writer", Optional.of(SITE1_PRIMARY)),
         "holdsLease",

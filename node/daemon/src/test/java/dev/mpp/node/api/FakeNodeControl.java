@@ -55,6 +55,7 @@ import org.awaitility.Awaitility;
  * receives.
  */
 public final class FakeNodeControl implements NodeControl {
+  public volatile boolean failsafeConfigured;
   public volatile NodeSnapshot snapshot = SnapshotFixtures.standard();
   public volatile Optional<String> veto = Optional.empty();
   public final List<SiteEvent> submittedEvents = new CopyOnWriteArrayList<>();
@@ -344,5 +345,10 @@ public final class FakeNodeControl implements NodeControl {
       w.onJournalEntry(entry);
       w.onJournalCommitted();
     }
+  }
+
+  @Override
+  public boolean isFailsafeConfigured(ServiceName service) {
+    return failsafeConfigured;
   }
 }

@@ -287,7 +287,7 @@ public final class SnapshotFixtures {
   }
 
   /** Two data sites and a witness under {@code rpo: zero}. */
-  static FailoverPlan.PlanSettings quorumSetting(ServiceName service) {
+  public static FailoverPlan.PlanSettings quorumSetting(ServiceName service) {
     Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
     members.put(new SiteId("site1"), new SiteSettings.Member(false, 100));
     members.put(new SiteId("site2"), new SiteSettings.Member(false, 90));
@@ -303,7 +303,8 @@ public final class SnapshotFixtures {
         OptionalLong.of(1000 * ms),
         Optional.empty(),
         OptionalLong.empty(),
-        Set.of());
+        Set.of(),
+        OptionalLong.empty());
   }
 
   /** Two sites without a witness. */
@@ -321,7 +322,8 @@ public final class SnapshotFixtures {
         base.ttlNanos(),
         base.rpoBound(),
         OptionalLong.of(9_000_000_000L),
-        Set.of());
+        Set.of(),
+        OptionalLong.empty());
   }
 
   /**

@@ -111,6 +111,7 @@ class ConfigProblemsTest {
           mysql: {user|fence: {block-acounts: ["app@%"]}\\n    mysql: {user|unknown key "services[0].fence.block-acounts"; did you mean "block-accounts"?
           mysql: {user|fence: {offline-mode: yes}\\n    mysql: {user|services[0].fence.offline-mode is "yes"; write true or false
           mysql: {user|rpo: availability\\n    semi-sync-strict: true\\n    mysql: {user|services[0].semi-sync-strict needs "rpo: zero"
+          mysql: {user|rpo: availability\\n    failsafe: true\\n    mysql: {user|services[0].failsafe needs "logic: failover", "rpo: zero"
           mysql: {user|rpo: availability\\n    auto-rejoin: {user: rejoin, delete-binary-logs: true, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin needs "rpo: zero"
           mysql: {user|auto-rejoin: {user: mpp, delete-binary-logs: true, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin uses the account of mysql.user
           mysql: {user|auto-rejoin: {user: root, delete-binary-logs: true, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin uses root

@@ -12,6 +12,7 @@ import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
@@ -26,6 +27,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.readiness.ServerProfile;
+import dev.mpp.node.api.FailsafeSnapshots;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Event;
@@ -177,6 +179,7 @@ class NotificationPlannerTest {
             0,
             Optional.empty(),
             RelayLogId.UNKNOWN,
+            Optional.empty(),
             Optional.empty(),
             settings);
     long validUntil = holding ? leaseEnd : Long.MIN_VALUE;
@@ -619,5 +622,29 @@ class NotificationPlannerTest {
     partitionedPairs.add(Set.of(A, B));
     advanceSeconds(200);
     assertTrue(headlines().getLast().contains("5 transactions may be lost"), deliveries::toString);
+  }
+
+  @Test
+  void reportsFailsafeModeWithoutQuorum() {
+    NodeSnapshot snapshot =
+        FailsafeSnapshots.expired(FailsafeSnapshots.writerSite(FailsafeState.RUNNING));
+    var planner =
+        new NotificationPlanner(
+            new DeliveryWatermarks(""),
+            snapshot::sites,
+            new OutageHistory(entry -> {}),
+            List::of,
+            (_, _, _) -> Optional.empty());
+    long takenAtNanos = snapshot.takenAtNanos();
+    planner.observeConditions(snapshot, takenAtNanos - 15 * SECOND_NANOS, 0);
+    planner.observeConditions(snapshot, takenAtNanos, 0);
+    assertEquals(
+        List.of("failsafe"),
+        planner
+            .dueNotifications(List.of(PAGER), snapshot, Map.of(), takenAtNanos)
+            .getFirst()
+            .stream()
+            .map(Notification::kind)
+            .toList());
   }
 }

@@ -70,6 +70,9 @@ public interface NodeControl {
   /** Returns the configuration that governs the service's failover. */
   FailoverPlan.PlanSettings failoverSettings(ServiceName service);
 
+  /** Returns whether this node's configuration turns on failsafe mode for the service. */
+  boolean isFailsafeConfigured(ServiceName service);
+
   /**
    * Inspects the service's servers with MPP's account and returns what prevents managing them.
    * Blocks for several seconds.

@@ -114,6 +114,14 @@ enum ConfigRule {
       "semi-sync-strict",
       "@ needs \"rpo: zero\", semi-sync and at least two servers",
       "set \"rpo: zero\" and \"semi-sync: true\" and list a replica, or remove this key"),
+  FAILSAFE_SEMI_SYNC(
+      "failsafe",
+      "@ needs \"logic: failover\", \"rpo: zero\" and semi-sync",
+      "set \"rpo: zero\" and \"semi-sync: true\", or remove this key; a Galera cluster does not need it"),
+  FAILSAFE_TOPOLOGY(
+      "failsafe",
+      "@ has no effect, because it needs servers at two sites and a witness or third site",
+      "add the missing site, or remove this key (docs/concepts/failsafe.md)"),
   REJOIN_SEMI_SYNC(
       "auto-rejoin",
       "@ needs \"rpo: zero\", semi-sync and at least two servers to prove that a "

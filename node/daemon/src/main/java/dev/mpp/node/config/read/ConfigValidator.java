@@ -378,6 +378,10 @@ final class ConfigValidator {
     }
     boolean replicated = s.rpo() == Rpo.ZERO && s.semiSync() && s.servers().size() > 1;
     reportIf(s.semiSyncStrict() && !replicated, block, ConfigRule.STRICT_SEMI_SYNC);
+    reportIf(
+        s.failsafe() && !(s.rpo() == Rpo.ZERO && s.semiSync()),
+        block,
+        ConfigRule.FAILSAFE_SEMI_SYNC);
     reportIf(s.autoRejoin().isPresent() && !replicated, block, ConfigRule.REJOIN_SEMI_SYNC);
     s.autoRejoin().ifPresent(rejoin -> validateAutoRejoin(s, rejoin));
     Duration retry = s.poll().retryInterval();
@@ -753,6 +757,10 @@ final class ConfigValidator {
   private void warnAboutService(ServiceConfig s) {
     ConfigBlock block = blockOf(s);
     boolean singleSite = s.sites().size() == 1;
+    reportIf(
+        s.failsafe() && (singleSite || config.sites().size() < 3),
+        block,
+        ConfigRule.FAILSAFE_TOPOLOGY);
     List<String> unusedKeys =
         switch (s.kind()) {
           case FAILOVER -> List.of();

@@ -258,4 +258,14 @@ class ConfigFileTest {
     assertNotContains(config.toString(), "s3cret");
     assertContains(config.toString(), "(secret from file secrets/mpp)");
   }
+
+  @Test
+  void warnsThatFailsafeModeNeedsWitness() throws Exception {
+    String text = edit(minimal(), "    mysql: ", "    failsafe: true\n    mysql: ");
+    assertEquals(List.of(), ConfigFixtures.load(dir, text).warnings());
+    String withoutWitness = text.replaceFirst(",\\s*\\{[^{}]*witness: true[^{}]*}", "");
+    assertContains(
+        ConfigFixtures.load(dir, withoutWitness).warnings().toString(),
+        "services[0].failsafe has no effect");
+  }
 }

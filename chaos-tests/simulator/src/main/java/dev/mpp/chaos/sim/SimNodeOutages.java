@@ -1,5 +1,7 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.core.lease.LeaseEntry;
+
 import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
@@ -94,7 +96,9 @@ final class SimNodeOutages {
     } else if (outage == Outage.ACTIVE_NODE_LOST) {
       expectWrites(world.failsafeTakeoverDelayNanos(), situation);
       world.advance(durationNanos - world.failsafeTakeoverDelayNanos());
-      if (service.writer().filter(writer -> writer.site != active.site).isEmpty()) {
+      // In strict mode, the new ACTIVE server may be waiting for a replica.
+ LeaseEntry lease = world.leaseStore.latestLease(service.name);
+ if (!lease.serving() || lease.isHeldBySite(activeSite.id) || active.isWritable()) {
         failures.add("no other site took over after the delay " + situation);
       }
       restore(stopped);

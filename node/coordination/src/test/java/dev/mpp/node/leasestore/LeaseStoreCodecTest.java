@@ -1,5 +1,7 @@
 package dev.mpp.node.leasestore;
 
+import dev.mpp.core.lease.FailsafeGrant;
+
 import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -50,7 +52,9 @@ public class LeaseStoreCodecTest {
   private static final Optional<ServerAddress> WRITER =
       Optional.of(ServerAddress.parse("[2001:db8::1]:3306"));
 
-  static final String MYSQL_GTIDS = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:8:nightly:1-2";
+  private static final Optional<FailsafeGrant> GRANT = Optional.of(new FailsafeGrant(WRITER.orElseThrow(), ServerAddress.parse("db2.eraser.com:3307")));
+
+static final String MYSQL_GTIDS = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:8:nightly:1-2";
 
   public static final List<LeaseCommand> COMMANDS =
       List.of(
@@ -85,6 +89,9 @@ public class LeaseStoreCodecTest {
           new LeaseCommand.ExtendForRestart(ORIGIN, SERVICE, 7, Optional.of(RESTART)),
           new LeaseCommand.ExtendForRestart(ORIGIN, SERVICE, 7, Optional.empty()),
           new LeaseCommand.ResumeAfterRestart(ORIGIN, SERVICE, 7),
+new LeaseCommand.SetFailsafe(ORIGIN, SERVICE, 7, GRANT),
+new LeaseCommand.SetFailsafe(ORIGIN, SERVICE, 7, Optional.empty()),
+new LeaseCommand.ResumeFromFailsafe(ORIGIN, SERVICE, 7, 12),
           new LeaseCommand.Handover(ORIGIN, SERVICE, 4, "m1", GtidSet.parse("0-1-100")),
           new LeaseCommand.Handover(ORIGIN, SERVICE, 4, "m1", GtidSet.parse(MYSQL_GTIDS)),
           new LeaseCommand.SetSiteMaintenance(ORIGIN, B, Optional.of(DRAIN), "ann", "racks"),
@@ -135,12 +142,13 @@ public class LeaseStoreCodecTest {
                 new CommandOrigin(A, "run-7", 42), SERVICE, 1, Set.of(A, B)),
             new LeaseCommand.SetInSyncSites(
                 new CommandOrigin(A, "run-7", 43), SERVICE, 1, Set.of(A, B), RELAY_LOG, WRITER),
-            new LeaseCommand.Claim(ORIGIN, new ServiceName("other.eraser.com"), 0, 0),
+            new LeaseCommand.SetFailsafe(new CommandOrigin(A, "run-7", 44), SERVICE, 1, GRANT),
+new LeaseCommand.Claim(ORIGIN, new ServiceName("other.eraser.com"), 0, 0),
             new LeaseCommand.SetSiteMaintenance(ORIGIN, C, Optional.of(DRAIN), "ann", "racks"),
             new LeaseCommand.StartSwitchover(ORIGIN, SERVICE, 1, SWITCHOVER),
             new LeaseCommand.SetPreferredSite(ORIGIN, SERVICE, Optional.of(B), "ann", "racks"),
             new LeaseCommand.Handover(
-                new CommandOrigin(A, "run-7", 44), SERVICE, 1, "m1", GtidSet.parse("0-1-100")),
+                new CommandOrigin(A, "run-7", 45), SERVICE, 1, "m1", GtidSet.parse("0-1-100")),
             new LeaseCommand.Claim(ORIGIN, SERVICE, 1, 2),
             new LeaseCommand.TakeOverInstance(new CommandOrigin(A, "other", 1), 0),
             new LeaseCommand.Release(ORIGIN, SERVICE, 1),

@@ -1,5 +1,7 @@
 package dev.mpp.node.wire;
 
+import dev.mpp.core.model.FailsafeState;
+
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressReport;
@@ -145,7 +147,7 @@ final class RandomViews {
             () ->
                 new ClusterView(
                     text(), randomList(() -> serverView().address()), clusterHistory())),
-        randomList(() -> serverView().address()));
+        randomList(() -> serverView().address()), randomElement(FailsafeState.values()));
   }
 
   private SiteView.ServerView serverView() {

@@ -1,0 +1,153 @@
+package dev.mpp.chaos.sim;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.chaos.sim.SimNodeOutages.Complication;
+import dev.mpp.chaos.sim.SimNodeOutages.Outage;
+import dev.mpp.chaos.sim.base.BugSelection;
+import dev.mpp.chaos.sim.base.Feature;
+import dev.mpp.chaos.sim.base.SimDeployment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests, on simulated time, what clients experience when nodes fail in failsafe mode. */
+@SuppressWarnings("NullAway.Init")
+final class FailsafeSimulationTest {
+  private static final long SECOND_NANOS = 1_000 * SimWorld.MS;
+
+  private final List<String> trace = new ArrayList<>();
+  private SimWorld world;
+  private SimService service;
+  private SimServer active;
+
+  @AfterEach
+  void checkerFoundNoViolation() {
+    assertEquals(List.of(), world.checker.violations(), this::trace);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Outage.class)
+  void keepsWritingDuringNodeOutage(Outage outage) {
+    deploy(2, 2, Feature.FAILSAFE);
+    assertEquals(
+        List.of(), new SimNodeOutages(world, active).run(outage, Complication.NONE), this::trace);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void recoversFromFurtherFaultDuringOutage(Complication complication) {
+    deploy(2, 1, Feature.FAILSAFE);
+    assertEquals(
+        List.of(),
+        new SimNodeOutages(world, active).run(Outage.ACTIVE_NODE_KILLED, complication),
+        this::trace);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void repeatsUnacknowledgedHeartbeatWithoutOperator(boolean strict) {
+    deploy(2, 1, Feature.FAILSAFE);
+    world.configureStrict(strict);
+    active.pauseClients(600 * SECOND_NANOS);
+    world.advance(5 * SECOND_NANOS);
+    world.faults.changeLinks(() -> world.net.isolate(active.site, true));
+    world.advance(20 * SECOND_NANOS);
+    world.faults.changeLinks(() -> world.net.isolate(active.site, false));
+    runUntil(() -> active.isConnectedToSource() && service.writer().isPresent());
+    assertTrue(trace().contains("repeated the failsafe heartbeat"), this::trace);
+  }
+
+  @Test
+  void postponesLocalFailbackUntilQuorumReturns() {
+    deploy(2, 2, Feature.FAILSAFE);
+    SimServer primary = active;
+    world.faults.crash(primary);
+    runUntil(() -> service.writer().filter(writer -> writer.failsafe.hasPermit()).isPresent());
+    SimServer secondary = service.writer().orElseThrow();
+    assertEquals(primary.site, secondary.site, this::trace);
+    List<SimSite> others = Stream.of(world.sites).filter(s -> s.index != primary.site).toList();
+    others.forEach(site -> site.kill(false));
+    world.advance(10 * SECOND_NANOS);
+    world.faults.boot(primary);
+    world.advance(60 * SECOND_NANOS);
+    assertTrue(secondary.isWritable(), this::trace);
+    others.forEach(site -> site.boot(false, false));
+    runUntil(primary::isWritable);
+  }
+
+  @Test
+  void fencesWithoutQuorumWhenSiteIsIsolated() {
+    deploy(2, 1, Feature.FAILSAFE);
+    world.uplinks.enableDetailedModel();
+    Stream.of(world.sites).filter(s -> s.index != active.site).forEach(s -> s.kill(false));
+    world.advance(20 * SECOND_NANOS);
+    assertTrue(active.isWritable(), this::trace);
+    world.faults.setUplinkDown(world.sites[active.site], true);
+    runUntil(() -> active.readOnly);
+  }
+
+  @Test
+  void forcedTakeoverEndsPostponement() {
+    deploy(2, 1, Feature.FAILSAFE);
+    world.sites[active.site].kill(false);
+    world.advance(15 * SECOND_NANOS);
+    assertTrue(world.sites[1 - active.site].requestTakeover(service.name, "now"), this::trace);
+    world.advance(2 * SECOND_NANOS);
+    assertFalse(active.isWritable(), this::trace);
+    assertTrue(service.writer().isPresent(), this::trace);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,false", "1,true", "2,false", "2,true"})
+  void failoverIsAtMostOneSecondSlower(int serversPerSite, boolean siteLost) {
+    long usualNanos = measureFailoverNanos(serversPerSite, siteLost);
+    long failsafeNanos = measureFailoverNanos(serversPerSite, siteLost, Feature.FAILSAFE);
+    assertTrue(failsafeNanos <= usualNanos + SECOND_NANOS, this::trace);
+  }
+
+  private long measureFailoverNanos(int serversPerSite, boolean siteLost, Feature... features) {
+    deploy(2, serversPerSite, features);
+    long startNanos = world.time.now();
+    if (siteLost) {
+      world.faults.changeLinks(() -> world.net.isolate(active.site, true));
+      world.faults.loseSite(world.sites[active.site], true);
+    } else {
+      world.faults.crash(active);
+    }
+    runUntil(() -> service.writer().isPresent());
+    return world.time.now() - startNanos;
+  }
+
+  private void deploy(int sites, int serversPerSite, Feature... features) {
+    world =
+        new SimWorld(
+            SimDeployment.faultFree(sites, serversPerSite), 1, BugSelection.NONE, trace, features);
+    service = world.services.getFirst();
+    world.advance(30 * SECOND_NANOS);
+    active = service.writer().orElseThrow();
+    assertEquals(world.scenario.has(Feature.FAILSAFE), active.failsafe.hasPermit(), this::trace);
+    trace.clear();
+  }
+
+  private void runUntil(BooleanSupplier condition) {
+    long deadlineNanos = world.time.now() + 60 * SECOND_NANOS;
+    while (!condition.getAsBoolean()) {
+      assertTrue(world.time.now() < deadlineNanos, this::trace);
+      world.advance(10 * SimWorld.MS);
+    }
+  }
+
+  private String trace() {
+    return String.join("\n", trace);
+  }
+}

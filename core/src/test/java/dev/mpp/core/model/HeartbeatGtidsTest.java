@@ -1,0 +1,61 @@
+package dev.mpp.core.model;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests that only failsafe heartbeats, and never an application's transactions, are repeated. */
+final class HeartbeatGtidsTest {
+  private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+  private static final String HEARTBEATS = "3e11fa47-71ca-11e1-9e33-6d7070686274";
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          0-1-9,4000000001-1-7   | 0-1-9,4000000001-1-5 | 4000000001-1-6 4000000001-1-7
+          0-1-9,4000000001-1-1   | 0-1-9,0-2-1000010    | 4000000001-1-1
+          4000000005-200000005-1 | 0-1-9                | 4000000005-200000005-1
+          0-1-9,4000000001-1-7   | 0-1-9,4000000001-1-7 | ''
+          0-1-10,4000000001-1-7  | 0-1-9,4000000001-1-6 | ''
+          4000000001-2-7         | 4000000001-2-6       | ''
+          4000000001-1-70        | 4000000001-1-5       | ''
+          """)
+  void findsMariaDbHeartbeatsOnlyIfNothingElseIsMissing(String server, String active, String gtids) {
+    assertEquals(gtids, String.join(" ", findMissing(server, active)));
+  }
+
+  @Test
+  void findsMySqlHeartbeatsOnlyIfNothingElseIsMissing() {
+    String active = UUID + ":1-9," + HEARTBEATS + ":1-3:5";
+    assertEquals(
+        List.of(HEARTBEATS + ":4", HEARTBEATS + ":6"),
+        findMissing(UUID + ":1-9," + HEARTBEATS + ":1-6", active));
+    assertEquals(List.of(), findMissing(UUID + ":1-10," + HEARTBEATS + ":1-6", active));
+    assertEquals(List.of(), findMissing(HEARTBEATS + ":1-6", "0-1-9"));
+  }
+
+  @Test
+  void readsLatestHeartbeatOfOneServer() {
+    GtidSet mariaDb = GtidSet.parse("0-1-90,4000000001-1-7,4000000002-2-3");
+    assertEquals(7, HeartbeatGtids.latestOf(mariaDb, 1, ""));
+    assertEquals(0, HeartbeatGtids.latestOf(mariaDb, 3, ""));
+    GtidSet mySql = GtidSet.parse(UUID + ":1-90," + HEARTBEATS + ":1-3:7");
+    assertEquals(7, HeartbeatGtids.latestOf(mySql, 1, UUID));
+    assertEquals(0, HeartbeatGtids.latestOf(GtidSet.parse(UUID + ":1-90"), 1, UUID));
+  }
+
+  @Test
+  void removesHeartbeatsFromMySqlSet() {
+    var gtids = (MySqlGtidSet) GtidSet.parse(UUID + ":1-9," + HEARTBEATS + ":1-6");
+    assertEquals(GtidSet.parse(UUID + ":1-9"), HeartbeatGtids.without(gtids));
+  }
+
+  private static List<String> findMissing(String server, String active) {
+    return HeartbeatGtids.findIfOnlyMissing(GtidSet.parse(server), GtidSet.parse(active));
+  }
+}

@@ -1,0 +1,113 @@
+package dev.mpp.core.service.failsafe;
+
+import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
+import static dev.mpp.core.fixture.ControllerFixture.REMOTE_SERVER;
+import static dev.mpp.core.fixture.ControllerFixture.SECOND_SERVER;
+import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.FactsBuilder.replica;
+import static dev.mpp.core.fixture.FactsBuilder.stopped;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.core.event.FenceOutcome;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.lease.FailsafeGrant;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.service.failsafe.PermitExpiryRule.Decision;
+import dev.mpp.core.service.state.ServiceContextFixture;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the evidence for R29 at the site of the failsafe replica, which is the first server. */
+final class PermitExpiryTrackerTest extends ServiceContextFixture {
+  private static final String POSITION = "0-1-10,4000000001-1-7";
+
+  private final PermitExpiryTracker tracker = new PermitExpiryTracker(context);
+  private final long waitNanos = context.topology().config().timing().permitWaitNanos();
+
+  @BeforeEach
+  void recordRemoteWriter() {
+    confirmActive(REMOTE_SERVER);
+    changeLease(
+        entry -> entry.failsafe(Optional.of(new FailsafeGrant(REMOTE_SERVER, FIRST_SERVER))));
+  }
+
+  @Test
+  void waitsFromLastReceipt() {
+    observe(replica(POSITION));
+    nowNanos += waitNanos - 1;
+    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.FAILED));
+    nowNanos++;
+    assertEquals(Decision.CONTINUE, tracker.assess(step()));
+  }
+
+  @Test
+  void countsReceiptThatOnlyFinalPositionShows() {
+    observe(replica(POSITION));
+    nowNanos += waitNanos;
+    assertEquals(Decision.WAIT, promote("0-1-10,4000000001-1-8", FenceOutcome.FAILED));
+  }
+
+  @Test
+  void countsReceiptsThatReuseGtids() {
+    observe(replica(POSITION));
+    nowNanos += waitNanos;
+    observe(replica("0-1-2,4000000001-1-3"));
+    assertEquals(Decision.WAIT, promote("0-1-2,4000000001-1-3", FenceOutcome.FAILED));
+  }
+
+  @Test
+  void waitsAgainAfterRelayLogWasDiscarded() {
+    observe(replica(POSITION).with(new RelayLogId(1, "5", "6")));
+    nowNanos += waitNanos;
+    observe(stopped(POSITION).with(new RelayLogId(2, "", "")));
+    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.FAILED));
+  }
+
+  @Test
+  void continuesAfterVerifiedFence() {
+    observe(replica(POSITION));
+    assertEquals(Decision.CONTINUE, promote(POSITION, FenceOutcome.FENCED));
+  }
+
+  @Test
+  void continuesIfRefusingWriterHasLostItsReplica() {
+    observe(replica(POSITION).connecting());
+    observe(replica(POSITION).threads(false, false, true));
+    assertEquals(Decision.CONTINUE, promote(POSITION, FenceOutcome.DOWN));
+  }
+
+  @Test
+  void doesNotMistakeFirewallForCrashAfterMppStoppedReplica() {
+    observe(replica(POSITION));
+    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.DOWN));
+    observe(replica(POSITION).threads(false, false, true));
+    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.DOWN));
+  }
+
+  @Test
+  void forcedTakeoverPassesUnreachableReplicaOnlyAfterWarning() {
+    tracker.onPromotionStarted(poll(SECOND_SERVER, replica(POSITION)), nowNanos);
+    nowNanos += waitNanos;
+    context.lossAcceptance().acceptUntil(nowNanos + SECOND);
+    assertEquals(Decision.BLOCKED, tracker.assess(step()));
+    context.lossAcceptance().recordFailsafeServerConfirmedDown(true);
+    assertEquals(Decision.CONTINUE, tracker.assess(step()));
+  }
+
+  private void observe(FactsBuilder facts) {
+    var _ = poll(FIRST_SERVER, facts);
+    tracker.update(step());
+  }
+
+  /** Starts to promote the replica, and returns the decision after it has stopped. */
+  private Decision promote(String finalPosition, FenceOutcome remoteFence) {
+    tracker.onPromotionStarted(server(FIRST_SERVER), nowNanos);
+    tracker.onRemoteFenceDone(
+        new SiteEvent.FenceDone(SERVICE, REMOTE_SERVER, 1, remoteFence, 0, ""));
+    tracker.onCandidatePrepared(GtidSet.parse(finalPosition), nowNanos);
+    return tracker.assess(step());
+  }
+}

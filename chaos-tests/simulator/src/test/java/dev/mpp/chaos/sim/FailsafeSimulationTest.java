@@ -60,8 +60,10 @@ final class FailsafeSimulationTest {
     world.configureStrict(strict);
     active.pauseClients(600 * SECOND_NANOS);
     world.advance(5 * SECOND_NANOS);
+    world.sites[active.site].kill(false);
     world.faults.changeLinks(() -> world.net.isolate(active.site, true));
     world.advance(20 * SECOND_NANOS);
+    world.sites[active.site].boot(false, false);
     world.faults.changeLinks(() -> world.net.isolate(active.site, false));
     runUntil(() -> active.isConnectedToSource() && service.writer().isPresent());
     assertTrue(trace().contains("repeated the failsafe heartbeat"), this::trace);

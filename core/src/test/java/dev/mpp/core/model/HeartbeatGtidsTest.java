@@ -25,7 +25,8 @@ final class HeartbeatGtidsTest {
           4000000001-2-7         | 4000000001-2-6       | ''
           4000000001-1-70        | 4000000001-1-5       | ''
           """)
-  void findsMariaDbHeartbeatsOnlyIfNothingElseIsMissing(String server, String active, String gtids) {
+  void findsMariaDbHeartbeatsOnlyIfNothingElseIsMissing(
+      String server, String active, String gtids) {
     assertEquals(gtids, String.join(" ", findMissing(server, active)));
   }
 

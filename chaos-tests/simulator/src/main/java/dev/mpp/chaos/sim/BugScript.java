@@ -1,13 +1,12 @@
 package dev.mpp.chaos.sim;
 
-import java.util.List;
-import java.util.stream.Stream;
-
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Fixed fault schedules for the injected bugs that random faults rarely expose. A script starts
@@ -34,15 +33,16 @@ final class BugScript {
   static Optional<Consumer<BugScript>> find(InjectedBug bug) {
     return Optional.ofNullable(
         switch (bug) {
-          case DEAD_MAN_LIES, CLOCK_SET_BACK, PERMIT_WITHOUT_ACK -> BugScript::killAndIsolateActiveNode;
- case PERMIT_FROM_ACK_TIME -> BugScript::isolateWhileAckIsDelayed;
- case PERMIT_FROM_ANY_REPLICA -> BugScript::isolateWithUnknownReplica;
- case PERMIT_FROM_COMPLETED_COMMIT -> BugScript::isolateAndKillHeartbeats;
- case ENABLED_BEFORE_RECORD -> BugScript::killNodeAtFirstPermit;
- case RECORD_REMOVED_EARLY -> BugScript::killNodeAfterFailsafeIsTurnedOff;
- case PERMIT_IGNORED -> BugScript::killNodeBehindFirewall;
- case RELEASE_IS_FENCE -> script -> script.world.faults.dropMpp(script.active);
- case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
+          case DEAD_MAN_LIES, CLOCK_SET_BACK, PERMIT_WITHOUT_ACK ->
+              BugScript::killAndIsolateActiveNode;
+          case PERMIT_FROM_ACK_TIME -> BugScript::isolateWhileAckIsDelayed;
+          case PERMIT_FROM_ANY_REPLICA -> BugScript::isolateWithUnknownReplica;
+          case PERMIT_FROM_COMPLETED_COMMIT -> BugScript::isolateAndKillHeartbeats;
+          case ENABLED_BEFORE_RECORD -> BugScript::killNodeAtFirstPermit;
+          case RECORD_REMOVED_EARLY -> BugScript::killNodeAfterFailsafeIsTurnedOff;
+          case PERMIT_IGNORED -> BugScript::killNodeBehindFirewall;
+          case RELEASE_IS_FENCE -> script -> script.world.faults.dropMpp(script.active);
+          case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
           case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
           case UNCONDITIONAL_PROMOTION -> BugScript::killNodeDuringPromotion;
           case PAUSE_IGNORED -> BugScript::crashActiveDuringPause;
@@ -68,78 +68,86 @@ final class BugScript {
   }
 
   /** The replica receives a heartbeat just before the cut, and its ACK takes seconds. */
- private void isolateWhileAckIsDelayed() {
- active.failsafe.ackDelayNanos = 3_400 * MS;
- advanceUntil(active.failsafe::hasWaitingHeartbeat);
- world.advance(100 * MS);
- isolate(activeSite);
- world.advance(2_000 * MS);
- activeSite.kill(true);
- }
+  private void isolateWhileAckIsDelayed() {
+    active.failsafe.ackDelayNanos = 3_400 * MS;
+    advanceUntil(active.failsafe::hasWaitingHeartbeat);
+    world.advance(100 * MS);
+    isolate(activeSite);
+    world.advance(2_000 * MS);
+    activeSite.kill(true);
+  }
 
- private void isolateWithUnknownReplica() {
- killAndIsolateActiveNode();
- active.setUnknownReplica(true);
- }
+  private void isolateWithUnknownReplica() {
+    killAndIsolateActiveNode();
+    active.setUnknownReplica(true);
+  }
 
- private void isolateAndKillHeartbeats() {
- killAndIsolateActiveNode();
- for (int i = 0; i < 40; i++) {
- world.advance(500 * MS);
- active.failsafe.killWaitingHeartbeat();
- }
- }
+  private void isolateAndKillHeartbeats() {
+    killAndIsolateActiveNode();
+    for (int i = 0; i < 40; i++) {
+      world.advance(500 * MS);
+      active.failsafe.killWaitingHeartbeat();
+    }
+  }
 
- private void killNodeAtFirstPermit() {
- world.configureFailsafe(false);
- world.advance(10_000 * MS);
- world.configureFailsafe(true);
- advanceUntil(active.failsafe::hasPermit);
- killNodeBehindFirewall();
- }
+  private void killNodeAtFirstPermit() {
+    world.configureFailsafe(false);
+    world.advance(10_000 * MS);
+    world.configureFailsafe(true);
+    advanceUntil(active.failsafe::hasPermit);
+    killNodeBehindFirewall();
+  }
 
- private void killNodeAfterFailsafeIsTurnedOff() {
- world.configureFailsafe(false);
- world.advance(10_000 * MS);
- killNodeBehindFirewall();
- }
+  private void killNodeAfterFailsafeIsTurnedOff() {
+    world.configureFailsafe(false);
+    world.advance(10_000 * MS);
+    killNodeBehindFirewall();
+  }
 
- /** No node can fence the ACTIVE server, whose replica stays connected. */
- private void killNodeBehindFirewall() {
- activeSite.kill(true);
- world.faults.dropMpp(active);
- }
+  /** No node can fence the ACTIVE server, whose replica stays connected. */
+  private void killNodeBehindFirewall() {
+    activeSite.kill(true);
+    world.faults.dropMpp(active);
+  }
 
- /** Cuts the ACTIVE server and its semi-sync replica off from all other sites. */
- private void forceTakeoverAtThirdSite() {
- SimServer replica = active.service.servers.stream().filter(s -> s.sendsAcksTo(active)).findFirst().orElse(active);
- List<SimSite> majority = Stream.of(world.sites).filter(site -> site.index != active.site && site.index != replica.site).toList();
- SimSite third = majority.getFirst();
- if (!third.hasPoolFor(active.service)) {
- return;
- }
- for (SimSite site : majority) {
- world.faults.changeLinks(() -> {
- world.net.cutBothDirections(site.index, active.site, true);
- world.net.cutBothDirections(site.index, replica.site, true);
- });
- }
- world.advance(20_000 * MS);
- if (!world.bugs.isEnabled(InjectedBug.UNVERIFIED_FORCED_TAKEOVER)) {
- world.faults.crash(random.oneIn(2) ? active : replica);
- }
- if (third.requestTakeover(active.service.name, "one of the two servers is down")) {
- world.checker.recordLossAccepted(active.service.index, third.index);
- }
- }
+  /** Cuts the ACTIVE server and its semi-sync replica off from all other sites. */
+  private void forceTakeoverAtThirdSite() {
+    SimServer replica =
+        active.service.servers.stream()
+            .filter(s -> s.sendsAcksTo(active))
+            .findFirst()
+            .orElse(active);
+    List<SimSite> majority =
+        Stream.of(world.sites)
+            .filter(site -> site.index != active.site && site.index != replica.site)
+            .toList();
+    SimSite third = majority.getFirst();
+    if (!third.hasPoolFor(active.service)) {
+      return;
+    }
+    for (SimSite site : majority) {
+      world.faults.changeLinks(
+          () -> {
+            world.net.cutBothDirections(site.index, active.site, true);
+            world.net.cutBothDirections(site.index, replica.site, true);
+          });
+    }
+    world.advance(20_000 * MS);
+    if (!world.bugs.isEnabled(InjectedBug.UNVERIFIED_FORCED_TAKEOVER)) {
+      world.faults.crash(random.oneIn(2) ? active : replica);
+    }
+    if (third.requestTakeover(active.service.name, "one of the two servers is down")) {
+      world.checker.recordLossAccepted(active.service.index, third.index);
+    }
+  }
 
- private void advanceUntil(BooleanSupplier condition) {
- for (int millis = 0; millis < 20_000 && !condition.getAsBoolean(); millis++) {
- world.advance(MS);
- }
- }
+  private void advanceUntil(BooleanSupplier condition) {
+    for (int millis = 0; millis < 20_000 && !condition.getAsBoolean(); millis++) {
+      world.advance(MS);
+    }
+  }
 
- private void isolateDuringPlannedRestart() {
+  private void isolateDuringPlannedRestart() {
     activeSite.restart.request(5_000 * MS, 50_000 * MS, true);
     world.advance(2_000 * MS);
     isolate(activeSite);

@@ -251,8 +251,12 @@ public final class LeaseSimulation {
     SimDurabilityFaults durability = new SimDurabilityFaults(world);
     List<String> failures = new ArrayList<>();
     switch (finale) {
-      case NODE_OUTAGES -> durability.findHealthyActive(service).ifPresent(active -> failures.addAll(new SimNodeOutages(world, active).runRandomOutage()));
- case RETURNING_SERVERS ->
+      case NODE_OUTAGES ->
+          durability
+              .findHealthyActive(service)
+              .ifPresent(
+                  active -> failures.addAll(new SimNodeOutages(world, active).runRandomOutage()));
+      case RETURNING_SERVERS ->
           durability.findHealthyActive(service).ifPresent(durability::loseAndRestoreServers);
       case FIREWALL -> durability.findHealthyActive(service).ifPresent(durability::rejectMpp);
       case ALL_SERVERS_CRASH ->

@@ -1,8 +1,5 @@
 package dev.mpp.chaos.sim;
 
-import dev.mpp.core.model.SiteId;
-import java.util.Set;
-
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.core.event.SiteEvent;
@@ -13,6 +10,7 @@ import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -21,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Applies the injected bugs that affect the configuration or the traffic between controllers and
@@ -31,9 +30,9 @@ final class SimBugInjector {
   private final Map<Integer, CommandOrigin> lastProposed = new HashMap<>();
 
   /** The sites that have applied a release since the last failsafe record. */
- private final Set<Integer> sitesAfterRelease = new HashSet<>();
+  private final Set<Integer> sitesAfterRelease = new HashSet<>();
 
- SimBugInjector(BugSelection bugs) {
+  SimBugInjector(BugSelection bugs) {
     this.bugs = bugs;
   }
 
@@ -191,12 +190,18 @@ final class SimBugInjector {
   }
 
   /** Hides the records of all servers at other sites. */
- private static LeaseStoreState withoutFailsafeRecords(LeaseStoreState state, SiteId site) {
- return state.withEntries(state.entries().values().stream()
- .map(lease -> lease.wasLastWriter(site) ? lease : lease.toBuilder().failsafe(Optional.empty()).build()).toList());
- }
+  private static LeaseStoreState withoutFailsafeRecords(LeaseStoreState state, SiteId site) {
+    return state.withEntries(
+        state.entries().values().stream()
+            .map(
+                lease ->
+                    lease.wasLastWriter(site)
+                        ? lease
+                        : lease.toBuilder().failsafe(Optional.empty()).build())
+            .toList());
+  }
 
- /**
+  /**
    * Builds the event that tells a member of an applied log entry, distorted by the injected bug if
    * there is one.
    */
@@ -219,14 +224,15 @@ final class SimBugInjector {
       after = withoutRestartGrace(after);
     }
     if (c instanceof LeaseCommand.Release) {
- sitesAfterRelease.add(site.index);
- } else if (c instanceof LeaseCommand.SetFailsafe) {
- sitesAfterRelease.remove(site.index);
- }
- if ((bugs.isEnabled(InjectedBug.RELEASE_IS_FENCE) && sitesAfterRelease.contains(site.index)) || bugs.isEnabled(InjectedBug.PERMIT_IGNORED)) {
- after = withoutFailsafeRecords(after, site.id);
- }
- long backdateNanos = bugs.isEnabled(InjectedBug.COUNT_BEFORE) ? 2_000 * SimWorld.MS : 0;
+      sitesAfterRelease.add(site.index);
+    } else if (c instanceof LeaseCommand.SetFailsafe) {
+      sitesAfterRelease.remove(site.index);
+    }
+    if ((bugs.isEnabled(InjectedBug.RELEASE_IS_FENCE) && sitesAfterRelease.contains(site.index))
+        || bugs.isEnabled(InjectedBug.PERMIT_IGNORED)) {
+      after = withoutFailsafeRecords(after, site.id);
+    }
+    long backdateNanos = bugs.isEnabled(InjectedBug.COUNT_BEFORE) ? 2_000 * SimWorld.MS : 0;
     return new SiteEvent.LeaseCommandApplied(
         c, entry.outcome(), after, site.entryAgeNanos(entry.appendedAtNanos()) + backdateNanos);
   }

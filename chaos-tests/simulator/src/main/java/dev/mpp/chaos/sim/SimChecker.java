@@ -1,7 +1,5 @@
 package dev.mpp.chaos.sim;
 
-import java.util.Optional;
-
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.ServerAddress;
@@ -10,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -28,9 +27,9 @@ final class SimChecker {
       10_000 * SimWorld.MS + SimServer.UNKNOWN_REPLICA_DETECTION_NANOS;
 
   /** Allows for the heartbeat timeout, two polls and the slowest simulated link. */
- private static final long MAX_HEARTBEAT_AGE_NANOS = 15_000 * SimWorld.MS;
+  private static final long MAX_HEARTBEAT_AGE_NANOS = 15_000 * SimWorld.MS;
 
- private static final class ServiceHistory {
+  private static final class ServiceHistory {
     final Map<Integer, Long> acknowledged = new HashMap<>();
 
     /** Like {@code acknowledged}, but including the writes whose loss was accepted. */
@@ -48,12 +47,12 @@ final class SimChecker {
     final Map<Integer, PublishedAnswer> dnsAnswers = new HashMap<>();
 
     /** By site, when a server there last ceased to be writable. */
- final Map<Integer, Long> writableUntilNanos = new HashMap<>();
+    final Map<Integer, Long> writableUntilNanos = new HashMap<>();
 
- /** The server that the committed log allows to stay writable without a lease. */
- Optional<ServerAddress> failsafeServer = Optional.empty();
+    /** The server that the committed log allows to stay writable without a lease. */
+    Optional<ServerAddress> failsafeServer = Optional.empty();
 
- long grantedEpoch;
+    long grantedEpoch;
     int holder = -1;
     boolean released;
     final Set<Long> relinquishedEpochs = new HashSet<>();
@@ -278,9 +277,9 @@ final class SimChecker {
     boolean isWritable = server.up && !server.readOnly;
     boolean wasWritable = Boolean.TRUE.equals(history.writable.put(server.id, isWritable));
     if (wasWritable && !isWritable) {
- history.writableUntilNanos.put(server.site, nowNanos);
- }
- if (isWritable && !wasWritable) {
+      history.writableUntilNanos.put(server.site, nowNanos);
+    }
+    if (isWritable && !wasWritable) {
       promotions++;
       history.promotedAtNanos.put(server.id, nowNanos);
       checkSingleWriter(server, nowNanos);
@@ -291,17 +290,19 @@ final class SimChecker {
   }
 
   /** Checks that the committed log names a server whose permit suspends its dead-man switch. */
- void checkPermitIsRecorded(SimServer server, long nowNanos) {
- if (!isRecordedForFailsafe(server)) {
- recordViolation("server %s stayed writable at %.3f s on a failsafe permit that the lease store does not record", server.address, nowNanos / 1e9);
- }
- }
+  void checkPermitIsRecorded(SimServer server, long nowNanos) {
+    if (!isRecordedForFailsafe(server)) {
+      recordViolation(
+          "server %s stayed writable at %.3f s on a failsafe permit that the lease store does not record",
+          server.address, nowNanos / 1e9);
+    }
+  }
 
- private boolean isRecordedForFailsafe(SimServer server) {
- return services.get(server.service.index).failsafeServer.equals(Optional.of(server.address));
- }
+  private boolean isRecordedForFailsafe(SimServer server) {
+    return services.get(server.service.index).failsafeServer.equals(Optional.of(server.address));
+  }
 
- private void checkSingleWriter(SimServer server, long nowNanos) {
+  private void checkSingleWriter(SimServer server, long nowNanos) {
     for (SimServer other : server.service.servers) {
       if (other != server && other.isWritable() && !other.resumedWritable) {
         recordViolation(
@@ -537,18 +538,19 @@ final class SimChecker {
   }
 
   /** Records which server the committed log names for failsafe mode, if any. */
- void recordFailsafeServer(int service, Optional<ServerAddress> server) {
- services.get(service).failsafeServer = server;
- }
+  void recordFailsafeServer(int service, Optional<ServerAddress> server) {
+    services.get(service).failsafeServer = server;
+  }
 
- void recordRenewal(int service, long leaseEndNanos) {
+  void recordRenewal(int service, long leaseEndNanos) {
     ServiceHistory history = services.get(service);
     history.leaseEndNanos = Math.max(history.leaseEndNanos, leaseEndNanos);
   }
 
   /**
-   * Records a lease release and checks that no server is still writable, unless the committed log warns the next holder of that server (R28). DNS answers may outlive a
-   * release, and the next site need not wait for them.
+   * Records a lease release and checks that no server is still writable, unless the committed log
+   * warns the next holder of that server (R28). DNS answers may outlive a release, and the next
+   * site need not wait for them.
    */
   void recordRelease(SimService service, int site, long nowNanos) {
     ServiceHistory history = services.get(service.index);
@@ -559,7 +561,9 @@ final class SimChecker {
     // site's server is promoted.
     for (SimServer other :
         history.confirmedSiteByEpoch.isEmpty() ? List.<SimServer>of() : service.servers) {
-      if (other.isWritable() && !other.resumedWritable && !isRecordedForFailsafe(other)) { recordViolation( "%s released the role at %.3f s while server %s was writable",
+      if (other.isWritable() && !other.resumedWritable && !isRecordedForFailsafe(other)) {
+        recordViolation(
+            "%s released the role at %.3f s while server %s was writable",
             siteName(site), nowNanos / 1e9, other.address);
       }
     }
@@ -575,17 +579,21 @@ final class SimChecker {
 
   // Name servers
 
- /**
- * Checks an answer with TTL 0 that rests on failsafe heartbeats. Its site must have been confirmed ACTIVE, and must have had a writable server seconds ago.
- */
- void checkFailsafeDnsAnswer(int answeringSite, SimService service, long epoch, int site, long nowNanos) {
- recordDnsAnswer(answeringSite, service, epoch, site, nowNanos, nowNanos);
- long writableUntilNanos = services.get(service.index).writableUntilNanos.getOrDefault(site, 0L);
- if (service.servers.stream().noneMatch(s -> s.site == site && s.up && !s.readOnly)
-   && nowNanos - writableUntilNanos > MAX_HEARTBEAT_AGE_NANOS) {
- recordViolation("%s answered with %s at %.3f s because of heartbeats that had ended at %.3f s", siteName(answeringSite), siteName(site), nowNanos / 1e9, writableUntilNanos / 1e9);
- }
- }
+  /**
+   * Checks an answer with TTL 0 that rests on failsafe heartbeats. Its site must have been
+   * confirmed ACTIVE, and must have had a writable server seconds ago.
+   */
+  void checkFailsafeDnsAnswer(
+      int answeringSite, SimService service, long epoch, int site, long nowNanos) {
+    recordDnsAnswer(answeringSite, service, epoch, site, nowNanos, nowNanos);
+    long writableUntilNanos = services.get(service.index).writableUntilNanos.getOrDefault(site, 0L);
+    if (service.servers.stream().noneMatch(s -> s.site == site && s.up && !s.readOnly)
+        && nowNanos - writableUntilNanos > MAX_HEARTBEAT_AGE_NANOS) {
+      recordViolation(
+          "%s answered with %s at %.3f s because of heartbeats that had ended at %.3f s",
+          siteName(answeringSite), siteName(site), nowNanos / 1e9, writableUntilNanos / 1e9);
+    }
+  }
 
   /**
    * Records a DNS answer that is valid until {@code endNanos}, and checks that its site was

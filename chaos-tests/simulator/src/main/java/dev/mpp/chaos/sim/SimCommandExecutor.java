@@ -122,8 +122,8 @@ final class SimCommandExecutor {
           throw new IllegalStateException("the simulator has no Galera services");
       case SiteCommand.ReleaseServer r -> sendChange(r.server(), r.commandId(), SimServer::release);
       case SiteCommand.SetFailsafe f -> setFailsafe(f);
- case SiteCommand.RepeatHeartbeats r ->
-   sendChange(r.server(), r.commandId(), server -> server.failsafe.repeat(r.gtids()));
+      case SiteCommand.RepeatHeartbeats r ->
+          sendChange(r.server(), r.commandId(), server -> server.failsafe.repeat(r.gtids()));
       case SiteCommand.PersistOverride _, SiteCommand.MarkRepaired _ -> {}
       case SiteCommand.PublishSnapshot _,
           SiteCommand.SetManaged _,
@@ -184,7 +184,8 @@ final class SimCommandExecutor {
         && site.pollers.stream().noneMatch(p -> world.server(p.address).up)) {
       site.releaseNow(list.service());
     } else if (world.bugs.isEnabled(InjectedBug.ENABLED_BEFORE_RECORD)
-        && command instanceof LeaseCommand.SetFailsafe update && update.grant().isPresent()) {
+        && command instanceof LeaseCommand.SetFailsafe update
+        && update.grant().isPresent()) {
       var _ = world.server(update.grant().get().server()).failsafe.enable();
       site.after(3_000 * MS, () -> world.leaseStore.propose(site, command));
     } else {
@@ -222,7 +223,8 @@ final class SimCommandExecutor {
         () -> {
           if (neverArrives || !server.up || server.rejectsMpp || server.bootCount != bootCount) {
             reply(random.nanosBetweenMillis(1, neverArrives ? 700 : 5), false, answer);
-          } else if (server.frozen || server.dropsMpp) { reply(timeoutNanos, false, answer);
+          } else if (server.frozen || server.dropsMpp) {
+            reply(timeoutNanos, false, answer);
           } else {
             boolean ok = effect.test(server);
             reply(random.nanosBetweenMillis(0, 10), ok && !replyLost, answer);
@@ -470,10 +472,10 @@ final class SimCommandExecutor {
     long bootCount = server.bootCount;
     boolean replyArrives = server.site == site.index || world.net.canSend(server.site, site.index);
     if (server.dropsMpp) {
- reply(timeoutNanos, false, ok -> reportFenceDone(address, commandId, ok));
- return;
- }
- if (server.rejectsMpp) {
+      reply(timeoutNanos, false, ok -> reportFenceDone(address, commandId, ok));
+      return;
+    }
+    if (server.rejectsMpp) {
       reply(
           Math.min(durationNanos, timeoutNanos),
           replyArrives,

@@ -67,7 +67,8 @@ final class SimDeadManLock {
       return;
     }
     if (!server.isResponsive()
-        || server.rejectsMpp || server.dropsMpp
+        || server.rejectsMpp
+        || server.dropsMpp
         || (server.isLocked() && !server.isLockedBy(session))) {
       acquire(random.nanosBetweenMillis(50, 150));
       return;

@@ -177,7 +177,8 @@ final class SimFailsafe {
     if (waiting == null && verifyConnection(current)) {
       long number = executed.latestOf(server.id) + 1;
       replaceLog(executed.withLatest(server.id, number));
-      Heartbeat heartbeat = new Heartbeat(current, number, world.time.now(), server.releasedCommits);
+      Heartbeat heartbeat =
+          new Heartbeat(current, number, world.time.now(), server.releasedCommits);
       waiting = heartbeat;
       ackSent = false;
       world.time.after(random.nanosBetweenMillis(1, 40), () -> awaitAck(heartbeat));
@@ -218,7 +219,8 @@ final class SimFailsafe {
   }
 
   private void grantPermit(Row target, long fromNanos) {
-    target.permitUntilNanos = fromNanos + server.lockTimeoutNanos() + server.toTrueNanos(1_000 * MS);
+    target.permitUntilNanos =
+        fromNanos + server.lockTimeoutNanos() + server.toTrueNanos(1_000 * MS);
   }
 
   /** Ends failsafe mode unless commits wait for the connection that existed at enabling. */

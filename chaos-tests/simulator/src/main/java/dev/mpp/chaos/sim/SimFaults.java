@@ -75,12 +75,13 @@ final class SimFaults {
       enabledFaults.addAll(multiReplicaFaults);
     }
     if (world.scenario.has(Feature.FAILSAFE)) {
- List<Runnable> failsafeFaults = List.of(this::stopActiveNode, this::killSeveralNodes, this::dropMppTemporarily);
- enabledFaults.addAll(failsafeFaults);
- enabledFaults.addAll(failsafeFaults);
- enabledFaults.add(this::turnFailsafeOffTemporarily);
- }
- if (world.deployment.rpoBound().isPresent()) {
+      List<Runnable> failsafeFaults =
+          List.of(this::stopActiveNode, this::killSeveralNodes, this::dropMppTemporarily);
+      enabledFaults.addAll(failsafeFaults);
+      enabledFaults.addAll(failsafeFaults);
+      enabledFaults.add(this::turnFailsafeOffTemporarily);
+    }
+    if (world.deployment.rpoBound().isPresent()) {
       enabledFaults.add(this::delayViewsAtFrozenSite);
     }
   }
@@ -394,53 +395,54 @@ final class SimFaults {
 
   // Failsafe mode
 
- /** Kills or freezes the ACTIVE site's node for longer than its lease. */
- private void stopActiveNode() {
- SimSite s = world.sites[random.pick(world.services).writer().orElseGet(this::randomServer).site];
- long durationNanos = random.nanosBetweenMillis(5_000, 30_000);
- if (random.oneIn(3)) {
- logFault("freeze node", s.id);
- s.freeze();
- world.time.after(durationNanos, s::thaw);
- } else {
- logFault("kill node", s.id);
- s.kill(random.oneIn(2));
- world.time.after(durationNanos, () -> restart(s));
- }
- }
+  /** Kills or freezes the ACTIVE site's node for longer than its lease. */
+  private void stopActiveNode() {
+    SimSite s =
+        world.sites[random.pick(world.services).writer().orElseGet(this::randomServer).site];
+    long durationNanos = random.nanosBetweenMillis(5_000, 30_000);
+    if (random.oneIn(3)) {
+      logFault("freeze node", s.id);
+      s.freeze();
+      world.time.after(durationNanos, s::thaw);
+    } else {
+      logFault("kill node", s.id);
+      s.kill(random.oneIn(2));
+      world.time.after(durationNanos, () -> restart(s));
+    }
+  }
 
- private void killSeveralNodes() {
- for (SimSite s : world.sites) {
- if (!random.oneIn(3)) {
- logFault("kill node", s.id);
- s.kill(random.oneIn(4));
- world.time.after(random.nanosBetweenMillis(2_000, 30_000), () -> restart(s));
- }
- }
- }
+  private void killSeveralNodes() {
+    for (SimSite s : world.sites) {
+      if (!random.oneIn(3)) {
+        logFault("kill node", s.id);
+        s.kill(random.oneIn(4));
+        world.time.after(random.nanosBetweenMillis(2_000, 30_000), () -> restart(s));
+      }
+    }
+  }
 
- /** Makes the server unreachable for all nodes, while it keeps its clients and replicas. */
- void dropMpp(SimServer s) {
- logFault("a firewall drops MPP's packets at", s.address);
- s.dropsMpp = true;
- world.sites[s.site].executor.lock(s.address).onFirewallReject();
- }
+  /** Makes the server unreachable for all nodes, while it keeps its clients and replicas. */
+  void dropMpp(SimServer s) {
+    logFault("a firewall drops MPP's packets at", s.address);
+    s.dropsMpp = true;
+    world.sites[s.site].executor.lock(s.address).onFirewallReject();
+  }
 
- private void dropMppTemporarily() {
- SimServer s = randomServer();
- dropMpp(s);
- world.time.after(random.nanosBetweenMillis(2_000, 30_000), () -> s.dropsMpp = false);
- }
+  private void dropMppTemporarily() {
+    SimServer s = randomServer();
+    dropMpp(s);
+    world.time.after(random.nanosBetweenMillis(2_000, 30_000), () -> s.dropsMpp = false);
+  }
 
- private void turnFailsafeOffTemporarily() {
- world.log("COMMAND failsafe: false");
- world.configureFailsafe(false);
- world.time.after(randomDurationNanos(), () -> world.configureFailsafe(true));
- }
+  private void turnFailsafeOffTemporarily() {
+    world.log("COMMAND failsafe: false");
+    world.configureFailsafe(false);
+    world.time.after(randomDurationNanos(), () -> world.configureFailsafe(true));
+  }
 
- // Links
+  // Links
 
- void changeLinks(Runnable change) {
+  void changeLinks(Runnable change) {
     world.catchUpServices();
     change.run();
     world.leaseStore.onTopologyChanged();

@@ -1,10 +1,9 @@
 package dev.mpp.chaos.sim;
 
-import dev.mpp.core.lease.LeaseEntry;
-
 import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,8 +96,8 @@ final class SimNodeOutages {
       expectWrites(world.failsafeTakeoverDelayNanos(), situation);
       world.advance(durationNanos - world.failsafeTakeoverDelayNanos());
       // In strict mode, the new ACTIVE server may be waiting for a replica.
- LeaseEntry lease = world.leaseStore.latestLease(service.name);
- if (!lease.serving() || lease.isHeldBySite(activeSite.id) || active.isWritable()) {
+      LeaseEntry lease = world.leaseStore.latestLease(service.name);
+      if (!lease.serving() || lease.isHeldBySite(activeSite.id) || active.isWritable()) {
         failures.add("no other site took over after the delay " + situation);
       }
       restore(stopped);

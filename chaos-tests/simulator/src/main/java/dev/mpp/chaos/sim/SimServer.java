@@ -55,7 +55,7 @@ final class SimServer {
   final int site;
   final SimService service;
   final SimTransactionLog log = new SimTransactionLog();
- final SimFailsafe failsafe;
+  final SimFailsafe failsafe;
   private final SimWorld world;
   private final SimRandom random;
   private final SimClock clock;
@@ -67,9 +67,9 @@ final class SimServer {
   boolean rejectsMpp;
 
   /** A firewall drops the packets of every MPP node; clients and replicas are not affected. */
- boolean dropsMpp;
+  boolean dropsMpp;
 
- /** A firewall resets the connections of replicas. */
+  /** A firewall resets the connections of replicas. */
   boolean rejectsReplicas;
 
   boolean up = true;
@@ -90,10 +90,10 @@ final class SimServer {
   boolean ioThreadStarted;
   boolean ioThreadConnected;
 
- /** Identifies the I/O thread's connection, which survives a freeze and a short link failure. */
- long connectionId;
+  /** Identifies the I/O thread's connection, which survives a freeze and a short link failure. */
+  long connectionId;
 
- private long sourceContactNanos;
+  private long sourceContactNanos;
 
   /**
    * The semi-sync replica setting in {@code my.cnf}. The runtime value is reset to it at each
@@ -133,8 +133,8 @@ final class SimServer {
 
   private long inFlightPosition;
   private long arrivedPosition;
- private SimHeartbeatLog inFlightHeartbeats = SimHeartbeatLog.EMPTY;
- private SimHeartbeatLog arrivedHeartbeats = SimHeartbeatLog.EMPTY;
+  private SimHeartbeatLog inFlightHeartbeats = SimHeartbeatLog.EMPTY;
+  private SimHeartbeatLog arrivedHeartbeats = SimHeartbeatLog.EMPTY;
 
   boolean sqlThreadRunning;
   boolean semiSync;
@@ -313,7 +313,7 @@ final class SimServer {
     this.site = site;
     this.clock = world.newClock();
     this.eventPhaseNanos = random.nanosBetweenMillis(0, 1000);
- this.failsafe = new SimFailsafe(world, this);
+    this.failsafe = new SimFailsafe(world, this);
   }
 
   boolean isWritable() {
@@ -350,8 +350,8 @@ final class SimServer {
     fencePending = false;
     lockUntilNanos = Long.MIN_VALUE;
     log.truncate(applied);
- connectionId++;
- failsafe.onCrashed();
+    connectionId++;
+    failsafe.onCrashed();
     service.notifyChecker(this);
   }
 
@@ -598,7 +598,7 @@ final class SimServer {
           .forEach(s -> s.firstMissingRows.put(newPeriod.number(), 0L));
     } else {
       log.reset();
- failsafe.replaceLog(SimHeartbeatLog.EMPTY);
+      failsafe.replaceLog(SimHeartbeatLog.EMPTY);
       writePeriod = new WritePeriod(world.nextWritePeriod(), id, 1);
     }
     for (SimServer s : service.servers) {
@@ -630,7 +630,7 @@ final class SimServer {
     crash();
     service.catchUp();
     log.copyFrom(other.log, other.applied);
- failsafe.replaceLog(other.failsafe.executed);
+    failsafe.replaceLog(other.failsafe.executed);
     applied = log.total();
     acked = applied;
     firstMissingRows.clear();
@@ -728,9 +728,9 @@ final class SimServer {
     } else if (world.time.now() < toleratedUntilNanos || checkContinuityReplicas()) {
       scheduleDeadManEvent(world.time.now()); // The exemption may end early, so check every second.
     } else if (failsafe.hasPermit()) {
- world.checker.checkPermitIsRecorded(this, world.time.now());
- scheduleDeadManEvent(world.time.now());
- } else if (!world.bugs.isEnabled(InjectedBug.DEAD_MAN_LIES)) {
+      world.checker.checkPermitIsRecorded(this, world.time.now());
+      scheduleDeadManEvent(world.time.now());
+    } else if (!world.bugs.isEnabled(InjectedBug.DEAD_MAN_LIES)) {
       long boot = bootCount;
       long killSessionsNanos =
           random.oneIn(4) ? random.nanosBetweenMillis(0, 950) : random.nanosBetweenMillis(0, 100);
@@ -817,7 +817,7 @@ final class SimServer {
       resumedWritable = false;
       fencePending = false;
       acked = log.total();
- failsafe.onFenced();
+      failsafe.onFenced();
       service.notifyChecker(this);
     }
   }
@@ -847,7 +847,7 @@ final class SimServer {
     deadManArmed = true;
     toleratedUntilNanos = Long.MIN_VALUE;
     failsafe.disable();
- continuityReplicas = null;
+    continuityReplicas = null;
     readOnly = false;
     writableByAdministrators = false;
     hasAmbiguousGtids = false; // This server's data is now authoritative.
@@ -870,7 +870,7 @@ final class SimServer {
   /** Disarms the dead-man switch without changing whether the server is writable. */
   void release() {
     deadManArmed = false;
- failsafe.disable();
+    failsafe.disable();
   }
 
   /** Returns whether the dead-man switch or a fence could make the server read-only. */
@@ -916,7 +916,7 @@ final class SimServer {
     promotedAtNanos = world.time.now();
     deadManArmed = true;
     failsafe.disable();
- world.checker.recordAdoption(this, world.time.now());
+    world.checker.recordAdoption(this, world.time.now());
     scheduleDeadManEvent(lockUntilNanos);
     return true;
   }
@@ -928,7 +928,7 @@ final class SimServer {
   void writeGtidJump(long inEpoch) {
     service.catchUp();
     failsafe.replaceLog(failsafe.executed);
- log.truncate(applied);
+    log.truncate(applied);
     long next = log.lastSequence() + 1;
     if (world.bugs.isEnabled(InjectedBug.REUSED_GTIDS)) {
       writePeriod = new WritePeriod(world.nextWritePeriod(), id, next);
@@ -954,7 +954,7 @@ final class SimServer {
       log.truncate(applied);
     }
     failsafe.executed = failsafe.received;
- applied = log.total();
+    applied = log.total();
     return true;
   }
 
@@ -973,8 +973,8 @@ final class SimServer {
     ioThreadConnected = false;
     sqlThreadRunning = true;
     connectionId++;
- log.truncate(applied); // MariaDB discards the relay log if both threads were stopped.
- failsafe.replaceLog(failsafe.executed);
+    log.truncate(applied); // MariaDB discards the relay log if both threads were stopped.
+    failsafe.replaceLog(failsafe.executed);
   }
 
   /** Starts the stopped replication threads with the current source. */
@@ -1006,7 +1006,7 @@ final class SimServer {
 
   void stopIoThread() {
     service.catchUp();
- connectionId++;
+    connectionId++;
     ackSessionSource = null;
     falselyReportsStopped = false;
     ioThreadStarted = false;
@@ -1022,7 +1022,7 @@ final class SimServer {
       }
       case DISCONNECT_REPLICAS -> {
         service.catchUp();
- failsafe.onReplicasDisconnected();
+        failsafe.onReplicasDisconnected();
         service.servers.stream()
             .filter(s -> s.ackSessionSource == this)
             .forEach(s -> s.ackSessionSource = null);
@@ -1044,7 +1044,7 @@ final class SimServer {
     service.catchUp();
     if (isWritable()) {
       failsafe.killWaitingHeartbeat();
- releasedCommits += log.total() - acked;
+      releasedCommits += log.total() - acked;
       acknowledgeCommits(log.total());
     }
   }
@@ -1127,7 +1127,9 @@ final class SimServer {
   /** Returns whether the binary log contains the position from which the replica would continue. */
   private boolean canServe(SimServer replica) {
     long position = log.positionOf(replica.log);
-    return position >= 0 && position <= applied && failsafe.executed.contains(replica.failsafe.received);
+    return position >= 0
+        && position <= applied
+        && failsafe.executed.contains(replica.failsafe.received);
   }
 
   /**
@@ -1179,7 +1181,7 @@ final class SimServer {
         && from != null
         && isConnectedToSource()) {
       connectionId++;
- ackSessionSource = from;
+      ackSessionSource = from;
       ackSessionStartPosition = from.log.positionOf(log);
       ackSessionBootCount = from.bootCount;
       ackSessionStartNanos = world.time.now();
@@ -1196,7 +1198,7 @@ final class SimServer {
     if (on != acksEnabled) {
       acksEnabled = on;
       ioThreadConnected = false;
- connectionId++;
+      connectionId++;
       updateConnection();
     }
   }
@@ -1250,14 +1252,14 @@ final class SimServer {
     long latencyNanos = world.net.extraLatencyNanos(from.site, site);
     if (latencyNanos == 0) {
       arrivedHeartbeats = from.failsafe.executed;
- arrivalNanos = Long.MIN_VALUE;
+      arrivalNanos = Long.MIN_VALUE;
       return from.applied;
     }
     if (now >= arrivalNanos) {
       arrivedPosition = inFlightPosition;
       inFlightPosition = from.applied;
- arrivedHeartbeats = inFlightHeartbeats;
- inFlightHeartbeats = from.failsafe.executed;
+      arrivedHeartbeats = inFlightHeartbeats;
+      inFlightHeartbeats = from.failsafe.executed;
       arrivalNanos = now + latencyNanos;
     }
     return arrivedPosition;
@@ -1278,7 +1280,7 @@ final class SimServer {
     }
     long from = s.log.positionOf(log);
     long arrived = advanceArrivedPosition(s);
- long to = arrived - (random.oneIn(4) ? random.nextInt(3) : 0);
+    long to = arrived - (random.oneIn(4) ? random.nextInt(3) : 0);
     if (from >= 0 && to > from) {
       for (Map.Entry<Integer, Long> gap : s.firstUnlogged.entrySet()) {
         if (log.countInPeriod(gap.getKey(), log.total()) <= gap.getValue()) {
@@ -1409,7 +1411,8 @@ final class SimServer {
             stalledMillis() < 5_000)
         .withApplicationsRefused(readOnly)
         .withIntegrity(integrity())
-        .withVitals(vitals()).withFailsafe(failsafe.status());
+        .withVitals(vitals())
+        .withFailsafe(failsafe.status());
   }
 
   private ReplicationStatus replication() {

@@ -579,10 +579,10 @@ final class SimSite {
       view = current.view(now(), Map.of());
       world.routers.onView(this, view);
     }
- if (world.scenario.has(Feature.FAILSAFE)) {
- view = view == null ? current.view(now(), Map.of()) : view;
- reportFailsafeDnsAnswers(current, view);
- }
+    if (world.scenario.has(Feature.FAILSAFE)) {
+      view = view == null ? current.view(now(), Map.of()) : view;
+      reportFailsafeDnsAnswers(current, view);
+    }
     for (SimSite peer : world.sites) {
       if (peer != this
           && !peer.votingOnly
@@ -753,16 +753,21 @@ final class SimSite {
   }
 
   /** Tells the checker about the answers with TTL 0 that fresh heartbeats allow. */
- private void reportFailsafeDnsAnswers(SiteController current, SiteView view) {
- for (SiteView.PoolView pool : view.pools()) {
- if (pool.failsafe().hasFreshHeartbeats()) {
- LeaseEntry entry = current.lease(pool.service()).entry();
- world.checker.checkFailsafeDnsAnswer(index, world.service(pool.service()), entry.epoch(), world.index(entry.lastActiveSite().orElseThrow()), world.time.now());
- }
- }
- }
+  private void reportFailsafeDnsAnswers(SiteController current, SiteView view) {
+    for (SiteView.PoolView pool : view.pools()) {
+      if (pool.failsafe().hasFreshHeartbeats()) {
+        LeaseEntry entry = current.lease(pool.service()).entry();
+        world.checker.checkFailsafeDnsAnswer(
+            index,
+            world.service(pool.service()),
+            entry.epoch(),
+            world.index(entry.lastActiveSite().orElseThrow()),
+            world.time.now());
+      }
+    }
+  }
 
- // Queries
+  // Queries
 
   @Nullable SiteController controller() {
     return controller;

@@ -1,7 +1,5 @@
 package dev.mpp.chaos.sim;
 
-import dev.mpp.core.lease.FailsafeGrant;
-
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.DecisionListener;
 import dev.mpp.chaos.sim.base.Feature;
@@ -13,6 +11,7 @@ import dev.mpp.chaos.sim.base.SimNetwork;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.chaos.sim.base.VirtualScheduler;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseEntry;
@@ -88,9 +87,9 @@ final class SimWorld {
   private boolean strict;
 
   /** Whether the sites are configured with {@code failsafe}. */
- private boolean failsafe;
+  private boolean failsafe;
 
- private long sessions;
+  private long sessions;
 
   /**
    * Builds the deployment and starts its nodes.
@@ -122,7 +121,7 @@ final class SimWorld {
     this.scenario = scenario;
     scenario.features().stream().filter(f -> !f.isConditional()).forEach(exercised::add);
     this.skipIdleTicks = skipIdleTicks;
- this.failsafe = scenario.has(Feature.FAILSAFE);
+    this.failsafe = scenario.has(Feature.FAILSAFE);
     this.listener = listener;
     this.deployment = deployment;
     this.random = randomStream("hosts");
@@ -216,8 +215,8 @@ final class SimWorld {
         draft -> {
           draft.rpoZero = rpoZero;
           draft.semiSyncStrict = strict;
- draft.failsafe = failsafe;
- draft.failsafeTakeoverDelayNanos = failsafeTakeoverDelayNanos();
+          draft.failsafe = failsafe;
+          draft.failsafeTakeoverDelayNanos = failsafeTakeoverDelayNanos();
           draft.fastCrashDetection = !scenario.has(Feature.SLOW_CRASH_DETECTION);
           draft.semiSync = deployment.rpoZero();
           draft.managedReplication = deployment.managed();
@@ -234,21 +233,23 @@ final class SimWorld {
   void configureStrict(boolean on) {
     strict = on;
     servers.values().forEach(SimServer::onStrictModeChanged);
- reloadAllSites();
- }
+    reloadAllSites();
+  }
 
- /** Changes {@code failsafe} and reloads the configuration at every site. */
- void configureFailsafe(boolean on) {
- failsafe = on;
- reloadAllSites();
- }
+  /** Changes {@code failsafe} and reloads the configuration at every site. */
+  void configureFailsafe(boolean on) {
+    failsafe = on;
+    reloadAllSites();
+  }
 
- /** With short timers, random faults outlast the delay. */
- long failsafeTakeoverDelayNanos() {
- return scenario.has(Feature.SHORT_TIMERS) ? 3_000 * MS : new SiteSettings.ServiceOptions().failsafeTakeoverDelayNanos;
- }
+  /** With short timers, random faults outlast the delay. */
+  long failsafeTakeoverDelayNanos() {
+    return scenario.has(Feature.SHORT_TIMERS)
+        ? 3_000 * MS
+        : new SiteSettings.ServiceOptions().failsafeTakeoverDelayNanos;
+  }
 
- private void reloadAllSites() {
+  private void reloadAllSites() {
     for (SimService service : services) {
       for (SimSite site : sitesWith(service)) {
         site.reload(
@@ -376,9 +377,11 @@ final class SimWorld {
       return;
     }
     if (e.command() instanceof LeaseCommand.ServiceCommand command) {
- checker.recordFailsafeServer(service(command.service()).index, e.after().entry(command.service()).failsafe().map(FailsafeGrant::server));
- }
- SimSite proposer = sites[e.proposer()];
+      checker.recordFailsafeServer(
+          service(command.service()).index,
+          e.after().entry(command.service()).failsafe().map(FailsafeGrant::server));
+    }
+    SimSite proposer = sites[e.proposer()];
     long now = time.now();
     long leaseEndNanos = leaseEndNanos(proposer, e.proposedAtNanos());
     switch (e.command()) {
@@ -390,8 +393,10 @@ final class SimWorld {
       case LeaseCommand.ExtendForRestart x ->
           checker.recordRenewal(service(x.service()).index, leaseEndNanos);
       case LeaseCommand.SetFailsafe _ -> {}
- case LeaseCommand.ResumeFromFailsafe f -> reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
- case LeaseCommand.ResumeAfterRestart f -> reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
+      case LeaseCommand.ResumeFromFailsafe f ->
+          reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
+      case LeaseCommand.ResumeAfterRestart f ->
+          reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
       case LeaseCommand.TakeOverInstance a -> {
         for (ServiceName name : accepted.services()) {
           long epoch = e.after().entry(name).epoch();
@@ -428,14 +433,15 @@ final class SimWorld {
   }
 
   private void reportResumed(LeaseEntry lease, SimSite holder, long leaseEndNanos) {
- int service = service(lease.service()).index;
- checker.recordResumeAfterRestart(service, lease.epoch(), holder.index, leaseEndNanos, time.now());
- if (lease.serving()) {
- checker.recordActiveConfirmed(service, lease.epoch(), holder.index);
- }
- }
+    int service = service(lease.service()).index;
+    checker.recordResumeAfterRestart(
+        service, lease.epoch(), holder.index, leaseEndNanos, time.now());
+    if (lease.serving()) {
+      checker.recordActiveConfirmed(service, lease.epoch(), holder.index);
+    }
+  }
 
- /**
+  /**
    * Returns the true expiry time using the deployment's lease duration, regardless of the site's
    * own configuration.
    */

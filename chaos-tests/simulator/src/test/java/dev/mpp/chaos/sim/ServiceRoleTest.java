@@ -90,11 +90,19 @@ final class ServiceRoleTest {
         LeaseSimulation.run(
             LeaseSimulation.Plan.of(1, 1, Feature.SERVER_PARTITIONS), seed, false, true, listener);
       }
+      if (missing.stream().anyMatch(ServiceRoleTest::involvesFailsafe)) {
+        LeaseSimulation.run(
+            LeaseSimulation.Plan.of(3, 1, Feature.FAILSAFE), seed, false, true, listener);
+      }
       assertEquals(List.of(), listener.violations(), "seed " + seed);
       missing.removeAll(listener.observedTransitions());
     }
     assertEquals(
         Set.of(), missing, "no seed shows these: take them out of ServiceRole.TRANSITIONS");
+  }
+
+  private static boolean involvesFailsafe(RoleTransitionChecker.Change change) {
+    return change.from() == ServiceRole.Failsafe.class || change.to() == ServiceRole.Failsafe.class;
   }
 
   @ParameterizedTest

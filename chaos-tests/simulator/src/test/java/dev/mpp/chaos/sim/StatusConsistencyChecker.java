@@ -67,6 +67,7 @@ final class StatusConsistencyChecker implements DecisionListener {
     }
     boolean awaitingLease =
         role instanceof ServiceRole.Claiming
+            || role instanceof ServiceRole.Failsafe
             || role instanceof ServiceRole.Standby && view.eligible();
     if (!active && !awaitingLease && blockers.isEmpty()) {
       recordMismatch(step, service, role, statusLine, blockers, "mpp why-not names nothing");

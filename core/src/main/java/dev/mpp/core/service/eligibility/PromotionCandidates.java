@@ -90,13 +90,16 @@ public final class PromotionCandidates {
   }
 
   /**
- * Returns whether only failsafe mode keeps the ACTIVE server writable. The site could then fence that server, but not promote another (R30).
- */
- public boolean isActiveWithoutLease(long nowNanos) {
- return lease.entry().failsafe().isPresent() && localPool.pool().active().isPresent() && !lease.canActAsHolder(nowNanos);
- }
+   * Returns whether only failsafe mode keeps the ACTIVE server writable. The site could then fence
+   * that server, but not promote another (R30).
+   */
+  public boolean isActiveWithoutLease(long nowNanos) {
+    return lease.entry().failsafe().isPresent()
+        && localPool.pool().active().isPresent()
+        && !lease.canActAsHolder(nowNanos);
+  }
 
- /** Returns whether the PRIMARY could replace a healthy ACTIVE server without harm. */
+  /** Returns whether the PRIMARY could replace a healthy ACTIVE server without harm. */
   public boolean isReadyForFailback(LocalServerState primary) {
     return primary.health.isCaughtUp()
         && !failbackBlocked.contains(primary.address)
@@ -122,7 +125,9 @@ public final class PromotionCandidates {
       LocalServerState primary = localPool.localServer(localPool.pool().byPriority().getFirst());
       boolean behind =
           !primary.address.equals(active.address())
-              && (failbackDeferred || isActiveWithoutLease(nowNanos) || !isReadyForFailback(primary));
+              && (failbackDeferred
+                  || isActiveWithoutLease(nowNanos)
+                  || !isReadyForFailback(primary));
       return localPool.pool().withBehind(behind ? Set.of(primary.address) : Set.of());
     }
     return localPool.pool().withBehind(findInferiorCandidates(nowNanos));

@@ -1,7 +1,5 @@
 package dev.mpp.core.service.failsafe;
 
-import dev.mpp.core.model.ServerFacts;
-
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteEvent;
@@ -12,6 +10,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.service.failsafe.PermitExpiryRule.Decision;
 import dev.mpp.core.service.failsafe.PermitExpiryRule.Evidence;
 import dev.mpp.core.service.failsafe.PermitExpiryRule.Replica;
@@ -48,7 +47,7 @@ public final class PermitExpiryTracker {
   /** What the replica had received at its latest observation; null before the first. */
   private @Nullable GtidSet received;
 
-  private RelayLogId relayLog = RelayLogId.UNKNOWN;
+  private @Nullable ServerFacts lastFacts;
 
   /**
    * Whether the replica's latest connection ended by itself. A connection that MPP stopped, for
@@ -84,14 +83,19 @@ public final class PermitExpiryTracker {
     if (!grant.equals(lease.entry().failsafe())) {
       grant = lease.entry().failsafe();
       received = null;
+      lastFacts = null;
       connectionLost = false;
     }
     findReplica(step).ifPresent(replica -> observe(replica.requireFacts(), step.nowNanos()));
   }
 
   private void observe(ServerFacts replica, long nowNanos) {
-    RelayLogId previous = relayLog;
-    relayLog = replica.integrity().relayLog();
+    if (replica.equals(lastFacts)) {
+      return;
+    }
+    RelayLogId previous = lastFacts == null ? RelayLogId.UNKNOWN : lastFacts.integrity().relayLog();
+    RelayLogId relayLog = replica.integrity().relayLog();
+    lastFacts = replica;
     if (!relayLog.equals(previous) && !relayLog.isContinuationOf(previous)) {
       lastReceiptAtNanos = nowNanos; // The discarded relay log may have had later receipts.
     }

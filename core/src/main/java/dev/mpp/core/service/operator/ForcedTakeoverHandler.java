@@ -1,11 +1,10 @@
 package dev.mpp.core.service.operator;
 
-import dev.mpp.core.lease.FailsafeGrant;
-
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
@@ -118,7 +117,7 @@ public final class ForcedTakeoverHandler {
       poolDriver.evaluateFirstActive(step);
     } else if (result.isAccepted()) {
       lossAcceptance.onMakingWritable(candidates.findContinuingWriter().orElse(null));
- lossAcceptance.recordFailsafeServerConfirmedDown(findUnstoppableGrant(step).isPresent());
+      lossAcceptance.recordFailsafeServerConfirmedDown(findUnstoppableGrant(step).isPresent());
       if (pairPeer.isUnreachable()) {
         step.emit(
             new SiteCommand.ForceTakeover(
@@ -240,14 +239,15 @@ public final class ForcedTakeoverHandler {
                         server ->
                             server.isReachable()
                                 && (server.address().equals(grant.replica())
- || (server.address().equals(grant.server()) && server.requireFacts().isReadOnly())),
+                                    || (server.address().equals(grant.server())
+                                        && server.requireFacts().isReadOnly())),
                         step)
                     .isEmpty());
- }
+  }
 
- /** Returns what the operator must confirm if MPP can stop neither failsafe server (R29). */
- private String describeFailsafeHazard(StepContext step) {
- return findUnstoppableGrant(step)
+  /** Returns what the operator must confirm if MPP can stop neither failsafe server (R29). */
+  private String describeFailsafeHazard(StepContext step) {
+    return findUnstoppableGrant(step)
         .map(
             grant ->
                 (". In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can stop neither server. Make sure that one of them is down and stays down, or this causes split brain")

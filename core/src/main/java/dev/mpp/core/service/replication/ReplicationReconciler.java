@@ -129,7 +129,9 @@ public final class ReplicationReconciler {
           && !server.divergence.isErrant()) {
         // Fast path for the common case, because this runs after every event.
         server.replicationRetry.recordPoll(true, step.nowNanos());
-      } else if (isIdle(server) && !toStop.contains(server.address) && !mayRenewFailsafePermit(server)) {
+      } else if (isIdle(server)
+          && !toStop.contains(server.address)
+          && !mayRenewFailsafePermit(server)) {
         active =
             active == null
                 ? directory.findActiveOtherThan(server.address, step).orElse(null)
@@ -142,13 +144,20 @@ public final class ReplicationReconciler {
   }
 
   /**
- * A node that has just started cannot tell from its outdated lease entry whether the ACTIVE server depends on the replica's connection, and leaves that connection alone (R30).
- */
- private boolean mayRenewFailsafePermit(LocalServerState server) {
- return topology.service().failsafe() && !lease.isCaughtUp() && server.polls.facts().filter(facts -> facts.isReplicating() && facts.semiSync().acknowledging()).isPresent();
- }
+   * A node that has just started cannot tell from its outdated lease entry whether the ACTIVE
+   * server depends on the replica's connection, and leaves that connection alone (R30).
+   */
+  private boolean mayRenewFailsafePermit(LocalServerState server) {
+    return topology.service().failsafe()
+        && !lease.isCaughtUp()
+        && server
+            .polls
+            .facts()
+            .filter(facts -> facts.isReplicating() && facts.semiSync().acknowledging())
+            .isPresent();
+  }
 
- /** Keeps a replica from receiving commits that it may have to acknowledge later. */
+  /** Keeps a replica from receiving commits that it may have to acknowledge later. */
   private void keepStopped(LocalServerState server, StepContext step) {
     // The interruption must neither fail the replica nor delay its restart.
     server.health.resetReplicationGrace();

@@ -19,7 +19,7 @@ public final class LossAcceptance {
   private final ServiceJournal journal;
 
   private long lossAcceptedUntilNanos = LeaseClock.NEVER;
- private boolean failsafeServerConfirmedDown;
+  private boolean failsafeServerConfirmedDown;
 
   /** The server that may have accepted writes since the takeover was forced, or null. */
   private @Nullable LocalServerState writableSinceForce;
@@ -39,17 +39,18 @@ public final class LossAcceptance {
   }
 
   /**
- * Returns whether the operator was told to make sure that the failsafe writer or its replica is down. A forced takeover without that warning does not vouch for it (R29).
- */
- public boolean isFailsafeServerConfirmedDown(long nowNanos) {
- return failsafeServerConfirmedDown && isLossAccepted(nowNanos);
- }
+   * Returns whether the operator was told to make sure that the failsafe writer or its replica is
+   * down. A forced takeover without that warning does not vouch for it (R29).
+   */
+  public boolean isFailsafeServerConfirmedDown(long nowNanos) {
+    return failsafeServerConfirmedDown && isLossAccepted(nowNanos);
+  }
 
- public void recordFailsafeServerConfirmedDown(boolean confirmed) {
- failsafeServerConfirmedDown = confirmed;
- }
+  public void recordFailsafeServerConfirmedDown(boolean confirmed) {
+    failsafeServerConfirmedDown = confirmed;
+  }
 
- /** Records the server that may accept writes during the forced takeover; null means none. */
+  /** Records the server that may accept writes during the forced takeover; null means none. */
   public void onMakingWritable(@Nullable LocalServerState server) {
     writableSinceForce = server;
   }

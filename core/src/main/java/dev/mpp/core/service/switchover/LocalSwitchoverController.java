@@ -79,7 +79,8 @@ public final class LocalSwitchoverController {
               ? OperatorResult.started(running)
               : OperatorResult.refused(running, "wait for it, or run mpp switchover --cancel"));
     }
-    Optional<OperatorResult> refusal = findBlocker(address, step.nowNanos()).map(OperatorResult::refused);
+    Optional<OperatorResult> refusal =
+        findBlocker(address, step.nowNanos()).map(OperatorResult::refused);
     if (refusal.isPresent()
         || !drain.isRequired(step.nowNanos())
         || findPoolObstacle(address, step).isPresent()) {
@@ -204,9 +205,11 @@ public final class LocalSwitchoverController {
 
   /** Returns a problem that the pool rules would notice only after the fence. */
   private Optional<String> findBlocker(ServerAddress address, long nowNanos) {
- if (candidates.isActiveWithoutLease(nowNanos) && !localPool.isActive(address)) {
- return Optional.of("%s cannot be made ACTIVE: %s runs in failsafe mode, without a lease; restore the quorum first".formatted(address, topology.name()));
- }
+    if (candidates.isActiveWithoutLease(nowNanos) && !localPool.isActive(address)) {
+      return Optional.of(
+          "%s cannot be made ACTIVE: %s runs in failsafe mode, without a lease; restore the quorum first"
+              .formatted(address, topology.name()));
+    }
     if (ownership.isExcludedByPause(address)) {
       return Optional.of(
           "%s cannot be made ACTIVE: %s is paused; run mpp resume first"

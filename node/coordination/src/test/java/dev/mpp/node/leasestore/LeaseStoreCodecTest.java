@@ -1,7 +1,5 @@
 package dev.mpp.node.leasestore;
 
-import dev.mpp.core.lease.FailsafeGrant;
-
 import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.mpp.core.lease.CommandOrigin;
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -52,9 +51,11 @@ public class LeaseStoreCodecTest {
   private static final Optional<ServerAddress> WRITER =
       Optional.of(ServerAddress.parse("[2001:db8::1]:3306"));
 
-  private static final Optional<FailsafeGrant> GRANT = Optional.of(new FailsafeGrant(WRITER.orElseThrow(), ServerAddress.parse("db2.eraser.com:3307")));
+  private static final Optional<FailsafeGrant> GRANT =
+      Optional.of(
+          new FailsafeGrant(WRITER.orElseThrow(), ServerAddress.parse("db2.eraser.com:3307")));
 
-static final String MYSQL_GTIDS = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:8:nightly:1-2";
+  static final String MYSQL_GTIDS = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:8:nightly:1-2";
 
   public static final List<LeaseCommand> COMMANDS =
       List.of(
@@ -89,9 +90,9 @@ static final String MYSQL_GTIDS = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:8:ni
           new LeaseCommand.ExtendForRestart(ORIGIN, SERVICE, 7, Optional.of(RESTART)),
           new LeaseCommand.ExtendForRestart(ORIGIN, SERVICE, 7, Optional.empty()),
           new LeaseCommand.ResumeAfterRestart(ORIGIN, SERVICE, 7),
-new LeaseCommand.SetFailsafe(ORIGIN, SERVICE, 7, GRANT),
-new LeaseCommand.SetFailsafe(ORIGIN, SERVICE, 7, Optional.empty()),
-new LeaseCommand.ResumeFromFailsafe(ORIGIN, SERVICE, 7, 12),
+          new LeaseCommand.SetFailsafe(ORIGIN, SERVICE, 7, GRANT),
+          new LeaseCommand.SetFailsafe(ORIGIN, SERVICE, 7, Optional.empty()),
+          new LeaseCommand.ResumeFromFailsafe(ORIGIN, SERVICE, 7, 12),
           new LeaseCommand.Handover(ORIGIN, SERVICE, 4, "m1", GtidSet.parse("0-1-100")),
           new LeaseCommand.Handover(ORIGIN, SERVICE, 4, "m1", GtidSet.parse(MYSQL_GTIDS)),
           new LeaseCommand.SetSiteMaintenance(ORIGIN, B, Optional.of(DRAIN), "ann", "racks"),
@@ -143,7 +144,7 @@ new LeaseCommand.ResumeFromFailsafe(ORIGIN, SERVICE, 7, 12),
             new LeaseCommand.SetInSyncSites(
                 new CommandOrigin(A, "run-7", 43), SERVICE, 1, Set.of(A, B), RELAY_LOG, WRITER),
             new LeaseCommand.SetFailsafe(new CommandOrigin(A, "run-7", 44), SERVICE, 1, GRANT),
-new LeaseCommand.Claim(ORIGIN, new ServiceName("other.eraser.com"), 0, 0),
+            new LeaseCommand.Claim(ORIGIN, new ServiceName("other.eraser.com"), 0, 0),
             new LeaseCommand.SetSiteMaintenance(ORIGIN, C, Optional.of(DRAIN), "ann", "racks"),
             new LeaseCommand.StartSwitchover(ORIGIN, SERVICE, 1, SWITCHOVER),
             new LeaseCommand.SetPreferredSite(ORIGIN, SERVICE, Optional.of(B), "ann", "racks"),

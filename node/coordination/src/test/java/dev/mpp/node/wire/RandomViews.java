@@ -1,7 +1,5 @@
 package dev.mpp.node.wire;
 
-import dev.mpp.core.model.FailsafeState;
-
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressReport;
@@ -13,6 +11,7 @@ import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
@@ -147,7 +146,8 @@ final class RandomViews {
             () ->
                 new ClusterView(
                     text(), randomList(() -> serverView().address()), clusterHistory())),
-        randomList(() -> serverView().address()), randomElement(FailsafeState.values()));
+        randomList(() -> serverView().address()),
+        randomElement(FailsafeState.values()));
   }
 
   private SiteView.ServerView serverView() {

@@ -10,7 +10,7 @@ public enum Feature {
   RPO_BOUNDED("rpo-bounded", Kind.SETTING, 6, "rpo: bounded"),
   STRICT_MODE("strict-mode", Kind.SETTING, 4, "semi-sync-strict, except while recovery is checked"),
   FAILSAFE("failsafe", Kind.SETTING, 3, "failsafe, with additional faults of nodes and firewalls"),
- CIRCULAR_REPLICATION(
+  CIRCULAR_REPLICATION(
       "circular-replication", Kind.SETTING, 3, "replication is configured outside MPP"),
   SITE_FAILBACK("site-failback", Kind.SETTING, 4, "site-failback: auto"),
   LEASE_PROFILE("lease-profile", Kind.SETTING, 2, "lease.profile is fast or wan"),
@@ -75,8 +75,12 @@ public enum Feature {
       Kind.FAULT,
       10,
       "the ACTIVE server crashes while other promotions fail"),
-  NODE_OUTAGES("node-outages", Kind.FINALE, 8, "nodes fail in failsafe mode, and the ACTIVE server must stay writable"),
- RETURNING_SERVERS(
+  NODE_OUTAGES(
+      "node-outages",
+      Kind.FINALE,
+      8,
+      "nodes fail in failsafe mode, and the ACTIVE server must stay writable"),
+  RETURNING_SERVERS(
       "returning-servers",
       Kind.FINALE,
       4,
@@ -175,7 +179,13 @@ public enum Feature {
           NETWORK_SCENARIO,
           SITE_LOSS ->
           sites > 1;
-      case RPO_BOUNDED, FAILSAFE, NODE_OUTAGES, OBSERVING_WITNESSES, FORCED_TAKEOVER, PERMANENT_FAULTS, SUSPENDED_NODE ->
+      case RPO_BOUNDED,
+          FAILSAFE,
+          NODE_OUTAGES,
+          OBSERVING_WITNESSES,
+          FORCED_TAKEOVER,
+          PERMANENT_FAULTS,
+          SUSPENDED_NODE ->
           sites > 2;
       default -> true;
     };

@@ -85,15 +85,19 @@ public enum InjectedBug {
   STALL_DISABLES_SEMI_SYNC(
       "R27", "semi-sync is disabled on a stalled server before its fence is verified"),
   PERMIT_WITHOUT_ACK("R28", "a server renews its failsafe permit because a replica is attached"),
-PERMIT_FROM_ACK_TIME("R28", "a failsafe permit counts from the ACK instead of from before the commit"),
-PERMIT_FROM_ANY_REPLICA("R28", "the ACK of any replica renews a failsafe permit"),
-PERMIT_FROM_COMPLETED_COMMIT("R28", "a heartbeat that completes without an ACK renews a failsafe permit"),
-ENABLED_BEFORE_RECORD("R28", "failsafe mode is enabled before the lease store records it"),
-RECORD_REMOVED_EARLY("R28", "the failsafe record is removed while the mode is still enabled on the server"),
-PERMIT_IGNORED("R29", "a promotion waits only for the lease, and not for the failsafe permit"),
-RELEASE_IS_FENCE("R29", "a released lease counts as a verified fence in failsafe mode"),
-UNVERIFIED_FORCED_TAKEOVER("R29", "an operator forces a takeover while the old server and its replica both run"),
-EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
+  PERMIT_FROM_ACK_TIME(
+      "R28", "a failsafe permit counts from the ACK instead of from before the commit"),
+  PERMIT_FROM_ANY_REPLICA("R28", "the ACK of any replica renews a failsafe permit"),
+  PERMIT_FROM_COMPLETED_COMMIT(
+      "R28", "a heartbeat that completes without an ACK renews a failsafe permit"),
+  ENABLED_BEFORE_RECORD("R28", "failsafe mode is enabled before the lease store records it"),
+  RECORD_REMOVED_EARLY(
+      "R28", "the failsafe record is removed while the mode is still enabled on the server"),
+  PERMIT_IGNORED("R29", "a promotion waits only for the lease, and not for the failsafe permit"),
+  RELEASE_IS_FENCE("R29", "a released lease counts as a verified fence in failsafe mode"),
+  UNVERIFIED_FORCED_TAKEOVER(
+      "R29", "an operator forces a takeover while the old server and its replica both run"),
+  EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
   LONG_TTL("R10", "a DNS answer is valid for a minute, regardless of the remaining lease time");
@@ -180,15 +184,15 @@ EARLY_DNS("R9", "a site publishes its server before the lease store confirms the
       case REFUSAL_IS_FENCE -> "refusal-is-fence";
       case STALL_DISABLES_SEMI_SYNC -> "stall-disables-semi-sync";
       case PERMIT_WITHOUT_ACK -> "permit-without-ack";
-case PERMIT_FROM_ACK_TIME -> "permit-from-ack-time";
-case PERMIT_FROM_ANY_REPLICA -> "permit-from-any-replica";
-case PERMIT_FROM_COMPLETED_COMMIT -> "permit-from-completed-commit";
-case ENABLED_BEFORE_RECORD -> "enabled-before-record";
-case RECORD_REMOVED_EARLY -> "record-removed-early";
-case PERMIT_IGNORED -> "permit-ignored";
-case RELEASE_IS_FENCE -> "release-is-fence";
-case UNVERIFIED_FORCED_TAKEOVER -> "unverified-forced-takeover";
-case EARLY_DNS -> "early-dns";
+      case PERMIT_FROM_ACK_TIME -> "permit-from-ack-time";
+      case PERMIT_FROM_ANY_REPLICA -> "permit-from-any-replica";
+      case PERMIT_FROM_COMPLETED_COMMIT -> "permit-from-completed-commit";
+      case ENABLED_BEFORE_RECORD -> "enabled-before-record";
+      case RECORD_REMOVED_EARLY -> "record-removed-early";
+      case PERMIT_IGNORED -> "permit-ignored";
+      case RELEASE_IS_FENCE -> "release-is-fence";
+      case UNVERIFIED_FORCED_TAKEOVER -> "unverified-forced-takeover";
+      case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
       case LONG_TTL -> "long-ttl";
     };
@@ -207,7 +211,16 @@ case EARLY_DNS -> "early-dns";
           COUNT_FROM_APPLY,
           COUNT_BEFORE,
           STALE_RENEWAL,
-          NO_GRACE, LONG_TOLERANCE, PERMIT_WITHOUT_ACK, PERMIT_FROM_ACK_TIME, PERMIT_FROM_ANY_REPLICA, PERMIT_FROM_COMPLETED_COMMIT, ENABLED_BEFORE_RECORD, RECORD_REMOVED_EARLY, PERMIT_IGNORED, RELEASE_IS_FENCE ->
+          NO_GRACE,
+          LONG_TOLERANCE,
+          PERMIT_WITHOUT_ACK,
+          PERMIT_FROM_ACK_TIME,
+          PERMIT_FROM_ANY_REPLICA,
+          PERMIT_FROM_COMPLETED_COMMIT,
+          ENABLED_BEFORE_RECORD,
+          RECORD_REMOVED_EARLY,
+          PERMIT_IGNORED,
+          RELEASE_IS_FENCE ->
           sites > 2;
       case PAUSE_IGNORED,
           DELAY_UNSEEN,
@@ -275,7 +288,16 @@ case EARLY_DNS -> "early-dns";
           READ_BEFORE_STOP ->
           Set.of(Feature.LOCAL_REPLICAS);
       case REFUSAL_IS_FENCE -> Set.of(Feature.FIREWALL);
- case PERMIT_WITHOUT_ACK, PERMIT_FROM_ACK_TIME, PERMIT_FROM_ANY_REPLICA, PERMIT_FROM_COMPLETED_COMMIT, ENABLED_BEFORE_RECORD, RECORD_REMOVED_EARLY, PERMIT_IGNORED, RELEASE_IS_FENCE, UNVERIFIED_FORCED_TAKEOVER -> Set.of(Feature.FAILSAFE);
+      case PERMIT_WITHOUT_ACK,
+          PERMIT_FROM_ACK_TIME,
+          PERMIT_FROM_ANY_REPLICA,
+          PERMIT_FROM_COMPLETED_COMMIT,
+          ENABLED_BEFORE_RECORD,
+          RECORD_REMOVED_EARLY,
+          PERMIT_IGNORED,
+          RELEASE_IS_FENCE,
+          UNVERIFIED_FORCED_TAKEOVER ->
+          Set.of(Feature.FAILSAFE);
 
       default -> Set.of();
     };

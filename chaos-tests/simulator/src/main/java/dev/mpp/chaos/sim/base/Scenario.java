@@ -31,7 +31,8 @@ public record Scenario(long seed, int sites, Set<Feature> features) {
           new Exclusion(
               ASYNCHRONOUS,
               EnumSet.of(
-                  Feature.FAILSAFE, Feature.STRICT_MODE,
+                  Feature.FAILSAFE,
+                  Feature.STRICT_MODE,
                   Feature.RPO_CHANGES,
                   Feature.ALL_SERVERS_CRASH,
                   Feature.FORCED_TAKEOVER,
@@ -137,9 +138,9 @@ public record Scenario(long seed, int sites, Set<Feature> features) {
       all.add(Feature.OBSERVING_WITNESSES);
     }
     if (all.contains(Feature.NODE_OUTAGES)) {
- all.add(Feature.FAILSAFE);
-}
- if (all.contains(Feature.ALONE_IN_TURN)) {
+      all.add(Feature.FAILSAFE);
+    }
+    if (all.contains(Feature.ALONE_IN_TURN)) {
       all.add(Feature.RPO_AVAILABILITY);
     }
     return all;

@@ -3,7 +3,6 @@ package dev.mpp.cli.show;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.terminal.AnsiColors;
 import dev.mpp.cli.terminal.CliText;
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
@@ -26,6 +25,7 @@ public final class StatusSummary {
   /** With more services, the footer shows counts instead of repeating the verdicts. */
   private static final int MAX_FOOTER_SERVICES = 3;
 
+  private static final String FAILSAFE_FAULT_CODE = "failsafe-mode";
   private static final int LABEL_WIDTH = 10;
   private static final List<Level> WORST_FIRST =
       List.of(Level.DOWN, Level.DEGRADED, Level.OBSERVING, Level.OK);
@@ -141,7 +141,7 @@ public final class StatusSummary {
 
   /** Returns whether the recorded holder's server is writable without a lease. */
   public static boolean isInFailsafeMode(ServiceStatus s) {
-    return s.getVerdict().getFaultCode().equals(FaultCode.FAILSAFE_MODE.externalName());
+    return s.getVerdict().getFaultCode().equals(FAILSAFE_FAULT_CODE);
   }
 
   /**

@@ -250,7 +250,8 @@ public final class OutageHistory {
 
     private long renewedAtNanos = Long.MIN_VALUE;
 
-    private @Nullable FailsafePeriod failsafe;
+    /** Whether failsafe heartbeats are the only evidence of a writable server. */
+    private boolean writableByHeartbeats;
   }
 
   /**
@@ -265,9 +266,6 @@ public final class OutageHistory {
       boolean startObserved,
       Fault fault,
       boolean journaled) {}
-
-  /** A period in which failsafe heartbeats were the only evidence of a writable server. */
-  private record FailsafePeriod(long epoch, long startedAtNanos, long lastSeenAtNanos) {}
 
   private record FaultKey(ServiceName service, String subject) {}
 
@@ -644,26 +642,19 @@ public final class OutageHistory {
 
   /**
    * Counts the time in failsafe mode as writable. Heartbeats still look fresh for some seconds
-   * after a site is lost, so they vouch for the present only if a claim ends a longer period.
+   * after a site is lost, so they vouch only for the time before that.
    */
   private void trackFailsafeMode(NodeSnapshot snapshot, Service service, long nowNanos) {
     ServiceHistory history = histories.get(service.name());
     if (history == null) {
       return;
     }
-    FailsafePeriod period = history.failsafe;
-    history.failsafe = null;
-    if (FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos)) {
-      long startedAtNanos = period == null ? nowNanos : period.startedAtNanos();
-      history.failsafe = new FailsafePeriod(service.entry().epoch(), startedAtNanos, nowNanos);
+    history.writableByHeartbeats =
+        FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos);
+    if (history.writableByHeartbeats) {
       history.lastWritableAtNanos =
           Math.max(history.lastWritableAtNanos, nowNanos - FailsafeCondition.EVIDENCE_AGE_NANOS);
       history.outageObserved = false;
-    } else if (period != null
-        && period.epoch() != service.entry().epoch()
-        && period.lastSeenAtNanos() - period.startedAtNanos()
-            > FailsafeCondition.EVIDENCE_AGE_NANOS) {
-      history.lastWritableAtNanos = period.lastSeenAtNanos();
     }
   }
 
@@ -686,7 +677,7 @@ public final class OutageHistory {
       history.activeLocation = new ActiveLocation(last, service.entry().epoch(), Optional.empty());
       history.lastFinishedSwitchoverId = lastFinishedSwitchoverId(service);
     }
-    if (history.failsafe != null
+    if (history.writableByHeartbeats
         || FailsafeCondition.of(snapshot, service, nowNanos) == FailsafeCondition.UNKNOWN) {
       return Optional.empty();
     }

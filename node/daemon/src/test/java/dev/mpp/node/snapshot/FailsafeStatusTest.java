@@ -21,7 +21,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.node.api.SnapshotFixtures;
@@ -72,6 +74,25 @@ final class FailsafeStatusTest {
       assertEquals(Optional.of(FaultCode.FAILSAFE_MODE), verdict(snapshot).code());
       assertMetric(2, snapshot);
     }
+  }
+
+  @Test
+  void slowFirstPollOfRestartedNodeDoesNotContradictHeartbeats() {
+    var restarted = restartedWriterSite(NONE);
+    var unanswered =
+        with(
+            restarted.pools().getFirst().servers().getFirst(),
+            "state",
+            ServerState.UNKNOWN,
+            "status",
+            HealthLevel.FAIL,
+            "facts",
+            Optional.empty());
+    var starting =
+        withPoolChanges(restarted, "status", HealthLevel.FAIL, "servers", List.of(unanswered));
+    assertEquals(
+        Optional.of(FaultCode.FAILSAFE_MODE),
+        verdict(expired(standbySite(RUNNING), starting)).code());
   }
 
   @Test

@@ -92,7 +92,7 @@ final class ServiceRoleTest {
       }
       if (missing.stream().anyMatch(ServiceRoleTest::involvesFailsafe)) {
         LeaseSimulation.run(
-            LeaseSimulation.Plan.of(3, 1, Feature.FAILSAFE), seed, false, true, listener);
+            LeaseSimulation.Plan.of(3, 1, Feature.NODE_OUTAGES), seed, false, true, listener);
       }
       assertEquals(List.of(), listener.violations(), "seed " + seed);
       missing.removeAll(listener.observedTransitions());

@@ -69,12 +69,16 @@ final class BugScript {
 
   /** The replica receives a heartbeat just before the cut, and its ACK takes seconds. */
   private void isolateWhileAckIsDelayed() {
-    active.failsafe.ackDelayNanos = 3_400 * MS;
-    advanceUntil(active.failsafe::hasWaitingHeartbeat);
-    world.advance(100 * MS);
-    isolate(activeSite);
-    world.advance(2_000 * MS);
     activeSite.kill(true);
+    world.advance(10_000 * MS);
+    advanceUntil(() -> !active.failsafe.hasWaitingHeartbeat());
+    active.failsafe.ackDelayNanos = 1_700 * MS;
+    advanceUntil(active.failsafe::hasWaitingHeartbeat);
+    advanceUntil(() -> !active.failsafe.hasWaitingHeartbeat());
+    active.failsafe.ackDelayNanos = 2_700 * MS;
+    advanceUntil(active.failsafe::hasWaitingHeartbeat);
+    world.advance(200 * MS);
+    isolate(activeSite);
   }
 
   private void isolateWithUnknownReplica() {

@@ -89,7 +89,8 @@ final class SimCommandExecutor {
       case SiteCommand.PreparePromotion p -> prepare(p);
       case SiteCommand.MakeWritable w -> makeWritable(w);
       case SiteCommand.AdoptServer a -> adopt(a);
-      case SiteCommand.PrepareFailsafe p -> sendChange(p.server(), p.commandId(), _ -> {});
+      case SiteCommand.PrepareFailsafe p ->
+          sendChange(p.server(), p.commandId(), server -> server.failsafe.noteConnections());
       case SiteCommand.SetReadOnly r -> sendChange(r.server(), r.commandId(), SimServer::fence);
       case SiteCommand.StartReplication r ->
           sendChange(
@@ -186,7 +187,9 @@ final class SimCommandExecutor {
     } else if (world.bugs.isEnabled(InjectedBug.ENABLED_BEFORE_RECORD)
         && command instanceof LeaseCommand.SetFailsafe update
         && update.grant().isPresent()) {
-      var _ = world.server(update.grant().get().server()).failsafe.enable();
+      SimFailsafe failsafe = world.server(update.grant().get().server()).failsafe;
+      failsafe.noteConnections();
+      var _ = failsafe.enable();
       site.after(3_000 * MS, () -> world.leaseStore.propose(site, command));
     } else {
       world.leaseStore.propose(site, command);

@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.model.FailsafeStatus;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,7 @@ final class SimFailsafe {
   /** Delays the ACKs of this server's heartbeats, in addition to the network's latency. */
   long ackDelayNanos;
 
+  private List<String> notedConnections = List.of();
   private @Nullable Row row;
   private @Nullable Heartbeat waiting;
   private boolean ackSent;
@@ -60,10 +62,28 @@ final class SimFailsafe {
 
   // Statements
 
+  /** Remembers the connections to which the next {@link #enable} may bind the permit. */
+  void noteConnections() {
+    server.service.catchUp();
+    notedConnections = listConnections();
+  }
+
+  private List<String> listConnections() {
+    return Stream.concat(
+            server.service.servers.stream()
+                .filter(replica -> replica.isSemiSyncClientOf(server))
+                .map(replica -> replica.id + "/" + replica.connectionId),
+            Stream.of("unknown").filter(_ -> server.hasUnknownReplica()))
+        .toList();
+  }
+
   /** Binds the permit to the only semi-sync connection. Returns false if there is none. */
   boolean enable() {
     server.service.catchUp();
-    if (!server.isWritable() || !server.semiSync || server.countSemiSyncClients() != 1) {
+    if (!server.isWritable()
+        || !server.semiSync
+        || server.countSemiSyncClients() != 1
+        || !notedConnections.containsAll(listConnections())) {
       return false;
     }
     row =

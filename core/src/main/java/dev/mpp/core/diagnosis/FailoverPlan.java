@@ -191,7 +191,7 @@ public record FailoverPlan(
         .map(
             site ->
                 ("only the MPP node at %s fails, its server stays writable in failsafe mode,"
-                        + " and a takeover waits %s longer")
+                        + " and a takeover waits at least %s longer")
                     .formatted(site, formatNanosAsSeconds(delayNanos.getAsLong())));
   }
 

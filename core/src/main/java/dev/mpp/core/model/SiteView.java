@@ -476,6 +476,17 @@ public record SiteView(
           && cause.kind() == HealthCause.Kind.UNREACHABLE_BUT_SERVING;
     }
 
+    /**
+     * Returns whether the server has neither answered a poll since its node started nor shown that
+     * it is down. The first polls of a starting node can time out although the server is healthy.
+     */
+    public boolean isAwaitingFirstAnswer() {
+      return state == ServerState.UNKNOWN
+          && facts.isEmpty()
+          && override.isEmpty()
+          && pollFailure().filter(PollFailure::indicatesServerDown).isEmpty();
+    }
+
     /** Returns whether the server is ACTIVE and would stay writable if its site's node died. */
     public boolean isActiveWithoutDeadMan() {
       return state == ServerState.ACTIVE

@@ -92,7 +92,7 @@ final class SimNodeOutages {
       repair.run();
       restore(stopped);
       expectRecovery(situation);
-    } else if (outage == Outage.ACTIVE_NODE_LOST) {
+    } else if (outage == Outage.ACTIVE_NODE_LOST && !wouldTakeoverSuspendWrites()) {
       expectWrites(world.failsafeTakeoverDelayNanos(), situation);
       world.advance(durationNanos - world.failsafeTakeoverDelayNanos());
       // In strict mode, the new ACTIVE server may be waiting for a replica.
@@ -115,6 +115,11 @@ final class SimNodeOutages {
       }
     }
     return List.copyOf(failures);
+  }
+
+  private boolean wouldTakeoverSuspendWrites() {
+    return activeSite.serviceSettings(service.name).semiSyncStrict()
+        && service.servers.stream().filter(server -> server.site != active.site).count() == 1;
   }
 
   private List<SimSite> stopNodes(Outage outage) {

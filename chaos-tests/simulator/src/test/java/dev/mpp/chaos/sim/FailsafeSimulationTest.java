@@ -99,6 +99,18 @@ final class FailsafeSimulationTest {
   }
 
   @Test
+  void keepsWriterIfStrictModeWouldLeaveSuccessorReadOnly() {
+    deploy(2, 1, Feature.FAILSAFE);
+    world.configureStrict(true);
+    world.advance(5 * SECOND_NANOS);
+    assertEquals(
+        List.of(),
+        new SimNodeOutages(world, active).run(Outage.ACTIVE_NODE_LOST, Complication.NONE),
+        this::trace);
+    assertTrue(active.isWritable(), this::trace);
+  }
+
+  @Test
   void forcedTakeoverEndsPostponement() {
     deploy(2, 1, Feature.FAILSAFE);
     world.sites[active.site].kill(false);

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * PermitExpiryRule}. Event-loop thread only.
  */
 public final class FailsafeMonitor {
+  /** A postponement that lasts for as long as heartbeats arrive. */
+  public static final long INDEFINITE_NANOS = Long.MAX_VALUE;
+
   /**
    * The latest heartbeat that a local replica has received from the writer.
    *
@@ -162,9 +165,22 @@ public final class FailsafeMonitor {
                 .anyMatch(last -> last.polledAtNanos() - last.seenAtNanos() < timeoutNanos)
             && !site.addressHealth(topology.name(), entry.holder().orElseThrow(), nowNanos)
                 .isFailing();
-    return postponed
-        ? Math.max(0, topology.service().failsafeTakeoverDelayNanos() - postponedNanos)
-        : 0;
+    if (!postponed) {
+      return 0;
+    }
+    return wouldTakeoverSuspendWrites()
+        ? INDEFINITE_NANOS
+        : Math.max(0, topology.service().failsafeTakeoverDelayNanos() - postponedNanos);
+  }
+
+  /**
+   * Returns whether strict mode would keep the successor read-only. No server at the holder's site
+   * can become its semi-sync replica while the node there is down.
+   */
+  private boolean wouldTakeoverSuspendWrites() {
+    return topology.service().semiSyncStrict()
+        && localPool.localServers().size() == 1
+        && topology.otherSites().allMatch(lease.entry()::isHeldBySite);
   }
 
   private void countPostponement(boolean granted, long nowNanos) {

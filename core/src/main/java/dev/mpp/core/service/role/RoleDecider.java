@@ -543,9 +543,13 @@ public final class RoleDecider {
   /** Leaves the role with a server whose failsafe heartbeats still arrive (R31). */
   private ClaimTiming postponeForFailsafe(long remainingNanos) {
     SiteId holder = lease.entry().holder().orElseThrow();
+    String outlook =
+        remainingNanos == FailsafeMonitor.INDEFINITE_NANOS
+            ? "does not take over, because semi-sync-strict would keep its only server read-only"
+            : "takes over in " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s";
     String reason =
-        "the server at %s is still writable in failsafe mode; this site takes over in %d s"
-            .formatted(holder, Math.ceilDiv(remainingNanos, 1_000_000_000L));
+        "the server at %s is still writable in failsafe mode; this site %s"
+            .formatted(holder, outlook);
     String remedy =
         "start or reconnect the MPP node at %s; to take over now, run here: mpp takeover %s --force"
             .formatted(holder, topology.name());

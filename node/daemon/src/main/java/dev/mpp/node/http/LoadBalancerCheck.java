@@ -327,6 +327,9 @@ public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit)
       return Optional.of(notInPool(member));
     }
     ServerView server = member.view().get();
+    if (server.isAwaitingFirstAnswer()) {
+      return Optional.empty();
+    }
     if (pool.status() == HealthLevel.FAIL && !isStoppingOrWithoutQuorum(pool)) {
       return Optional.of(down(member.describe() + ", pool " + pool.name() + " is FAIL"));
     }

@@ -3,7 +3,6 @@ package dev.mpp.node.snapshot;
 import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.HealthLevel;
-import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -82,7 +81,9 @@ public record FailsafeWriter(SiteId site, ServerAddress server, ServerAddress re
         .anyMatch(view -> view.state() == ServerState.ACTIVE && !view.address().equals(server))) {
       return true;
     }
-    if (!reporter.equals(site) || isAwaitingFirstPoll(pool)) {
+    if (!reporter.equals(site)
+        || pool.servers().stream()
+            .anyMatch(view -> view.address().equals(server) && view.isAwaitingFirstAnswer())) {
       return false;
     }
     boolean stopping =
@@ -98,13 +99,5 @@ public record FailsafeWriter(SiteId site, ServerAddress server, ServerAddress re
                     view.state().isFailed()
                         || view.status() == HealthLevel.FAIL
                         || view.facts().filter(ServerFacts::isReadOnly).isPresent());
-  }
-
-  /** The first polls of a starting node can time out although the server is healthy. */
-  private boolean isAwaitingFirstPoll(PoolView pool) {
-    return pool.servers().stream()
-        .filter(view -> view.address().equals(server) && view.state() == ServerState.UNKNOWN)
-        .filter(view -> view.facts().isEmpty())
-        .anyMatch(view -> view.pollFailure().filter(PollFailure::indicatesServerDown).isEmpty());
   }
 }

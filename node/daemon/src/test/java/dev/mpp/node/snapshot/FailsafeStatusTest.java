@@ -27,8 +27,10 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.node.api.SnapshotFixtures;
+import dev.mpp.node.http.LoadBalancerCheck;
 import dev.mpp.node.http.NodeMetrics;
 import dev.mpp.node.snapshot.ServiceVerdict.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -93,6 +95,17 @@ final class FailsafeStatusTest {
     assertEquals(
         Optional.of(FaultCode.FAILSAFE_MODE),
         verdict(expired(standbySite(RUNNING), starting)).code());
+    var check = new LoadBalancerCheck(Duration.ofSeconds(6), () -> Duration.ofSeconds(30));
+    assertEquals(
+        LoadBalancerCheck.Answer.UNKNOWN,
+        check
+            .evaluate(
+                LoadBalancerCheck.Kind.RW,
+                unanswered.address(),
+                Optional.empty(),
+                expired(starting, standbySite(RUNNING)),
+                NOW_NANOS)
+            .answer());
   }
 
   @Test

@@ -51,10 +51,10 @@ public record RoleDecision(
     /** Claims the lease. */
     record Claim(String reason) implements LeaseRequest {}
 
-    /** Confirms that a local server is writable. */
     /** Asks for a new epoch for the server that stayed writable in failsafe mode. */
     record Resume() implements LeaseRequest {}
 
+    /** Confirms that a local server is writable. */
     record Confirm(ServerAddress writer) implements LeaseRequest {}
 
     /** Releases the lease so that another site can claim it. */

@@ -336,7 +336,9 @@ public final class ReplicationReconciler {
       disableSemiSyncSource(server, step);
     }
     perform(
-        isForcedFailed(server.address) ? restrictToStart(action, facts) : action,
+        isForcedFailed(server.address)
+            ? ReplicationRepairRule.restrictToStart(action, facts, active.address())
+            : action,
         server,
         source,
         desired.ackMode(),
@@ -397,19 +399,6 @@ public final class ReplicationReconciler {
         .flatMap(member -> member.override().forcedState())
         .filter(ServerState::isFailed)
         .isPresent();
-  }
-
-  /**
-   * For a server that an override keeps failed, only starts the configured replication, which the
-   * operator is waiting for.
-   */
-  private static ReplicationRepairRule.Action restrictToStart(
-      ReplicationRepairRule.Action action, ServerFacts facts) {
-    return facts.replication().isPresent()
-            && !facts.isIoThreadStarted()
-            && action instanceof ReplicationRepairRule.ChangeSource
-        ? new ReplicationRepairRule.Start("replication was stopped")
-        : action instanceof ReplicationRepairRule.Start ? action : ReplicationRepairRule.NO_ACTION;
   }
 
   private static boolean startsReplication(ReplicationRepairRule.Action action) {

@@ -140,6 +140,21 @@ public final class ReplicationRepairRule {
   }
 
   /**
+   * Restricts the action for a server that an override keeps failed to starting the configured
+   * replication, which the operator is waiting for. Only the ACTIVE server is accepted in place of
+   * the desired source: a clone inherits its donor's former source, which may have errant
+   * transactions.
+   */
+  static Action restrictToStart(Action action, ServerFacts replica, ServerAddress active) {
+    if (action instanceof ChangeSource
+        && replica.hasSource(active)
+        && !replica.isIoThreadStarted()) {
+      return new Start("replication was stopped");
+    }
+    return action instanceof Start ? action : NO_ACTION;
+  }
+
+  /**
    * Chooses whether to restart replication, change its source or wait when the I/O thread is
    * stopped.
    *

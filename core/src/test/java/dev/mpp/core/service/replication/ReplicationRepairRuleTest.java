@@ -100,6 +100,18 @@ final class ReplicationRepairRuleTest {
   }
 
   @Test
+  void doesNotStartHeldServerFromInheritedSource() {
+    relayFacts = Optional.of(replica());
+    assertInstanceOf(Start.class, stepWhileHeld(stopped()));
+    assertInstanceOf(Start.class, stepWhileHeld(stopped().from(RELAY)));
+    assertEquals(new NoAction(), stepWhileHeld(stopped().from(FORMER)));
+  }
+
+  private Action stepWhileHeld(FactsBuilder server) {
+    return ReplicationRepairRule.restrictToStart(step(server), server.build(), REMOTE_SERVER);
+  }
+
+  @Test
   void replacesUnreachableFormerSource() {
     FactsBuilder dead = connecting("connection refused").from(FORMER);
     assertInstanceOf(ChangeSource.class, step(dead));

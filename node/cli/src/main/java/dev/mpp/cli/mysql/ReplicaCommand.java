@@ -175,7 +175,7 @@ abstract class ReplicaCommand extends DirectSqlCommand {
           reseededSession, source, "reseeding failed; check the server's error log");
       afterCopy(divergence);
       int status = configureAndAwaitReplication(divergence, reseededSession, true);
-      // MPP may have started replication while the server still had the donor's source.
+      // Without skip_replica_start, a clone starts to replicate from the donor's former source.
       requireNoErrantTransactions(
           reseededSession, source, "it replicated from another server; run the command again");
       if (status == 0) {

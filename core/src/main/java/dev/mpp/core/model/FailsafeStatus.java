@@ -1,8 +1,7 @@
 package dev.mpp.core.model;
 
 /**
- * What a poll shows about failsafe mode. Only the polling node knows these values; they are not
- * sent to peers.
+ * What a poll shows about failsafe mode.
  *
  * @param enabled whether the server commits failsafe heartbeats while it is writable
  * @param permitValid whether a recent acknowledged heartbeat suspends the dead-man switch

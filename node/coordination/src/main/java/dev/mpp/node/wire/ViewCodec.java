@@ -10,6 +10,7 @@ import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -584,6 +585,9 @@ public final class ViewCodec {
         .setAsyncFallbacks(s.asyncFallbacks())
         .setUnsafeSettings(s.unsafeSettings())
         .setReleasedCommits(s.releasedCommits())
+        .setFailsafeEnabled(s.failsafe().enabled())
+        .setFailsafePermitValid(s.failsafe().permitValid())
+        .setFailsafeSourceHeartbeat(s.failsafe().sourceHeartbeat())
         .setAcknowledging(s.acknowledging());
     s.releasedBeforeDeadMan().ifPresent(builder.getSemiSyncBuilder()::setReleasedBeforeDeadMan);
     Vitals vitals = facts.vitals();
@@ -744,7 +748,9 @@ public final class ViewCodec {
         s.getReleasedCommits(),
         s.hasReleasedBeforeDeadMan()
             ? OptionalLong.of(s.getReleasedBeforeDeadMan())
-            : OptionalLong.empty());
+            : OptionalLong.empty(),
+        new FailsafeStatus(
+            s.getFailsafeEnabled(), s.getFailsafePermitValid(), s.getFailsafeSourceHeartbeat()));
   }
 
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {

@@ -12,6 +12,7 @@ import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
@@ -218,7 +219,8 @@ final class RandomViews {
             text(),
             enabled || random.nextBoolean(),
             random.nextLong(),
-            random.nextBoolean() ? OptionalLong.of(random.nextLong()) : OptionalLong.empty()),
+            random.nextBoolean() ? OptionalLong.of(random.nextLong()) : OptionalLong.empty(),
+            new FailsafeStatus(random.nextBoolean(), random.nextBoolean(), random.nextLong())),
         random.nextBoolean(),
         text(),
         random.nextBoolean() ? ServerFacts.Vitals.NONE : vitals(),

@@ -169,9 +169,9 @@ public final class SiteController {
     if (!all) {
       services.affected.forEach(controller -> controller.evaluate(step));
     }
-    if (all
-        || ((tick || hasFewServices())
-            && step.nowNanos() >= lastSweepAtNanos + SWEEP_INTERVAL_NANOS)) {
+    // A tick at which nothing is due must not postpone the next sweep.
+    boolean maySweep = tick ? step.nowNanos() >= nextDeadlineNanos() : hasFewServices();
+    if (all || (maySweep && step.nowNanos() >= lastSweepAtNanos + SWEEP_INTERVAL_NANOS)) {
       lastSweepAtNanos = step.nowNanos();
       for (ServiceController controller : services.managed.values()) {
         if (all || step.nowNanos() >= controller.nextDeadlineNanos()) {

@@ -122,6 +122,34 @@ final class FailsafeSimulationTest {
   }
 
   @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void keepsWritingUntilLaggingStandbyHasCaughtUp(int serversPerSite) {
+    deploy(2, serversPerSite, Feature.FAILSAFE);
+    startLargeTransactionAtStandby(150 * SECOND_NANOS);
+    world.sites[active.site].kill(false);
+    world.advance(145 * SECOND_NANOS);
+    assertTrue(active.isWritable(), this::trace);
+    runUntil(() -> service.writer().filter(writer -> writer.site != active.site).isPresent());
+  }
+
+  @Test
+  void forcedTakeoverDoesNotWaitForLaggingStandby() {
+    deploy(2, 1, Feature.FAILSAFE);
+    startLargeTransactionAtStandby(150 * SECOND_NANOS);
+    world.sites[active.site].kill(false);
+    world.advance(120 * SECOND_NANOS);
+    assertTrue(world.sites[1 - active.site].requestTakeover(service.name, "now"), this::trace);
+    world.advance(10 * SECOND_NANOS);
+    assertFalse(active.isWritable(), this::trace);
+  }
+
+  private void startLargeTransactionAtStandby(long durationNanos) {
+    service.servers.stream()
+        .filter(server -> server.site != active.site)
+        .forEach(server -> server.startLargeTransaction(durationNanos));
+  }
+
+  @ParameterizedTest
   @CsvSource({"1,false", "1,true", "2,false", "2,true"})
   void failoverIsAtMostOneSecondSlower(int serversPerSite, boolean siteLost) {
     long usualNanos = measureFailoverNanos(serversPerSite, siteLost);

@@ -7,6 +7,7 @@ import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.service.consistency.InSyncSetState;
@@ -31,9 +32,6 @@ import org.jspecify.annotations.Nullable;
  * PermitExpiryRule}. Event-loop thread only.
  */
 public final class FailsafeMonitor {
-  /** A postponement that lasts for as long as heartbeats arrive. */
-  public static final long INDEFINITE_NANOS = Long.MAX_VALUE;
-
   /**
    * The latest heartbeat that a local replica has received from the writer.
    *
@@ -43,6 +41,9 @@ public final class FailsafeMonitor {
    */
   private record Heartbeat(
       long number, long receivedAfterNanos, long seenAtNanos, long polledAtNanos) {}
+
+  /** What the failsafe replica had executed or received at a poll. */
+  private record Receipt(GtidSet gtids, long polledAtNanos) {}
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
@@ -60,6 +61,12 @@ public final class FailsafeMonitor {
   private long postponedNanos;
 
   private long postponedAtNanos = LeaseClock.NEVER;
+
+  /** The receipt that the failsafe replica is applying; null before its first poll. */
+  private @Nullable Receipt awaitedReceipt;
+
+  /** The failsafe replica has applied everything that it had received at this instant. */
+  private long appliedUpToNanos = LeaseClock.NEVER;
 
   public FailsafeMonitor(ServiceContext context, InSyncSetState inSyncSet, SiteConditions site) {
     this.topology = context.topology();
@@ -81,6 +88,7 @@ public final class FailsafeMonitor {
     } else {
       localPool.localServers().forEach(server -> trackHeartbeats(server, grant, nowNanos));
     }
+    localReplica().ifPresent(this::trackApplier);
     countPostponement(grant != null, nowNanos);
     FailsafeState previous = state;
     state = grant == null ? FailsafeState.NONE : deriveState(grant, nowNanos);
@@ -150,37 +158,69 @@ public final class FailsafeMonitor {
   // The other sites
 
   /**
-   * Returns for how much longer this site postpones its claim of an expired lease, or 0 if it may
-   * claim. Until a poll shows that the heartbeats have stopped, they count as arriving.
+   * Returns whether this site postpones its claim of an expired lease. Until a poll shows that the
+   * heartbeats have stopped, they count as arriving.
    */
-  public long remainingPostponementNanos(long nowNanos) {
+  public boolean postponesClaim(long nowNanos) {
     LeaseEntry entry = lease.entry();
     long timeoutNanos = topology.config().timing().heartbeatTimeoutNanos();
-    boolean postponed =
-        servingGrant().isPresent()
-            && ownership.isHeldByOtherSite()
-            && entry.switchover().isEmpty()
-            && !lossAcceptance.isLossAccepted(nowNanos)
-            && heartbeats.values().stream()
-                .anyMatch(last -> last.polledAtNanos() - last.seenAtNanos() < timeoutNanos)
-            && !site.addressHealth(topology.name(), entry.holder().orElseThrow(), nowNanos)
-                .isFailing();
-    if (!postponed) {
-      return 0;
-    }
-    return wouldTakeoverSuspendWrites()
-        ? INDEFINITE_NANOS
-        : Math.max(0, topology.service().failsafeTakeoverDelayNanos() - postponedNanos);
+    return servingGrant().isPresent()
+        && ownership.isHeldByOtherSite()
+        && entry.switchover().isEmpty()
+        && !lossAcceptance.isLossAccepted(nowNanos)
+        && heartbeats.values().stream()
+            .anyMatch(last -> last.polledAtNanos() - last.seenAtNanos() < timeoutNanos)
+        && !site.addressHealth(topology.name(), entry.holder().orElseThrow(), nowNanos).isFailing()
+        && (wouldTakeoverSuspendWrites() || remainingDelayNanos() > 0 || findLaggingReplica().isPresent());
   }
 
   /**
    * Returns whether strict mode would keep the successor read-only. No server at the holder's site
    * can become its semi-sync replica while the node there is down.
    */
-  private boolean wouldTakeoverSuspendWrites() {
+  public boolean wouldTakeoverSuspendWrites() {
     return topology.service().semiSyncStrict()
         && localPool.localServers().size() == 1
         && topology.otherSites().allMatch(lease.entry()::isHeldBySite);
+  }
+
+  /** Returns what is left of the takeover delay, or 0. */
+  public long remainingDelayNanos() {
+    return Math.max(0, topology.service().failsafeTakeoverDelayNanos() - postponedNanos);
+  }
+
+  /**
+   * Returns the local failsafe replica if it has not applied what it received some seconds ago. A
+   * takeover would fence the writer, and writes would stop until the replica has caught up.
+   */
+  public Optional<ServerAddress> findLaggingReplica() {
+    long limitNanos =
+        topology.config().timing().heartbeatTimeoutNanos()
+            + 2 * topology.service().pollIntervalNanos();
+    return localReplica()
+        .filter(replica -> appliedUpToNanos < replica.polls.pollStartedAtNanos() - limitNanos)
+        .map(replica -> replica.address);
+  }
+
+  private Optional<LocalServerState> localReplica() {
+    return servingGrant()
+        .map(grant -> localPool.localServerOrNull(grant.replica()))
+        .filter(replica -> replica.polls.facts().isPresent());
+  }
+
+  /**
+   * Compares GTIDs, because the heartbeats can overtake a long transaction in a parallel applier,
+   * and the replica then reports no lag.
+   */
+  private void trackApplier(LocalServerState replica) {
+    ServerFacts facts = replica.polls.requireFacts();
+    Receipt awaited = awaitedReceipt;
+    if (awaited != null && facts.executed().contains(awaited.gtids())) {
+      appliedUpToNanos = awaited.polledAtNanos();
+    } else if (awaited != null && facts.executedOrReceived().contains(awaited.gtids())) {
+      return;
+    }
+    awaitedReceipt = new Receipt(facts.executedOrReceived(), replica.polls.pollStartedAtNanos());
   }
 
   private void countPostponement(boolean granted, long nowNanos) {

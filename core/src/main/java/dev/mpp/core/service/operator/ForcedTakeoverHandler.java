@@ -316,7 +316,7 @@ public final class ForcedTakeoverHandler {
     if (!ownership.hasEverHadActive()) {
       return null;
     }
-    if (failsafe.remainingPostponementNanos(nowNanos) > 0
+    if (failsafe.postponesClaim(nowNanos)
         && eligibilityRule.evaluateForClaim(nowNanos).eligible()) {
       return null; // The command only ends the wait.
     }

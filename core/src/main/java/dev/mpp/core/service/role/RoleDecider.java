@@ -529,9 +529,8 @@ public final class RoleDecider {
     if (!eligibility.eligible()) {
       return ClaimTiming.NONE;
     }
-    long postponedNanos = failsafe.remainingPostponementNanos(step.nowNanos());
-    if (postponedNanos > 0) {
-      return postponeForFailsafe(postponedNanos);
+    if (failsafe.postponesClaim(step.nowNanos())) {
+      return postponeForFailsafe();
     }
     // The previous process held the lease, and there is no other site.
     boolean hasDiscoveredWriter = continuity.discoveredWriter().isPresent();
@@ -541,12 +540,17 @@ public final class RoleDecider {
   }
 
   /** Leaves the role with a server whose failsafe heartbeats still arrive (R31). */
-  private ClaimTiming postponeForFailsafe(long remainingNanos) {
+  private ClaimTiming postponeForFailsafe() {
     SiteId holder = lease.entry().holder().orElseThrow();
-    String outlook =
-        remainingNanos == FailsafeMonitor.INDEFINITE_NANOS
-            ? "does not take over, because semi-sync-strict would keep its only server read-only"
-            : "takes over in " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s";
+    long remainingNanos = failsafe.remainingDelayNanos();
+    String outlook;
+    if (failsafe.wouldTakeoverSuspendWrites()) {
+      outlook = "does not take over, because semi-sync-strict would keep its only server read-only";
+    } else if (remainingNanos > 0) {
+      outlook = "takes over in " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s";
+    } else {
+      outlook = "takes over once %s has applied its relay log".formatted(failsafe.findLaggingReplica().orElseThrow());
+    }
     String reason =
         "the server at %s is still writable in failsafe mode; this site %s"
             .formatted(holder, outlook);

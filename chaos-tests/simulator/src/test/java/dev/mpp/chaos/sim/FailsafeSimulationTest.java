@@ -9,6 +9,8 @@ import dev.mpp.chaos.sim.SimNodeOutages.Outage;
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimDeployment;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -141,6 +143,28 @@ final class FailsafeSimulationTest {
     assertTrue(world.sites[1 - active.site].requestTakeover(service.name, "now"), this::trace);
     world.advance(10 * SECOND_NANOS);
     assertFalse(active.isWritable(), this::trace);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {5_000, 6_200})
+  void switchoverDoesNotFenceAfterQuorumLoss(int catchUpMillis) {
+    deploy(4, 1, Feature.FAILSAFE);
+    LeaseEntry lease = world.leaseStore.latestLease(service.name);
+    SimSite source = world.sites[active.site];
+    SimSite target =
+        Stream.of(world.sites)
+            .filter(site -> site != source && lease.inSyncSites().contains(site.id))
+            .findFirst()
+            .orElseThrow();
+    startLargeTransactionAtStandby(catchUpMillis * SimWorld.MS);
+    world.advance(SECOND_NANOS);
+    source.dispatch(
+        new SiteEvent.OperatorSwitchover(
+            service.name, "move", target.id, 30 * SECOND_NANOS, false, "ann", ""));
+    world.advance(SECOND_NANOS / 2);
+    Stream.of(world.sites).filter(s -> s != source && s != target).forEach(s -> s.kill(false));
+    world.advance(40 * SECOND_NANOS);
+    assertTrue(active.isWritable(), this::trace);
   }
 
   private void startLargeTransactionAtStandby(long durationNanos) {

@@ -171,7 +171,9 @@ public final class FailsafeMonitor {
         && heartbeats.values().stream()
             .anyMatch(last -> last.polledAtNanos() - last.seenAtNanos() < timeoutNanos)
         && !site.addressHealth(topology.name(), entry.holder().orElseThrow(), nowNanos).isFailing()
-        && (wouldTakeoverSuspendWrites() || remainingDelayNanos() > 0 || findLaggingReplica().isPresent());
+        && (wouldTakeoverSuspendWrites()
+            || remainingDelayNanos() > 0
+            || findLaggingReplica().isPresent());
   }
 
   /**

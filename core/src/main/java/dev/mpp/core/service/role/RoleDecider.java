@@ -549,7 +549,9 @@ public final class RoleDecider {
     } else if (remainingNanos > 0) {
       outlook = "takes over in " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s";
     } else {
-      outlook = "takes over once %s has applied its relay log".formatted(failsafe.findLaggingReplica().orElseThrow());
+      outlook =
+          "takes over once %s has applied its relay log"
+              .formatted(failsafe.findLaggingReplica().orElseThrow());
     }
     String reason =
         "the server at %s is still writable in failsafe mode; this site %s"

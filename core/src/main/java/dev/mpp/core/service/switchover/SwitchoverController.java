@@ -122,6 +122,9 @@ public final class SwitchoverController {
   private final FencingCoordinator fencing;
   private final TrafficDrain trafficDrain;
 
+  /** Since when the lease has always had a recent renewal, or {@link LeaseClock#NEVER}. */
+  private long leaseFreshSinceNanos = LeaseClock.NEVER;
+
   private String switchoverId = "";
   private long startedAtNanos = LeaseClock.NEVER;
   private long fenceStartedAtNanos = LeaseClock.NEVER;
@@ -192,6 +195,9 @@ public final class SwitchoverController {
 
   /** Advances the switchover in the lease entry as far as possible, as its source or its target. */
   public void advance(StepContext step) {
+    leaseFreshSinceNanos =
+        LeaseClock.trackTrueSince(
+            lease.isRecentlyRenewed(step.nowNanos()), leaseFreshSinceNanos, step.nowNanos());
     Optional<SwitchoverEntry> current = lease.entry().switchover();
     boolean isTarget =
         current.filter(switchover -> switchover.target().equals(topology.localSite())).isPresent();
@@ -479,6 +485,12 @@ public final class SwitchoverController {
     Optional<NetworkAlert> unreachable = pool.get().reachProblem();
     if (unreachable.isPresent()) {
       return Optional.of(SwitchoverPrecondition.describe(switchover.target(), unreachable.get()));
+    }
+    // Without a quorum, the fence would end failsafe mode, and no site could promote a server. A
+    // site that has just regained its lease becomes ACTIVE again first.
+    if (lease.entry().failsafe().isPresent()
+        && (leaseFreshSinceNanos == LeaseClock.NEVER || leaseFreshSinceNanos == step.nowNanos())) {
+      return Optional.of("the lease was not renewed recently; check the quorum with mpp list site");
     }
     if (fencing.isRemoteHookRunning()) {
       return Optional.of("a fence hook is still running for a server at another site");

@@ -1,6 +1,7 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.ServerView;
 import java.util.ArrayList;
@@ -43,6 +44,18 @@ final class DonorSelector {
         && view.facts()
             .filter(facts -> facts.isIoThreadStarted() && facts.semiSync().acknowledging())
             .isPresent();
+  }
+
+  /**
+   * Returns whether the service would lose its semi-sync replica with no replacement. In strict
+   * mode, MPP then fences the ACTIVE server, which disconnects a copy from it.
+   *
+   * @param others the service's servers except the recipient
+   */
+  static boolean isOnlySemiSyncReplica(ServerView recipient, List<ServerView> others) {
+    return isSendingAcks(recipient)
+        && recipient.facts().filter(ServerFacts::isReplicating).isPresent()
+        && others.stream().noneMatch(ServerView::isReadyStandby);
   }
 
   /**

@@ -150,8 +150,25 @@ final class ReseedSupport {
     return reseeder;
   }
 
-  /** Prints what the copy deletes and how it affects the service. Call this before any prompt. */
+  /**
+   * Prints what the copy deletes and how it affects the service. Call this before any prompt.
+   *
+   * @throws CliFailure if strict mode would end the copy after the recipient has been erased
+   */
   void printConsequences(Cli cli, Server server, ServerSession active, ServerAddress donorAddress) {
+    Optional<ServerView> recipient = findServerView(cli.quietClient().status(), server.address());
+    List<ServerView> others = listOtherServers(cli, server);
+    if (server.service().semiSyncStrict()
+        && donorAddress.equals(active.address())
+        && !isSuspendedActive(cli, server.service(), active.address())
+        && recipient
+            .filter(view -> DonorSelector.isOnlySemiSyncReplica(view, others))
+            .isPresent()) {
+      throw CliFailure.refused(
+          server.address()
+              + " is the only semi-sync replica. Without it, strict mode would fence the donor"
+              + " and end the copy. Nothing was erased; set semi-sync-strict: false and run mpp reload --all for the duration of the copy");
+    }
     PrintWriter out = cli.terminal().out();
     String method =
         hasSeedCommand() ? "the seed command" : active.dialect().choose("mariadb-dump", "CLONE");
@@ -167,17 +184,12 @@ final class ReseedSupport {
         "it "
             + (restarts ? "restarts, and " : "")
             + "serves no reads and cannot be promoted until the copy is complete");
-    if (findServerView(cli.quietClient().status(), server.address())
-        .filter(DonorSelector::isSendingAcks)
-        .isPresent()) {
+    if (recipient.filter(DonorSelector::isSendingAcks).isPresent()) {
       lines.add("it stops being the semi-sync replica, which can pause commits briefly");
     }
     lines.addAll(
         DonorSelector.describeEffects(
-            listOtherServers(cli, server),
-            donorAddress,
-            active.address(),
-            server.service().semiSyncStrict()));
+            others, donorAddress, active.address(), server.service().semiSyncStrict()));
     if (!restarts) {
       lines.add("DDL or an account change during the copy makes the copy fail");
     } else if (hasSeedCommand() && donorAddress.equals(active.address())) {

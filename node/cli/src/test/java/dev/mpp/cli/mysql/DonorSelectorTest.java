@@ -3,6 +3,8 @@ package dev.mpp.cli.mysql;
 import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
@@ -43,6 +45,14 @@ class DonorSelectorTest {
         DonorSelector.describeEffects(List.of(), ACTIVE, ACTIVE, true).toString(),
         "NO FAILOVER",
         "WRITES ARE SUSPENDED");
+  }
+
+  @Test
+  void recognizesTheOnlySemiSyncReplica() {
+    ServerView acking = standby("acking", true);
+    assertTrue(DonorSelector.isOnlySemiSyncReplica(acking, List.of()));
+    assertFalse(DonorSelector.isOnlySemiSyncReplica(acking, List.of(standby("spare", false))));
+    assertFalse(DonorSelector.isOnlySemiSyncReplica(standby("async", false), List.of()));
   }
 
   private static ServerView standby(String host, boolean acknowledging) {

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class CheckAndPrepareContract extends RealServerTestBase {
   private static final ServerAddress UNREACHABLE_SERVER = new ServerAddress("192.0.2.1", 3306);
   private static final String DROP_PROCEDURES =
-      "SELECT GROUP_CONCAT('DROP PROCEDURE mpp.', ROUTINE_NAME SEPARATOR ';')"
+      "SELECT /*+ SET_VAR(group_concat_max_len = 65536) */"
+          + " GROUP_CONCAT('DROP PROCEDURE mpp.', ROUTINE_NAME SEPARATOR ';')"
           + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'";
   private static final String REPLICATION_PASSWORD = "ch41n's \\ pass";
 

@@ -238,6 +238,9 @@ final class ManagedReplicationTest extends ControllerFixture {
     poll(SECOND_SERVER, stopped().from(FORMER));
     tick();
     assertNo(ChangeSource.class);
+    assertNo(StartReplication.class); // A clone inherits this source from its donor.
+    poll(SECOND_SERVER, stopped().from(FIRST_SERVER));
+    tick();
     assertEquals(SECOND_SERVER, takeFirst(StartReplication.class).server());
   }
 }

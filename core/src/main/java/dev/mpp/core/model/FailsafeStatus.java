@@ -1,7 +1,7 @@
 package dev.mpp.core.model;
 
 /**
- * What a poll shows about failsafe mode.
+ * A server's failsafe state, as read by a poll.
  *
  * @param enabled whether the server commits failsafe heartbeats while it is writable
  * @param permitValid whether a recent acknowledged heartbeat suspends the dead-man switch

@@ -25,7 +25,7 @@ class FailsafeModelIT {
   private static final Path MODEL = Path.of("../model/failsafe.pml");
   private static final int DESIGN = 0;
 
-  /** What the verifier prints if it has not visited every state. */
+  /** The verifier's messages for an incomplete search of the state space. */
   private static final Pattern TRUNCATED =
       Pattern.compile("Search not completed|too small|out of memory|MEMLIM");
 

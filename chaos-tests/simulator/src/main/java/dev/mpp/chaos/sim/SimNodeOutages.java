@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 final class SimNodeOutages {
   private static final long SECOND_NANOS = 1_000 * SimWorld.MS;
 
-  /** Which nodes fail. */
+  /** The nodes that fail in an outage. */
   enum Outage {
     ACTIVE_NODE_KILLED,
     ACTIVE_NODE_FROZEN,

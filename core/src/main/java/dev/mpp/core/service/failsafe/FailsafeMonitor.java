@@ -42,7 +42,7 @@ public final class FailsafeMonitor {
   private record Heartbeat(
       long number, long receivedAfterNanos, long seenAtNanos, long polledAtNanos) {}
 
-  /** What the failsafe replica had executed or received at a poll. */
+  /** The GTIDs that the failsafe replica had executed or received at a poll. */
   private record Receipt(GtidSet gtids, long polledAtNanos) {}
 
   private final ServiceTopology topology;

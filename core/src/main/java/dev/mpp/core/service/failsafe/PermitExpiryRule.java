@@ -19,14 +19,14 @@ package dev.mpp.core.service.failsafe;
 public final class PermitExpiryRule {
   private PermitExpiryRule() {}
 
-  /** What is known about the former writer. */
+  /** The last known state of the former writer. */
   enum Writer {
     FENCED,
     CRASHED,
     UNKNOWN
   }
 
-  /** What is known about the replica whose ACKs renew the permit. */
+  /** The last known state of the replica whose ACKs renew the permit. */
   enum Replica {
     STOPPED,
     /** R19 killed its connection before another replica joined the in-sync set. */

@@ -44,7 +44,7 @@ public final class PermitExpiryTracker {
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
 
-  /** What the replica had received at its latest observation; null before the first. */
+  /** The replica's received position at its latest observation; null before the first. */
   private @Nullable GtidSet received;
 
   private @Nullable ServerFacts lastFacts;

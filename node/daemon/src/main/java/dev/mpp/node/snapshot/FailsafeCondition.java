@@ -5,7 +5,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import java.util.List;
 import java.util.Optional;
 
-/** What the reachable sites show about a service's failsafe mode, for status and monitoring. */
+/** A service's failsafe state according to the reachable sites, for status and monitoring. */
 public enum FailsafeCondition {
   /** Failsafe mode is turned off, or no site sees its heartbeats. */
   NOT_READY,

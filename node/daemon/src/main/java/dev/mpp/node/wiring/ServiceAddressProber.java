@@ -178,7 +178,7 @@ public final class ServiceAddressProber extends PeriodicWorker {
     boolean interrupted =
         (service.isRestarting() && !service.isLeaseExpired(nowNanos))
             || snapshot.localView().traffic().findHold(name).isPresent();
-    // A failing address ends the standby's wait (R31), so the witness must also judge the probes.
+    // A failing address ends the standby's wait (R31), so the witness must also evaluate probes.
     Optional<FailsafeWriter> failsafeWriter =
         FailsafeWriter.findAtAnySite(snapshot, service, nowNanos)
             .filter(

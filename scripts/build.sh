@@ -51,7 +51,7 @@ keep_build() {
   chmod 755 "$next"
   mkdir "$next"/{bin,lib,lab}
   install -m 755 "$home"/deploy/dist/{mpp,mpp-lab,mpp-seed-ssh} "$next/bin"
-  install -m 755 "$home/deploy/dist/create-aot-cache.sh" "$next/lib"
+  install -m 755 "$home"/deploy/dist/create-{aot,command}-cache.sh "$next/lib"
   install -m 644 "$home/deploy/dist/java-options.sh" "$home/.mvn/wrapper/find-jdk.sh" "$next/lib"
   mv "$lab_target"/mpp-lab-*.jar "$next/lab"
   for jar in "$lab_target"/lib/*.jar; do
@@ -59,6 +59,8 @@ keep_build() {
     [[ ! -e $home/deploy/target/runtime/${jar##*/} ]] || part=lib
     ln "$jar" "$next/$part" 2>/dev/null || cp "$jar" "$next/$part"
   done
+  echo "building MPP: start-up cache" >&2
+  "$next/lib/create-command-cache.sh" >>"$log" || true
   ln -sfn "${next##*/}" "$run.next"
   mv -T "$run.next" "$run"
   rm -rf "$target/classes-of-commands"

@@ -26,7 +26,7 @@ link_runtime() {
   modules=$("$JAVA_HOME/bin/java" --list-modules | cut -d @ -f 1 |
     grep -vxf <(printf 'jdk.%s\n' "${excluded_modules[@]}") | paste -sd ,)
   "$JAVA_HOME/bin/jlink" --add-modules "$modules" --no-header-files --no-man-pages --output "$1"
-  # The class data sharing archive of client commands builds on this base archive.
+  # The default class data sharing archive shortens the start of a JVM that has no AOT cache.
   "$1/bin/java" -Xshare:dump -Xmx256m >/dev/null
   # jlink copies the build host's trust store, which may contain private CAs.
   rm -f "$1/lib/security/cacerts"

@@ -95,7 +95,7 @@ assemble_distribution() {
   install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab,mpp-seed-ssh}
   ln -s bin/mpp "$1/mpp" # The demo and its guide suggest commands that start with ./mpp.
   install -D -m 644 -t "$1/lib" "$libraries"/*.jar .mvn/wrapper/find-jdk.sh "$parts"/{java-options,find-demo}.sh
-  install -m 755 "$parts/create-aot-cache.sh" "$1/lib"
+  install -m 755 "$parts"/create-{aot,command}-cache.sh "$1/lib"
   install -D -m 644 -t "$1/lab" "${lab_jars[@]}"
   install -D -m 644 -t "$1/client" "$client_jar"
   install -D -m 644 -t "$1/conf" "$parts"/{mpp.example.yml,mpp.service,mpp.default}

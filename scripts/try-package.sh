@@ -145,6 +145,8 @@ test_local_access() {
   inside useradd bob
   check "the node cannot change its configuration" as_user mpp test ! -w /etc/mpp/mpp.yml -a ! -w /etc/mpp/secrets
   check "a member of the group mpp runs mpp status without options" as_user ann mpp status
+  check "that member's commands use the AOT cache" \
+    prints "CommandTree source: shared objects file" as_user ann env MPP_JAVA_OPTS=-verbose:class mpp --version
   for file in /etc/mpp/secrets/mpp "$(inside find /etc/mpp/tls -name '*.key')"; do
     check "that member cannot read $file" prints "Permission denied" as_user ann wc -c "$file"
   done

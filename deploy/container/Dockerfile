@@ -10,6 +10,7 @@ RUN mv /unpacked/mpp-* /mpp
 FROM ${DEBIAN}
 COPY --from=build /mpp /opt/mpp
 RUN ln -s /opt/mpp/bin/mpp /usr/local/bin/mpp \
+ && /opt/mpp/lib/create-command-cache.sh \
  && useradd --uid 7400 --user-group --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp \
  && install -d -o mpp -g mpp -m 0750 /var/lib/mpp
 USER mpp

@@ -17,9 +17,13 @@ activate_new_snapshot() {
   snapshot=$(mktemp -d $home/snapshots/XXXXXX)
   chmod 755 "$snapshot"
   cp -al $home/bin $home/lib $home/lab $home/runtime "$snapshot"
-  # Create the AOT cache first, because it shortens the restart. MPP also works without the cache.
+  # Create the AOT caches first, because the node's cache shortens the restart. MPP also works without them.
   if [ -d /run/systemd/system ]; then
     run_as_node -p PrivateNetwork=yes -p RuntimeMaxSec=10min "$snapshot/lib/create-aot-cache.sh" || true
+    # Root also runs commands, so the user mpp must not write their cache. Commands use the bundled runtime.
+    systemd-run --quiet --wait --pipe --collect -p PrivateNetwork=yes -p RuntimeMaxSec=10min \
+      -p EnvironmentFile=-/etc/default/mpp -p UnsetEnvironment=MPP_JAVA_HOME \
+      "$snapshot/lib/create-command-cache.sh" || true
   fi
   ln -sfn "snapshots/${snapshot##*/}" $home/current.new
   mv -T $home/current.new $home/current

@@ -43,15 +43,15 @@ class_path() {
   export CLASSPATH="$*"
 }
 
-# cache_prefix LIB: prints the path, without extension, of the JVM's caches for this Java and the jars in LIB. Fails if
-# there is no safe cache directory. Each build has its own files, because the JVM does not replace outdated ones.
+# cache_prefix LIB: prints the path, without extension, of the node's AOT cache for this Java and the jars in LIB. Fails if
+# there is no safe cache directory. Each build has its own file, because the JVM does not replace an outdated one.
 cache_prefix() {
   local home=~ cache build
   [[ -d $home && ! $home -ef / ]] || home=
   cache=${XDG_CACHE_HOME:-${home:+$home/.cache}}
   cache=${MPP_CACHE-${cache:+$cache/mpp}}
   [[ -n $cache && $cache != *:* ]] && (umask 077 && mkdir -p "$cache") 2>/dev/null || return 1
-  # The caches contain code, so other users must not be able to replace them.
+  # The cache contains code, so other users must not be able to replace it.
   [[ -O $cache && -z $(find "$cache" -maxdepth 0 -perm /022) ]] || return 1
   build=$(stat -Lc '%n %s %Z' "$JAVA_HOME/lib/modules" "$1"/*.jar 2>/dev/null | cksum) || return 1
   echo "$cache/build-${build%% *}"

@@ -111,42 +111,48 @@ final class LauncherIT {
   }
 
   @Test
-  void createsNoCacheWhenHomeIsMissingOrRoot() throws Exception {
+  void createsNoCacheDirectoryWhenHomeIsMissing() throws Exception {
     Path home = installDistribution("mpp");
     Path missing = folder.resolve("nonexistent");
-    assertFalse(
-        launchStatus(0, home, Map.of("HOME", missing.toString())).contains("SharedArchive"));
+    launch(0, home, Map.of("HOME", missing.toString()), "node");
     assertFalse(Files.exists(missing));
-    assertFalse(launchStatus(0, home, Map.of("HOME", "/")).contains("SharedArchive"));
     Path existing = Files.createDirectory(folder.resolve("there"));
-    assertTrue(
-        launchStatus(0, home, Map.of("HOME", existing.toString()))
-            .contains("-XX:SharedArchiveFile=" + existing + "/.cache/mpp/build-"));
+    launch(0, home, Map.of("HOME", existing.toString()), "node");
+    assertTrue(Files.isDirectory(existing.resolve(".cache/mpp")));
   }
 
   @Test
-  void writesTheCdsArchiveOnlyForStatus() throws Exception {
+  void commandsUseTheCacheOfTheInstallationAndWriteNone() throws Exception {
     Path home = installDistribution("mpp");
     var environment = Map.of("MPP_CACHE", folder.resolve("cache").toString());
-    String status = launch(0, home, environment, "status");
-    assertTrue(status.contains("AutoCreateSharedArchive"), status);
-    Files.createFile(Path.of(status.replaceFirst("(?s).*SharedArchiveFile=([^\n]+).*", "$1")));
-    String client = launch(0, home, environment, "is-active");
-    assertTrue(client.contains("SharedArchiveFile"), client);
-    assertFalse(client.contains("AutoCreateSharedArchive"), client);
-    assertFalse(launch(0, home, environment, "node", "--config=x").contains("SharedArchive"));
+    String withoutCache = launchStatus(0, home, environment);
+    assertFalse(withoutCache.contains("AOTCache") || withoutCache.contains("SharedArchive"));
 
-    Files.writeString(home.resolve("lib/mpp-cli-1.jar"), "upgraded");
-    assertFalse(launch(0, home, environment, "is-active").contains("SharedArchive"));
+    String option = "-XX:AOTCache=" + Files.createFile(home.resolve("lib/commands.aot"));
+    assertTrue(launchStatus(0, home, environment).contains(option));
+    assertFalse(launch(0, home, environment, "node", "--config=x").contains(option));
+    assertFalse(launchStatus(0, home, Map.of("MPP_CACHE", "")).contains(option));
   }
 
   @Test
-  void ignoresACacheThatOtherUsersCanWrite() throws Exception {
-    Path cache = Files.createDirectory(folder.resolve("cache"));
+  void nodeIgnoresACacheThatIsOutdatedOrThatOtherUsersCanWrite() throws Exception {
+    Path home = installDistribution("mpp");
+    Path cache = folder.resolve("cache");
+    var environment = Map.of("MPP_CACHE", cache.toString());
+    var createCache =
+        new ProcessBuilder(
+            "bash", "-c", "source $0/java-options.sh; touch $(cache_prefix $0).aot", home + "/lib");
+    createCache.environment().putAll(environment);
+    createCache.environment().put("JAVA_HOME", folder.resolve("java").toString());
+    TestProcesses.runForOutput(0, createCache);
+    assertTrue(launch(0, home, environment, "node").contains("AOTCache"));
+
     Files.setPosixFilePermissions(cache, PosixFilePermissions.fromString("rwxrwxrwx"));
-    assertFalse(
-        launchStatus(0, installDistribution("mpp"), Map.of("MPP_CACHE", cache.toString()))
-            .contains("SharedArchive"));
+    assertFalse(launch(0, home, environment, "node").contains("AOTCache"));
+
+    Files.setPosixFilePermissions(cache, PosixFilePermissions.fromString("rwx------"));
+    Files.writeString(home.resolve("lib/mpp-cli-1.jar"), "upgraded");
+    assertFalse(launch(0, home, environment, "node").contains("AOTCache"));
   }
 
   /** A translated "connection refused" would not be recognized, which delays a failover. */

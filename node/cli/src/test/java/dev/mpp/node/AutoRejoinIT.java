@@ -7,10 +7,15 @@ import dev.mpp.TestProcesses;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.MySqlProcess;
+import dev.mpp.node.mysql.MySqlServer;
+import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -18,6 +23,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +34,9 @@ import org.junit.jupiter.api.Test;
 final class AutoRejoinIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final String WARNING = "loss-not-reviewed";
+
+  /** Polls hold the read lock, so the test suspends them by taking the write lock. */
+  private final ReadWriteLock pollLock = new ReentrantReadWriteLock(true);
 
   @Test
   void rejoinsMariaDbAndWarnsUntilLossIsAcknowledged() throws Exception {
@@ -91,6 +101,9 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
       String last = active.lastDeadManRun();
       awaitCondition(TIMEOUT, "the next run", () -> !active.lastDeadManRun().equals(last));
     }
+    // A poll that found the replica disconnected would remove it from the in-sync set, which rules
+    // out the failover.
+    pollLock.writeLock().lock();
     try (Connection app = active.connectAsApp()) {
       replica.freeze();
       FormerActiveContract.killBinlogDumpThreads(active);
@@ -102,8 +115,28 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
           .until(() -> active.countSessions("USER = 'app' AND STATE LIKE '%ACK%'") == 1);
       active.kill();
     } finally {
+      pollLock.writeLock().unlock();
       replica.thaw();
     }
+  }
+
+  private MySqlServer openWithSuspendablePolls(ServerOptions options, LoginLimiter limiter) {
+    MySqlServer server = MySqlServers.open(options, limiter);
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          if (!method.getName().equals("poll")) {
+            return method.invoke(server, arguments);
+          }
+          pollLock.readLock().lock();
+          try {
+            return server.poll();
+          } finally {
+            pollLock.readLock().unlock();
+          }
+        };
+    return (MySqlServer)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {MySqlServer.class}, handler);
   }
 
   private String status() {
@@ -122,7 +155,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
 
   private NodeProcess startNode(Path config) throws Exception {
     NodeProcess node =
-        startInProcess(config, Optional.of("a"), MySqlServers::open, violations::add);
+        startInProcess(config, Optional.of("a"), this::openWithSuspendablePolls, violations::add);
     resources.addFirst(node);
     return node;
   }

@@ -120,6 +120,14 @@ class ObservedSitesIT extends LoopbackSitesTestBase {
     Path siteAConfig =
         Files.writeString(dir.resolve("a.yml"), "site: a\n" + Files.readString(file));
     String release = "release --config %s --admin-password-file /dev/null --reason x";
+    mpp(release + " --keep-accounts", siteAConfig).assertExit(0);
+    // A primary whose node is down stays armed, and stays writable in failsafe mode.
+    primary.execute(
+        "SET GLOBAL event_scheduler = OFF; SET SESSION sql_log_bin = 0;"
+            + " INSERT INTO mpp.armed (id, semi_sync) VALUES (1, 'OFF 10000')");
+    assertContains(mpp(release, siteAConfig).assertExit(1).combinedOutput(), "still armed");
+    assertEquals("1", replica.queryValue("SELECT COUNT(*) FROM mpp.canary"));
+    primary.execute("SET SESSION sql_log_bin = 0; DELETE FROM mpp.armed");
     mpp(release, siteAConfig).assertExit(0);
     assertEquals(0, mpp(release, siteAConfig).exitCode(), "again");
     awaitWrites();

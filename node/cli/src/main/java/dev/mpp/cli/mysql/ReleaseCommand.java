@@ -174,6 +174,14 @@ public final class ReleaseCommand extends DirectSqlCommand {
     for (Server server : poolServers) {
       ServerSession s = Objects.requireNonNull(sessions.get(server.address()));
       if (s.isWritable()) {
+        // Its failsafe heartbeats would break a replica that no longer has the mpp schema.
+        if (!dryRun && ServerUninstaller.savedSemiSyncSettings(s).isPresent()) {
+          return refuse(
+              server.address()
+                  + ": the dead-man switch is still armed, so nothing was removed. Start MPP at"
+                  + " that site, or run CALL mpp.disarm() on the server. Then run the command"
+                  + " again");
+        }
         writers.add(server);
       }
       if (poolServers.size() > 2 && server.service().replication().isPresent() && s.isWritable()) {
@@ -263,9 +271,7 @@ public final class ReleaseCommand extends DirectSqlCommand {
       uninstaller.statements().forEach(sql -> printAndFlush("  " + sql + ";"));
       return "";
     }
-    if (session.isWritable() && ServerUninstaller.savedSemiSyncSettings(session).isPresent()) {
-      return "the dead-man switch is still armed, so nothing was removed";
-    }
+
     String sourcePosition =
         ServerUninstaller.runningSource(session)
             .map(s -> primary.map(Primary::position).orElse(positions.getOrDefault(s, "")))

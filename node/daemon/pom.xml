@@ -133,6 +133,19 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <!-- The dashboard shows runbooks, and the pages they link to, without internet access. -->
+        <directory>../../docs</directory>
+        <targetPath>dev/mpp/node/http/docs</targetPath>
+        <includes>
+          <include>**/*.md</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -337,6 +337,15 @@ public record Fault(
     return new ServerDiagnosis(site, server, "").findFault().map(Fault::remedy).orElse("");
   }
 
+  /** Returns whether a failed server responds again and shows no other fault. */
+  public static boolean isOnlyRecovering(SiteId site, ServerView server) {
+    return server.state().isFailed()
+        && new ServerDiagnosis(site, server, "")
+            .findFault()
+            .filter(fault -> fault.type() == FaultType.RECOVERING)
+            .isPresent();
+  }
+
   private static Fault ofBlocker(SiteId site, PoolView pool, PromotionBlocker blocker) {
     return switch (blocker.kind()) {
       case NOT_IN_SYNC -> {
@@ -489,7 +498,7 @@ public record Fault(
           && view.consecutiveFailures() == 0
           && (view.hasFailedPromotion() || view.cause().equals(HealthCause.NONE))) {
         String detail = "it responds again, and MPP is waiting for it to stay healthy";
-        return diagnoseRisks() // Report risks first, because mpp recover would clear them.
+        return diagnoseRisks()
             .or(
                 () ->
                     faultNeedingLocalCommand(
@@ -723,6 +732,11 @@ public record Fault(
                 FaultType.CANNOT_WRITE,
                 detail,
                 "fix the reported error, unless the promotion was only slow; then run mpp recover {}");
+        case HOLD_DOWN ->
+            faultNeedingLocalCommand(
+                FaultType.RECOVERING, detail, "wait, or skip the wait with mpp recover {}");
+        case MANUAL_RECOVERY ->
+            faultNeedingLocalCommand(FaultType.RECOVERING, detail, "mpp recover {}");
         case REJOIN_REQUIRED ->
             faultNeedingLocalCommand(
                 FaultType.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");

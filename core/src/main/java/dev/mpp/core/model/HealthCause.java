@@ -28,7 +28,11 @@ public record HealthCause(Kind kind, String detail) {
     /** The ACTIVE server receives semi-sync ACKs from a replica that MPP did not select. */
     UNEXPECTED_ACK,
     /** The ACTIVE server cannot commit. The detail says why MPP has not failed over. */
-    COMMITS_STALLED;
+    COMMITS_STALLED,
+    /** A failed server is healthy again and returns by itself. The detail says when. */
+    HOLD_DOWN,
+    /** A failed server is healthy again, but {@code recovery: manual} requires an operator. */
+    MANUAL_RECOVERY;
 
     public HealthCause withDetail(String detail) {
       return new HealthCause(this, detail);

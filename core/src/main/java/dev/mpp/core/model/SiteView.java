@@ -404,6 +404,24 @@ public record SiteView(
           && override.filter(view -> !view.settings().allowsPromotion()).isEmpty();
     }
 
+    public ServerView withCause(HealthCause newCause) {
+      return new ServerView(
+          address,
+          type,
+          consecutiveFailures,
+          status,
+          measured,
+          state,
+          message,
+          lastWallMillis,
+          skippedPolls,
+          facts,
+          override,
+          pollFailure,
+          newCause,
+          afterView);
+    }
+
     /** Returns whether the server is ACTIVE or STANDBY. */
     public boolean isInService() {
       return state == ServerState.ACTIVE || state == ServerState.STANDBY;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.FenceServer;
 import dev.mpp.core.event.SiteEvent;
@@ -17,6 +18,7 @@ import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
@@ -93,6 +95,12 @@ final class ColdStartTest extends ControllerFixture {
     poll(stopped());
     repeat(3, () -> pollAfter(1000, stopped()));
     assertTrue(state().isFailed(), this::describeServers);
+    assertEquals(
+        HealthCause.Kind.HOLD_DOWN.withDetail("its hold-down ends in 2 s"),
+        view().servers().getFirst().cause());
+    assertEquals(
+        "wait, or skip the wait with mpp recover " + FIRST_SERVER,
+        Fault.remedyForServer(A, view().servers().getFirst()));
     pollAfter(3000, stopped());
     assertFalse(state().isFailed(), this::describeServers);
   }

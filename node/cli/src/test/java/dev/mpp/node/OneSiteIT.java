@@ -51,7 +51,7 @@ final class OneSiteIT extends LoopbackSitesTestBase {
         TIMEOUT,
         description,
         () ->
-            mpp("status --short").matches(".*writable at a .*; [0-9., ]+ ready to take over.*")
+            mpp("status").matches(".*writable at a \\([0-9.]+\\);? [0-9., ]+ ready to take over.*")
                 && serversWithVariable("rpl_semi_sync_master_enabled", "1").size() == 1);
   }
 

@@ -270,7 +270,11 @@ final class OperatorAccessIT extends LoopbackSitesTestBase {
           Duration.ofSeconds(60),
           "the witness knows the expiry",
           () ->
-              operator.run("status --short").out().contains("b's certificate expires within 7 days")
+              operator
+                      .run("status")
+                      .unwrapped()
+                      .out()
+                      .contains("b's certificate expires within 7 days")
                   == (days == 6));
     }
   }

@@ -141,7 +141,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
             output -> output.contains(text) && output.contains("--force"));
     eventually(
         () -> {
-          mpp("status --short").assertOutContains("DEGRADED", text);
+          mpp("status").unwrapped().assertOutContains("DEGRADED", text);
           mpp("ready").assertOutContains("ERROR " + name, text);
           assertContains(http("/health"), "readiness check " + name + " failed");
           assertNotContains(http("/health"), text);
@@ -245,7 +245,8 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     eventually(() -> assertEquals(1, active.countRows("mpp.armed")));
     if (!mariaDb) {
       // Under super_read_only MPP cannot enable the event that replication has disabled.
-      eventually(() -> mpp("status --short").assertOutContains("DEGRADED", "mpp mysql prepare"));
+      eventually(
+          () -> mpp("status").unwrapped().assertOutContains("DEGRADED", "mpp mysql prepare"));
       prepareAll();
     }
     eventually(() -> switchover(" --dry-run").assertExit(0));
@@ -317,7 +318,8 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     swapRoles();
     eventually(
         () ->
-            mpp("status --short")
+            mpp("status")
+                .unwrapped()
                 .assertOutContains("DEGRADED", "is not running on the ACTIVE server"));
 
     standby.execute(mariaDb ? "RESET SLAVE 'shop' ALL" : "RESET REPLICA ALL FOR CHANNEL 'shop'");

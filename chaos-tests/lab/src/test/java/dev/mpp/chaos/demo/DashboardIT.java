@@ -53,7 +53,11 @@ class DashboardIT {
       demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, initialActive);
       assertDashboardShows(page, "DEGRADED", initialStandby);
       Locator failover = page.locator("#timeline > .outage").first();
-      assertThat(page.locator("article")).containsText("docs/runbooks/server-down.md");
+      assertThat(page.locator(".last-outage")).containsText("Last failover");
+      assertThat(page.locator("#topology")).containsText("Pool down");
+      page.locator("article").getByText("docs/runbooks/server-down.md").click();
+      assertThat(page.locator("dialog.manual")).containsText("Fault code: server-down");
+      page.keyboard().press("Escape");
       assertThat(failover.locator("h3")).hasText("Failover " + SERVICE);
       failover.locator("summary").click();
       assertThat(failover).containsText("ConfirmActive epoch 2");

@@ -1,5 +1,6 @@
 package dev.mpp.core.service.operator;
 
+import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.OverrideRegistry;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
@@ -8,6 +9,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.RestartGrace;
 import dev.mpp.core.lease.SwitchoverPhase;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
@@ -180,10 +182,13 @@ public final class ServiceViewBuilder {
     List<ServerView> servers = new ArrayList<>(pool.servers().size());
     for (PoolState.Server server : pool.servers()) {
       Optional<OverrideView> override = overrides.find(server.address());
+      LocalServerState local = localPool.localServer(server);
+      ServerView view =
+          local.toView(server, skippedPolls.getOrDefault(server.address(), 0L), override);
       servers.add(
-          localPool
-              .localServer(server)
-              .toView(server, skippedPolls.getOrDefault(server.address(), 0L), override));
+          isAwaitingRecovery(local, view)
+              ? view.withCause(describeRecovery(local, nowNanos))
+              : view);
     }
     boolean isolated = isolation.failsPool(nowNanos);
     String reason =
@@ -211,6 +216,27 @@ public final class ServiceViewBuilder {
         Optional.empty(),
         replicaSelector.stoppedReplicas(),
         failsafe.state());
+  }
+
+  /** Returns whether a failed server is healthy again and has no other known problem. */
+  private boolean isAwaitingRecovery(LocalServerState local, ServerView view) {
+    return local.health.healthySinceNanos() != LeaseClock.NEVER
+        && !local.fence.isPending()
+        && view.cause().equals(HealthCause.NONE)
+        && Fault.isOnlyRecovering(topology.localSite(), view);
+  }
+
+  private HealthCause describeRecovery(LocalServerState local, long nowNanos) {
+    if (!topology.service().pool().autoRecovery()) {
+      return HealthCause.Kind.MANUAL_RECOVERY.withDetail(
+          "it is healthy again, but recovery: manual requires an operator");
+    }
+    long remainingNanos =
+        local.health.healthySinceNanos() + topology.service().holdDownNanos() - nowNanos;
+    return HealthCause.Kind.HOLD_DOWN.withDetail(
+        remainingNanos > 0
+            ? "its hold-down ends in " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s"
+            : "its hold-down has ended, and MPP is verifying that it replicates without errant transactions");
   }
 
   private List<NetworkAlert> alerts() {

@@ -2,6 +2,7 @@ package dev.mpp.cli.show;
 
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.text.ElapsedTime;
+import dev.mpp.proto.v1.HealthCause;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.RouterReport;
@@ -90,13 +91,19 @@ public record ReportedSiteView(SiteView view, boolean stale, long ageMillis) {
   }
 
   /**
-   * Formats the state, showing a stale ACTIVE in the past tense. Another site may have taken over,
-   * and two ACTIVE servers would look like split brain.
+   * Formats the state for status screens, which show a server in its hold-down as RECOVERING. A
+   * stale ACTIVE is in the past tense, because another site may have taken over, and two ACTIVE
+   * servers would look like split brain.
    */
   public String formatStateForDisplay(ServerView server) {
     return stale && server.getState() == ServerState.SERVER_STATE_ACTIVE
         ? "was ACTIVE"
-        : formatState(server);
+        : isInHoldDown(server) ? markIfStale("RECOVERING") : formatState(server);
+  }
+
+  /** Returns whether a failed server is healthy again and returns to service by itself. */
+  public static boolean isInHoldDown(ServerView server) {
+    return server.getCause() == HealthCause.HEALTH_CAUSE_HOLD_DOWN;
   }
 
   /** Appends a question mark if the view is stale and the word does not already end with one. */

@@ -39,12 +39,28 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
    * removed servers.
    */
   public List<ObjectNode> rows() {
+    return buildRows(false);
+  }
+
+  /** Like {@link #rows}, but shows a server in its hold-down as RECOVERING. */
+  public List<ObjectNode> statusScreenRows() {
+    return buildRows(true);
+  }
+
+  private List<ObjectNode> buildRows(boolean showHoldDown) {
     List<ObjectNode> rows = new ArrayList<>();
     for (ReportedSiteView site : ReportedSiteView.of(reply)) {
       rows.add(siteRow(site));
       for (PoolView p : site.view().getPoolsList()) {
         List<ObjectNode> poolRows = new ArrayList<>(List.of(poolRow(site, p)));
-        p.getServersList().forEach(server -> poolRows.add(serverRow(site, p.getService(), server)));
+        for (ServerView server : p.getServersList()) {
+          ObjectNode row = serverRow(site, p.getService(), server);
+          if (showHoldDown && ReportedSiteView.isInHoldDown(server)) {
+            row.put("state", site.formatStateForDisplay(server))
+                .put("message", site.withAgeIfStale(server.getCauseDetail()));
+          }
+          poolRows.add(row);
+        }
         poolRows.forEach(
             row -> rows.add(row.put("service", p.getService()).put("pool", p.getName())));
       }

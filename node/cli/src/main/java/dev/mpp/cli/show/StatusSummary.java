@@ -27,6 +27,7 @@ public final class StatusSummary {
 
   private static final String FAILSAFE_FAULT_CODE = "failsafe-mode";
   private static final int LABEL_WIDTH = 10;
+  private static final int MIN_FACT_WIDTH = 10;
   private static final List<Level> WORST_FIRST =
       List.of(Level.DOWN, Level.DEGRADED, Level.OBSERVING, Level.OK);
   private static final String NO_SERVICES = "OK  no service is configured";
@@ -53,11 +54,11 @@ public final class StatusSummary {
         .toList();
   }
 
-  /** Returns one health summary line per service, least healthy first. */
+  /** Returns the headline and fault code of each service, least healthy first. */
   public static List<String> verdictLines(StatusReply reply) {
     return linePerService(
         reply,
-        v -> v.getSummary() + (v.getFaultCode().isEmpty() ? "" : " [" + v.getFaultCode() + "]"));
+        v -> v.getHeadline() + (v.getFaultCode().isEmpty() ? "" : " [" + v.getFaultCode() + "]"));
   }
 
   private static List<String> linePerService(StatusReply reply, Function<Verdict, String> text) {
@@ -74,29 +75,49 @@ public final class StatusSummary {
         + CliText.sanitize(text);
   }
 
-  /** Returns each service's headline and labelled lines, wrapped to the width. */
+  /**
+   * Returns each service's headline, its present state with one fact per line, and its last outage,
+   * wrapped to the width.
+   */
   public static List<String> verdictBlocks(StatusReply reply, int width) {
     List<String> lines = new ArrayList<>();
     for (ServiceStatus service : worstFirst(reply)) {
       Verdict verdict = service.getVerdict();
       lines.addAll(CliText.wrapWithHangingIndent(withLevel(service, verdict.getHeadline()), width));
-      lines.addAll(labelled("Detail", verdict.getDetail(), width));
-      lines.addAll(labelled("Data", verdict.getDataLoss(), width));
-      lines.addAll(labelled("Action", verdict.getRemedy(), width));
+      lines.addAll(labelled("Detail", verdict.getDetailsList(), width));
+      lines.addAll(labelled("Data", verdict.getDataRisksList(), width));
+      lines.addAll(labelled("Action", verdict.getRemedyStepsList(), width));
       if (!verdict.getFaultCode().isEmpty()) {
-        lines.addAll(
-            labelled("Code", verdict.getFaultCode() + " (" + verdict.getRunbook() + ")", width));
+        String code = verdict.getFaultCode() + " (" + verdict.getRunbook() + ")";
+        lines.addAll(labelled("Code", List.of(code), width));
+      }
+      if (verdict.hasLastOutage()) {
+        lines.add("");
+        lines.add("  Last " + CliText.sanitize(verdict.getLastOutage().getKind()) + ":");
+        lines.addAll(indentFacts(verdict.getLastOutage().getFactsList(), width));
       }
     }
     return lines.isEmpty() ? List.of(NO_SERVICES) : lines;
   }
 
-  private static List<String> labelled(String label, String text, int width) {
+  private static List<String> labelled(String label, List<String> facts, int width) {
+    List<String> lines = indentFacts(facts, width);
+    if (!lines.isEmpty()) {
+      String prefix = CliText.padRight("  " + label + ":", LABEL_WIDTH);
+      lines.set(0, prefix + lines.getFirst().substring(LABEL_WIDTH));
+    }
+    return lines;
+  }
+
+  /**
+   * Starts each fact on its own line, and indents the continuation lines of a long fact further.
+   */
+  private static List<String> indentFacts(List<String> facts, int width) {
     List<String> lines = new ArrayList<>();
-    if (!text.isEmpty()) {
-      for (String line : CliText.wrap(CliText.sanitize(text), Math.max(1, width - LABEL_WIDTH))) {
-        lines.add(CliText.padRight(lines.isEmpty() ? "  " + label + ":" : "", LABEL_WIDTH) + line);
-      }
+    for (String fact : facts) {
+      CliText.wrapWithHangingIndent(
+              CliText.sanitize(fact), Math.max(MIN_FACT_WIDTH, width - LABEL_WIDTH))
+          .forEach(line -> lines.add(" ".repeat(LABEL_WIDTH) + line));
     }
     return lines;
   }

@@ -98,16 +98,17 @@ public record CompactStatusScreen(StatusReply reply, Terminal terminal, AnsiColo
     }
     ServerTable table = new ServerTable(reply, service.getService());
     lines.addAll(table.rows(paint));
-    List<String> notes = new ArrayList<>(table.notes());
+    List<String> notes = new ArrayList<>(table.notes(COLUMNS));
     if (service.getInSyncSitesCount() > 0) {
-      notes.add(
-          StatusSummary.qualifyIfNoQuorum(
-              reply, "in sync: " + String.join(", ", service.getInSyncSitesList())));
+      notes.addAll(
+          wrap(
+              StatusSummary.qualifyIfNoQuorum(
+                  reply, "in sync: " + String.join(", ", service.getInSyncSitesList()))));
     }
     if (!notes.isEmpty()) {
       lines.add("");
     }
-    notes.forEach(note -> lines.addAll(wrap(note)));
+    lines.addAll(notes);
     return lines;
   }
 

@@ -81,23 +81,28 @@ record ServerTable(StatusReply reply, String service) {
         : "-";
   }
 
-  /** Returns the complete message of each server that has something to report. */
-  List<String> notes() {
+  /** Returns the lines about each server that has something to report, with one fact per line. */
+  List<String> notes(int width) {
     List<String> notes = new ArrayList<>();
     for (ReportedSiteView site : ReportedSiteView.of(reply)) {
       for (ServerView server : site.servers(service)) {
-        String note = describe(site, server);
-        if (!note.isEmpty()) {
-          notes.add(CliText.sanitize(ReportedSiteView.address(server) + ": " + note));
+        List<String> facts = describe(site, server).stream().map(CliText::sanitize).toList();
+        if (!facts.isEmpty()) {
+          String address = CliText.sanitize(ReportedSiteView.address(server));
+          notes.addAll(CliText.wrapWithHangingIndent(address + ": " + facts.getFirst(), width));
+          facts.stream()
+              .skip(1)
+              .flatMap(fact -> CliText.wrapWithHangingIndent(fact, width - 2).stream())
+              .forEach(line -> notes.add("  " + line));
         }
       }
     }
     return notes;
   }
 
-  private String describe(ReportedSiteView site, ServerView server) {
+  private List<String> describe(ReportedSiteView site, ServerView server) {
     if (server.getOverride().getSeeding()) {
-      return site.withAgeIfStale(server.getOverride().getReason());
+      return List.of(site.withAgeIfStale(server.getOverride().getReason()));
     }
     List<String> parts = new ArrayList<>();
     if (server.getType() == ServerType.SERVER_TYPE_READ_ONLY) {
@@ -109,6 +114,10 @@ record ServerTable(StatusReply reply, String service) {
     if (!server.getFacts().getLoginBlock().isEmpty()) {
       parts.add("logins blocked: " + server.getFacts().getLoginBlock());
     }
+    if (ReportedSiteView.isInHoldDown(server)) {
+      parts.addFirst(site.withAgeIfStale(server.getCauseDetail()));
+      return parts;
+    }
     String message = ConnectFailureMessage.withoutHost(server.getMessage());
     if (!message.isEmpty()) {
       parts.add(site.withAgeIfStale(message));
@@ -119,6 +128,6 @@ record ServerTable(StatusReply reply, String service) {
               + " for "
               + ElapsedTime.formatWholeUnits(reply.getWallMillis() - server.getSinceWallMillis()));
     }
-    return String.join("; ", parts);
+    return parts;
   }
 }

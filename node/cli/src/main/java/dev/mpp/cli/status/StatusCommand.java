@@ -40,6 +40,7 @@ import picocli.CommandLine.Option;
         The codes of warnings, in brackets, are explained in docs/runbooks/node-warnings.md.
         SOURCE is the server's replication source, and LAG is its replication lag. \
         SEMI-SYNC shows which server waits for ACKs (source) and which sends them (replica). \
+        A RECOVERING server is healthy again and waits for its hold-down to end. \
         Each site reports its own servers; ? marks unknown or outdated values. \
         With --all, REQ is the number of consecutive failed polls.
 
@@ -47,7 +48,9 @@ import picocli.CommandLine.Option;
         With -o json or -o yaml, the exit status is 0 whenever a node responds.""")
 public final class StatusCommand extends Subcommand.WithOutput {
 
-  @Option(names = "--short", description = "Print only a one-line summary per service.")
+  @Option(
+      names = "--short",
+      description = "Print only the headline and fault code of each service.")
   private boolean brief;
 
   @Option(
@@ -87,7 +90,8 @@ public final class StatusCommand extends Subcommand.WithOutput {
       this.reply = reply;
       this.columns = wide ? Integer.MAX_VALUE : TextPage.COLUMNS;
       this.page = new TextPage(terminal, columns);
-      this.rows = new StatusRows(reply, PoolsReply.getDefaultInstance(), terminal).rows();
+      this.rows =
+          new StatusRows(reply, PoolsReply.getDefaultInstance(), terminal).statusScreenRows();
     }
 
     /**

@@ -28,7 +28,7 @@ public record AnsiColors(boolean enabled) {
   public String forStatus(String status, String text) {
     return switch (status) {
       case "ACTIVE", "SERVES" -> good(text);
-      case "ACTIVE?", "SERVES?", "OK_INFO", "OK_WARN", "OK_CRITICAL" -> warning(text);
+      case "ACTIVE?", "SERVES?", "RECOVERING", "OK_INFO", "OK_WARN", "OK_CRITICAL" -> warning(text);
       case "FAIL", "FAILED_ONLINE", "FAILED_OFFLINE", "UNREACHABLE" -> bad(text);
       default -> text;
     };

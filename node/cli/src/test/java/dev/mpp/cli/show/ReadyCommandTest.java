@@ -156,7 +156,7 @@ final class ReadyCommandTest extends CliTestBase {
 
     mapProfiles(profile -> profile.withSkippedCheck("accounts", ""));
     mpp("ready").assertExit(0).assertOutContains(": READY, PARTLY CHECKED\n");
-    mpp("status --short").assertExit(0).assertOutContains("not checked: COMPARISON");
+    mpp("status").assertExit(0).unwrapped().assertOutContains("not checked: COMPARISON");
     mpp(switchover)
         .assertExit(0)
         .unwrapped()
@@ -187,8 +187,9 @@ final class ReadyCommandTest extends CliTestBase {
   void externalChannelDegradesOnlyWhileActiveServerDoesNotRunIt() {
     // The last profile of a former ACTIVE server that crashed.
     addChannel(SnapshotFixtures.SITE2_PRIMARY, ServerProfile.Kind.CHANNEL);
-    mpp("status --short")
+    mpp("status")
         .assertExit(1)
+        .unwrapped()
         .assertOutContains("old:3306", "not running on the ACTIVE server");
     mpp("switchover --to site2 --dry-run").assertExit(0);
 

@@ -3,6 +3,7 @@ package dev.mpp.cli.status;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.cli.terminal.AnsiColors;
+import dev.mpp.proto.v1.HealthCause;
 import dev.mpp.proto.v1.ServerState;
 import dev.mpp.proto.v1.StatusReply;
 import java.util.List;
@@ -44,6 +45,30 @@ final class ServerTableTest {
             "site1  b:3306  STANDBY  a:3306  replica    2 s",
             "site1  c:3306  STANDBY  ?       ?          ?"),
         table.rows(new AnsiColors(false)));
-    assertEquals(List.of("c:3306: " + error), table.notes());
+    assertEquals(List.of("c:3306: " + error), table.notes(1_000));
+  }
+
+  @Test
+  void showsServerInHoldDownAsRecovering() {
+    StatusReply.Builder reply = StatusReply.newBuilder();
+    reply
+        .getLocalBuilder()
+        .setSite("site1")
+        .addPoolsBuilder()
+        .setService("db")
+        .addServersBuilder()
+        .setHost("a")
+        .setPort(3306)
+        .setState(ServerState.SERVER_STATE_FAILED_OFFLINE)
+        .setMessage("FAILED server is reporting recovery.")
+        .setCause(HealthCause.HEALTH_CAUSE_HOLD_DOWN)
+        .setCauseDetail("its hold-down ends in 42 s");
+
+    ServerTable table = new ServerTable(reply.build(), "db");
+
+    assertEquals(
+        "site1  a:3306  RECOVERING  ?       ?          ?",
+        table.rows(new AnsiColors(false)).getLast());
+    assertEquals(List.of("a:3306: its hold-down ends in 42 s"), table.notes(80));
   }
 }

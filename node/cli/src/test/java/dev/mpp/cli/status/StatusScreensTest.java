@@ -107,14 +107,16 @@ final class StatusScreensTest extends CliTestBase {
   }
 
   @Test
-  void okDegradedAndDownScreensFitTerminal() throws Exception {
+  void screensFitTerminalOrRepeatHeadline() throws Exception {
     control.setServerVersions(_ -> "11.4.5-MariaDB-log");
     CliResult ok = status(healthySnapshot());
     assertMatchesGolden("status-ok", 0, ok);
     GoldenScreens.assertFits(ok.out(), 80, 24);
     CliResult degraded = status(SnapshotFixtures.standard());
     assertMatchesGolden("status-degraded", 1, degraded);
-    GoldenScreens.assertFits(degraded.out(), 80, 24);
+    // Three faults and four warnings need more than 24 lines, so the last line repeats the
+    // headline.
+    assertTrue(degraded.out().lines().allMatch(line -> line.length() <= 80), degraded.out());
     CliResult down =
         status(
             SnapshotFixtures.withLeaseEnd(
@@ -139,6 +141,10 @@ final class StatusScreensTest extends CliTestBase {
         new CliResult(
             0, "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over\n", ""),
         status(healthySnapshot(), "--short"));
+    assertEquals(
+        new CliResult(
+            1, "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is down [server-down]\n", ""),
+        status(SnapshotFixtures.standard(), "--short"));
   }
 
   @Test

@@ -178,6 +178,8 @@ final class ProtoEnums {
       case SOURCE_UNREACHABLE -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_SOURCE_UNREACHABLE;
       case COMMITS_STALLED -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_COMMITS_STALLED;
       case UNEXPECTED_ACK -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_UNEXPECTED_ACK;
+      case HOLD_DOWN -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_HOLD_DOWN;
+      case MANUAL_RECOVERY -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_MANUAL_RECOVERY;
     };
   }
 

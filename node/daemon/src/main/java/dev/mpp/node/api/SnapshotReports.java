@@ -23,6 +23,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
+import dev.mpp.core.text.Clauses;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.FailsafeCondition;
@@ -198,11 +199,21 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         .setSummary(verdict.toSingleLine())
         .setDescription(verdict.text().description())
         .setHeadline(verdict.text().headline())
-        .setDetail(verdict.text().detail())
+        .addAllDetails(Clauses.split(verdict.text().detail()))
         .setFaultCode(verdict.code().map(FaultCode::externalName).orElse(""))
         .setRunbook(verdict.code().map(FaultCode::runbook).orElse(""))
-        .setDataLoss(verdict.dataImpact())
-        .setRemedy(verdict.remedy());
+        .addAllDataRisks(Clauses.split(verdict.dataImpact()))
+        .setRemedy(verdict.remedy())
+        .addAllRemedySteps(Clauses.split(verdict.remedy()));
+    verdict
+        .recentOutage()
+        .ifPresent(
+            outage ->
+                builder
+                    .getVerdictBuilder()
+                    .getLastOutageBuilder()
+                    .setKind(outage.kind())
+                    .addAllFacts(outage.facts()));
     verdict
         .durationMillis()
         .ifPresent(ms -> builder.getVerdictBuilder().setSinceWallMillis(wallMillis - ms));

@@ -29,13 +29,22 @@ import java.util.Map;
 final class DashboardController {
   private static final Map<String, String> CONTENT_TYPES =
       Map.of(
-          "dashboard.js", "text/javascript; charset=utf-8",
-          "api.js", "text/javascript; charset=utf-8",
-          "dom.js", "text/javascript; charset=utf-8",
-          "model.js", "text/javascript; charset=utf-8",
-          "views.js", "text/javascript; charset=utf-8",
-          "commands.js", "text/javascript; charset=utf-8",
-          "icon.svg", "image/svg+xml");
+          "dashboard.js",
+          "text/javascript; charset=utf-8",
+          "api.js",
+          "text/javascript; charset=utf-8",
+          "dom.js",
+          "text/javascript; charset=utf-8",
+          "model.js",
+          "text/javascript; charset=utf-8",
+          "views.js",
+          "text/javascript; charset=utf-8",
+          "manual.js",
+          "text/javascript; charset=utf-8",
+          "commands.js",
+          "text/javascript; charset=utf-8",
+          "icon.svg",
+          "image/svg+xml");
 
   /** A cross-origin navigation carries no session cookie, but a reload from this page does. */
   private static final String RELOAD_PAGE =
@@ -80,15 +89,22 @@ final class DashboardController {
   }
 
   /**
-   * Serves a script or icon.
+   * Serves a script, the icon, or a page of the manual.
    *
-   * @param name one of the known file names
+   * @param name one of the known file names, or {@code manual} for the page whose path is in the
+   *     query parameter {@code page}
    */
   @Get("/dashboard/{name}")
   @Produces(MediaType.ALL)
   HttpResponse<String> asset(HttpRequest<?> request, @PathVariable("name") String name)
       throws IOException {
     accessPolicy.authorizePage(request);
+    if (name.equals("manual")) {
+      String path = request.getParameters().getFirst("page").orElse("");
+      return HttpResponse.ok(ManualPages.read(path).orElseThrow(HttpProblemException::notFound))
+          .header(HttpHeaders.CACHE_CONTROL, "no-cache")
+          .header(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8");
+    }
     String type = CONTENT_TYPES.get(name);
     if (type == null) {
       throw HttpProblemException.notFound();

@@ -178,7 +178,11 @@ record Notification(
             senderOrder(outage.to().site(), outage.isWithinSite() ? List.of() : sites),
             JOURNAL_COMMAND + outage.service());
     String reason =
-        outage.requestedBy().map(by -> "requested by " + by + ": ").orElse("") + outage.cause();
+        outage
+                .requestedBy()
+                .map(by -> "requested by " + by + (outage.cause().isEmpty() ? "" : ": "))
+                .orElse("")
+            + outage.cause();
     Details details =
         new Details(
             Optional.of(outage.from().toString()),

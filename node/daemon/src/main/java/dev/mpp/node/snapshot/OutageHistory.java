@@ -11,10 +11,12 @@ import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -134,33 +136,50 @@ public final class OutageHistory {
       return !isWithinSite() || (from.server().isPresent() && !from.server().equals(to.server()));
     }
 
+    /** Names the former ACTIVE site or, within a site, the former ACTIVE server. */
+    String source() {
+      return isWithinSite() ? from.server().map(Object::toString).orElse("") : from.site().name();
+    }
+
+    /** Names the new ACTIVE site or, within a site, the new ACTIVE server. */
+    String target() {
+      return isWithinSite() ? to.server().map(Object::toString).orElse("") : to.site().name();
+    }
+
     /** Describes the event, its cause and its impact, without the service name. */
     public String describe() {
-      String target =
-          isWithinSite() ? to.server().map(Object::toString).orElse("") : to.site().name();
-      String source =
-          isWithinSite() ? from.server().map(Object::toString).orElse("") : from.site().name();
       String moveFormat = isPlanned() ? "switched over from %s to %s" : "%2$s took over from %1$s";
       String event =
           hasServerChanged()
-              ? moveFormat.formatted(source, target)
+              ? moveFormat.formatted(source(), target())
               : "writable again at " + to.site();
       return event + (cause.isEmpty() ? "" : ": " + cause) + "; " + describeImpact();
     }
 
     /** Describes how long clients could not write and which commits were lost. */
     public String describeImpact() {
-      String unknown = "to check for data loss, run mpp journal --kind at-risk at " + to.site();
-      String loss = writeLoss.map(WriteLoss::describe).orElse(unknown);
+      return describeDuration().map(duration -> duration + ", ").orElse("") + describeLoss();
+    }
+
+    String describeLoss() {
+      return writeLoss
+          .map(WriteLoss::describe)
+          .orElse("to check for data loss, run mpp journal --kind at-risk at " + to.site());
+    }
+
+    /** Describes how long clients could not write, or returns empty if that is unknown. */
+    Optional<String> describeDuration() {
+      if (durationNanos.isEmpty()) {
+        return Optional.empty();
+      }
       // Galera may block commits for longer than MPP takes to choose a writer.
       String missing =
           writeLoss.orElse(null) instanceof WriteLoss.ProtectedByCluster ? "a writer" : "writes";
-      return durationNanos.isEmpty()
-          ? loss
-          // Measured from poll to poll; mpp switchover reports the exact pause.
-          : (addressFailed ? "at least " : isPlanned() ? "at most " : "")
+      // Measured from poll to poll; mpp switchover reports the exact pause.
+      return Optional.of(
+          (addressFailed ? "at least " : isPlanned() ? "at most " : "")
               + ElapsedTime.formatMillis(durationNanos.getAsLong() / 1_000_000)
-              + " without %s (measured by %s), %s".formatted(missing, observingSite, loss);
+              + " without %s (measured by %s)".formatted(missing, observingSite));
     }
 
     private Outage withLoss(WriteLoss loss) {
@@ -231,6 +250,11 @@ public final class OutageHistory {
 
     /** Whether the service was seen to be unwritable after {@link #lastWritableAtNanos}. */
     private boolean outageObserved;
+
+    /**
+     * Whether the writable server, its site or its lease has failed since the last healthy poll.
+     */
+    private boolean writerFailed;
 
     /** Whether this site lost quorum and has not yet caught up with the other sites. */
     private boolean missedUpdates;
@@ -351,7 +375,10 @@ public final class OutageHistory {
           }
         }
       } else {
-        histories.values().forEach(history -> history.missedUpdates = true);
+        for (ServiceHistory history : histories.values()) {
+          history.missedUpdates = true;
+          history.writerFailed = true;
+        }
       }
       initialized = true;
     }
@@ -706,6 +733,8 @@ public final class OutageHistory {
       history.leaseEndNanos = service.leaseEndNanos();
       history.renewedAtNanos = nowNanos;
     }
+    history.writerFailed |=
+        before != null && hasWriterFailed(snapshot, service, history, before, nowNanos);
     if (server.isEmpty() && (!activeSiteUnreachable || siteChanged)) {
       history.outageObserved |=
           !activeSiteUnreachable && pool.filter(OutageHistory::hasOnlyLatePolls).isEmpty();
@@ -737,6 +766,7 @@ public final class OutageHistory {
       history.activeLocation = target;
     }
     if (server.isPresent() || endedOutage.isPresent()) {
+      history.writerFailed = false;
       history.outageObserved = false;
       history.earlyEvidence = Optional.empty();
       history.cause = "";
@@ -757,6 +787,52 @@ public final class OutageHistory {
       }
     }
     return endedOutage;
+  }
+
+  /** Returns whether anything other than a request could have made the writer give up its role. */
+  private static boolean hasWriterFailed(
+      NodeSnapshot snapshot,
+      Service service,
+      ServiceHistory history,
+      ActiveLocation writer,
+      long nowNanos) {
+    return nowNanos - history.renewedAtNanos > NodeSnapshot.STALE_AFTER_NANOS
+        || findServer(snapshot, service, writer, nowNanos)
+            .filter(server -> server.isInService() && !isFailing(server))
+            .filter(
+                server -> server.pollFailure().filter(PollFailure::indicatesServerDown).isEmpty())
+            .filter(
+                server ->
+                    server.galera().stream()
+                        .allMatch(galera -> galera.isUsable() && !galera.isDonor()))
+            .isEmpty();
+  }
+
+  private static Optional<ServerView> findServer(
+      NodeSnapshot snapshot, Service service, ActiveLocation location, long nowNanos) {
+    return snapshot
+        .freshServers(location.site(), service.name(), nowNanos)
+        .filter(server -> location.server().equals(Optional.of(server.address())))
+        .findFirst();
+  }
+
+  /**
+   * Returns whether the last writable server has become a STANDBY without a failure, while its site
+   * kept the lease. That identifies a switchover within a site, which the lease store does not
+   * record.
+   */
+  synchronized boolean hasWriterSteppedDown(NodeSnapshot snapshot, Service service, long nowNanos) {
+    ServiceHistory history = histories.get(service.name());
+    if (history == null || history.activeLocation == null || history.writerFailed) {
+      return false;
+    }
+    ActiveLocation writer = history.activeLocation;
+    return writer.epoch() == service.entry().epoch()
+        && service.activeSite(nowNanos).equals(Optional.of(writer.site()))
+        && findServer(snapshot, service, writer, nowNanos)
+            .filter(
+                server -> server.state() == ServerState.STANDBY && server.pollFailure().isEmpty())
+            .isPresent();
   }
 
   private static void collectEarlyEvidence(
@@ -802,12 +878,7 @@ public final class OutageHistory {
             && outage.to().epoch() != service.entry().epoch())) {
       return outage;
     }
-    ServerView old =
-        snapshot
-            .freshServers(outage.from().site(), service.name(), nowNanos)
-            .filter(server -> outage.from().server().equals(Optional.of(server.address())))
-            .findFirst()
-            .orElse(null);
+    ServerView old = findServer(snapshot, service, outage.from(), nowNanos).orElse(null);
     if (old == null) {
       return outage;
     }
@@ -907,6 +978,17 @@ public final class OutageHistory {
                 && history.lastFinishedSwitchoverId.equals(Optional.of(history.switchover.id()))
             ? history.switchover
             : null;
+    boolean plannedWithinSite = hasWriterSteppedDown(snapshot, service, nowNanos);
+    Optional<String> requestedBy =
+        planned
+            ? Optional.of(switchover == null ? "an operator" : switchover.requestedBy())
+            : findServer(snapshot, service, target, nowNanos)
+                .filter(_ -> plannedWithinSite)
+                .map(
+                    server ->
+                        server.type() == ServerType.PRIMARY
+                            ? "an operator or the failback policy"
+                            : "an operator");
     // For any other server, only its own site knows which transactions it had.
     boolean sameDataAsInSyncReplica =
         before.server().equals(target.server())
@@ -925,7 +1007,9 @@ public final class OutageHistory {
             ? Math.min(history.addressWorkedAtNanos, history.lastWritableAtNanos)
             : history.lastWritableAtNanos;
     boolean verified =
-        planned || (target.server().isPresent() && before.server().equals(target.server()));
+        planned
+            || plannedWithinSite
+            || (target.server().isPresent() && before.server().equals(target.server()));
     Optional<WriteLoss> noLoss =
         Optional.<WriteLoss>of(
                 verified
@@ -964,10 +1048,8 @@ public final class OutageHistory {
             service.name(),
             before,
             target,
-            planned && switchover != null ? switchover.reason() : cause,
-            planned
-                ? Optional.of(switchover == null ? "an operator" : switchover.requestedBy())
-                : Optional.empty(),
+            planned && switchover != null ? switchover.reason() : plannedWithinSite ? "" : cause,
+            requestedBy,
             addressFailed,
             snapshot.localView().site(),
             startNanos != Long.MIN_VALUE

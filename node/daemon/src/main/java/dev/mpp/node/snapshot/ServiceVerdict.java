@@ -68,6 +68,7 @@ import java.util.stream.Stream;
  * @param durationMillis how long the condition has lasted, or empty if unknown
  * @param dataImpact what was lost or is at risk; may be an empty string
  * @param remedy what the operator should do, or an empty string
+ * @param recentOutage the last failover, switchover or interruption, if it is still worth showing
  */
 public record ServiceVerdict(
     Level level,
@@ -75,7 +76,19 @@ public record ServiceVerdict(
     VerdictText text,
     OptionalLong durationMillis,
     String dataImpact,
-    String remedy) {
+    String remedy,
+    Optional<RecentOutage> recentOutage) {
+
+  /** Creates a verdict that describes only the present state. */
+  ServiceVerdict(
+      Level level,
+      Optional<FaultCode> code,
+      VerdictText text,
+      OptionalLong durationMillis,
+      String dataImpact,
+      String remedy) {
+    this(level, code, text, durationMillis, dataImpact, remedy, Optional.empty());
+  }
 
   /** Service health in order of increasing severity. */
   public enum Level {
@@ -100,13 +113,20 @@ public record ServiceVerdict(
   private static final long EXPECTED_RECOVERY_MILLIS = 20_000;
 
   /**
-   * Joins the description, the data impact and the remedy, without the service name or a final
-   * period.
+   * Joins all parts for notifications and other one-line messages, without the service name or a
+   * final period.
    */
   public String toSingleLine() {
     return text.description()
         + (dataImpact.isEmpty() ? "" : "; " + dataImpact)
+        + recentOutage.map(outage -> "; " + outage.toSingleLine()).orElse("")
         + (remedy.isEmpty() ? "" : " -> " + remedy);
+  }
+
+  /** Adds a clause to the detail, unless the clause is empty. */
+  ServiceVerdict withDetail(String clause) {
+    return new ServiceVerdict(
+        level, code, text.withDetail(clause), durationMillis, dataImpact, remedy, recentOutage);
   }
 
   /**
@@ -114,9 +134,7 @@ public record ServiceVerdict(
    */
   public ServiceVerdict withFailsafeReadiness(FailsafeCondition condition) {
     String fact = "failsafe mode " + (condition == FailsafeCondition.READY ? "ready" : "not ready");
-    return level == Level.OK
-        ? new ServiceVerdict(level, code, text.withDetail(fact), durationMillis, dataImpact, remedy)
-        : this;
+    return level == Level.OK ? withDetail(fact) : this;
   }
 
   /** The verdict from polls alone, for messages about an outage or a failed server. */
@@ -259,7 +277,8 @@ public record ServiceVerdict(
                 .withDetail(describeRemainingFaults(others, 0)),
             faultDurationMillis(fault),
             base.dataImpact(),
-            remedyFor(fault));
+            remedyFor(fault),
+            base.recentOutage());
       }
       return base;
     }
@@ -290,7 +309,8 @@ public record ServiceVerdict(
           text,
           down ? base.durationMillis() : faultDurationMillis(first),
           splitBrain ? "" : base.dataImpact(),
-          remedyFor(first) + (both ? "; " + base.remedy() : ""));
+          remedyFor(first) + (both ? "; " + base.remedy() : ""),
+          base.recentOutage().filter(_ -> !splitBrain));
     }
 
     /**
@@ -307,15 +327,7 @@ public record ServiceVerdict(
               .map(ServerVersion::describeSeries)
               .distinct()
               .collect(Collectors.joining(", "));
-      return series.isEmpty()
-          ? base
-          : new ServiceVerdict(
-              base.level(),
-              base.code(),
-              base.text().withDetail("untested server series: " + series),
-              base.durationMillis(),
-              base.dataImpact(),
-              base.remedy());
+      return series.isEmpty() ? base : base.withDetail("untested server series: " + series);
     }
 
     private Stream<Fault> networkFaults() {
@@ -343,6 +355,7 @@ public record ServiceVerdict(
     private FaultCode promotionCode() {
       return service.entry().switchover().isPresent()
               || snapshot.localView().traffic().findHold(service.name()).isPresent()
+              || outageHistory.hasWriterSteppedDown(snapshot, service, nowNanos)
           ? FaultCode.SWITCHOVER_IN_PROGRESS
           : FaultCode.FAILOVER_IN_PROGRESS;
     }
@@ -982,32 +995,25 @@ public record ServiceVerdict(
       }
       List<LossReport> losses = snapshot.possibleLosses(service);
       losses.forEach(loss -> dataImpact.add(loss.describe()));
-      outageHistory
-          .lastOutage(service.name())
-          .filter(_ -> losses.isEmpty())
-          .filter(
-              o ->
-                  nowNanos - o.endedAtNanos()
-                      < (o.hasServerChanged()
-                          ? FAILOVER_DISPLAY_NANOS
-                          : INTERRUPTION_DISPLAY_NANOS))
-          .ifPresent(o -> dataImpact.add(describeRecentOutage(o)));
+      Optional<RecentOutage> recentOutage =
+          outageHistory
+              .lastOutage(service.name())
+              .filter(_ -> losses.isEmpty())
+              .filter(
+                  o ->
+                      nowNanos - o.endedAtNanos()
+                          < (o.hasServerChanged()
+                              ? FAILOVER_DISPLAY_NANOS
+                              : INTERRUPTION_DISPLAY_NANOS))
+              .map(o -> new RecentOutage(o, nowNanos - o.endedAtNanos()));
       return new ServiceVerdict(
           code.isPresent() ? Level.DEGRADED : Level.OK,
           code,
           text,
           durationMillis,
           String.join("; ", dataImpact),
-          remedy);
-    }
-
-    private String describeRecentOutage(OutageHistory.Outage outage) {
-      String ago = ElapsedTime.formatWholeUnits((nowNanos - outage.endedAtNanos()) / 1_000_000);
-      return (!outage.hasServerChanged()
-              ? "recovered "
-              : outage.isPlanned() ? "switched over " : "failed over ")
-          + (outage.durationNanos().isEmpty() ? "at least " + ago + " ago; " : ago + " ago after ")
-          + outage.describeImpact();
+          remedy,
+          recentOutage);
     }
 
     /**

@@ -82,7 +82,7 @@ final class VerdictCaveats {
             .toList();
     List<String> descriptions = reports.stream().map(Report::describe).distinct().toList();
     if (reports.isEmpty() || base.code().isPresent()) {
-      return withDetail(base, String.join("; ", descriptions));
+      return base.withDetail(String.join("; ", descriptions));
     }
     Report worst = reports.getFirst();
     VerdictText text =
@@ -95,7 +95,8 @@ final class VerdictCaveats {
         text,
         OptionalLong.empty(),
         base.dataImpact(),
-        worst.remedy());
+        worst.remedy(),
+        base.recentOutage());
   }
 
   /** Names the checks that the status OK does not cover. */
@@ -104,16 +105,6 @@ final class VerdictCaveats {
         readiness.skippedChecks().stream().map(CheckId::name).collect(Collectors.joining(", "));
     return base.level() != Level.OK || skipped.isEmpty()
         ? base
-        : withDetail(base, "not checked: " + skipped + " (see mpp ready)");
-  }
-
-  private static ServiceVerdict withDetail(ServiceVerdict base, String detail) {
-    return new ServiceVerdict(
-        base.level(),
-        base.code(),
-        base.text().withDetail(detail),
-        base.durationMillis(),
-        base.dataImpact(),
-        base.remedy());
+        : base.withDetail("not checked: " + skipped + " (see mpp ready)");
   }
 }

@@ -115,7 +115,7 @@ function renderServicesAndControls(sites, services) {
 /** Returns the button for the command that applies to a server now, or null. A node controls only its own servers. */
 function serverButton(server, services) {
   if (!server.isLocal || server.pollFailure) return null;
-  if (server.state.startsWith("FAILED")) return commands.recoverButton(server.address);
+  if (server.state.startsWith("FAILED") || server.state === "RECOVERING") return commands.recoverButton(server.address);
   const service = services.find(candidate => candidate.service === server.service);
   const canSwitchOver = service?.activeSite === server.site && !service.paused && !service.switchingOver && !service.observed;
   const isCandidate = server.state === "STANDBY" && server.promotable && server.level === "OK";
@@ -129,7 +129,7 @@ function renderPage() {
   const services = model.listServices(status, sites);
   renderHeader(services);
   renderServicesAndControls(sites, services);
-  renderIfChanged("warnings", model.listWarnings(status, services), warnings => warnings.map(text => h("li", {}, text)));
+  renderIfChanged("warnings", model.listWarnings(status, services), views.renderWarnings);
   const narrow = byId("topology").clientWidth < 480;
   renderIfChanged("topology", {...model.buildTopology(sites, servers), narrow}, views.renderTopology);
   renderIfChanged("timeline", timelineEvents.map(event => model.describeEvent(event, status.local.site)), views.renderTimeline);

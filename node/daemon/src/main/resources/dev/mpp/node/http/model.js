@@ -11,6 +11,7 @@ export const displayLevel = (health, stale) => stale ? "UNKNOWN" : DISPLAY_LEVEL
 
 export const compareWorstFirst = (a, b) => LEVELS_WORST_FIRST.indexOf(a.level) - LEVELS_WORST_FIRST.indexOf(b.level);
 
+const isInHoldDown = server => server.cause === "HEALTH_CAUSE_HOLD_DOWN";
 const formatAddress = ({host, port}) => `${host.includes(":") ? `[${host}]` : host}:${port}`;
 const hasAlert = (pool, ...kinds) => pool.alerts.some(alert => kinds.includes(alert.kind));
 const isIsolated = site => site.pools.some(pool => hasAlert(pool, "ISOLATED"));
@@ -44,6 +45,8 @@ export function listServices(status, sites) {
     service,
     level: verdict.level,
     sinceWallMillis: verdict.sinceWallMillis,
+    runbook: verdict.runbook,
+    lastOutageKind: verdict.lastOutage?.kind,
     activeSite,
     observed,
     paused: !!paused,
@@ -53,12 +56,12 @@ export function listServices(status, sites) {
     targetSites: sites.filter(site => site.site !== activeSite && isSwitchoverTarget(site, service)).map(site => site.site),
     texts: {
       description: verdict.description || verdict.summary,
-            headline: verdict.headline,
-      detail: verdict.detail,
+      headline: verdict.headline,
+      detail: verdict.details.join("\n"),
       faultCode: verdict.faultCode,
-      runbook: verdict.runbook,
-      dataLoss: verdict.dataLoss,
-      remedy: verdict.remedy,
+      dataRisks: verdict.dataRisks.join("\n"),
+      remedy: verdict.remedySteps.join("\n"),
+      lastOutage: verdict.lastOutage?.facts.join("\n") ?? "",
       reason: switchover?.reason,
     },
   })).sort(compareWorstFirst);
@@ -71,7 +74,7 @@ function describeServer(site, pool, view, includeServiceInName) {
   const isReplicating = isReplica && replication.ioThreadRunning && replication.sqlThreadRunning;
   const replicationStopped = isReplica && !isReplicating;
   const promotable = view.type !== "READ_ONLY";
-  const state = view.override?.seeding ? "SEEDING" : view.state;
+  const state = view.override?.seeding ? "SEEDING" : isInHoldDown(view) ? "RECOVERING" : view.state;
   const stateName = !promotable && state === "STANDBY" ? "READ_ONLY" : state;
   const galeraLabel = galera && !site.stale ? galera.description : "";
   const lagLabel = isReplicating && replication.lagSeconds != null ? `lag ${replication.lagSeconds} s` : "";
@@ -84,7 +87,7 @@ function describeServer(site, pool, view, includeServiceInName) {
     state,
     stateLabel: site.stale ? `was ${stateName}` : stateName,
     level: replicationStopped && view.status === "OK" ? "DEGRADED" : displayLevel(view.status, site.stale),
-    message: view.message || (isReplica ? replication.error : ""),
+    message: isInHoldDown(view) ? view.causeDetail : view.message || (isReplica ? replication.error : ""),
     source: isReplica ? replication.source : null,
     isReplicating,
     replicationLabel: replicationStopped ? "replication stopped" : galeraLabel || lagLabel,
@@ -117,18 +120,29 @@ function siteNote(site) {
   return site.maintenanceMode || (site.witness ? "voter" : "");
 }
 
+const isInService = server => server.state === "ACTIVE" || server.state === "STANDBY";
+
+const POOL_LEVELS_WORST_FIRST = {FAIL: "DOWN", down: "DOWN", recovering: "DEGRADED", degraded: "DEGRADED", OK: "OK"};
+
+/** A pool's own status stays OK when its servers fail, so the condition also considers the servers. */
+function poolCondition({status, servers}) {
+  if (status === "FAIL") return "FAIL";
+  if (servers.every(isInService)) return "OK";
+  if (servers.some(isInService)) return "degraded";
+  return servers.some(isInHoldDown) ? "recovering" : "down";
+}
+
 function summarizePools({stale, pools}) {
   if (stale) return {level: "UNKNOWN", text: "Pool unknown"};
   if (!pools.length) return {level: "UNKNOWN", text: "No pools"};
-  const failed = pools.filter(pool => pool.status === "FAIL").length;
-  const subject = pools.length === 1 ? "Pool" : `${failed || pools.length}/${pools.length} pools`;
-  // A pool's status can be OK although its servers have failed, so report both.
+  const conditions = pools.map(poolCondition);
+  const worst = Object.keys(POOL_LEVELS_WORST_FIRST).find(condition => conditions.includes(condition));
+  const affected = conditions.filter(condition => condition === worst).length;
   const servers = pools.flatMap(pool => pool.servers);
-  const up = servers.filter(server => ["ACTIVE", "STANDBY"].includes(server.state)).length;
   return {
-    level: failed ? "DOWN" : up < servers.length ? "DEGRADED" : "OK",
-    text: `${subject} ${failed ? "FAIL" : "OK"}`,
-    serverCount: `${up}/${servers.length} servers up`,
+    level: POOL_LEVELS_WORST_FIRST[worst],
+    text: `${pools.length === 1 ? "Pool" : `${affected}/${pools.length} pools`} ${worst}`,
+    serverCount: `${servers.filter(isInService).length}/${servers.length} in service`,
   };
 }
 
@@ -162,8 +176,8 @@ export function buildTopology(sites, servers) {
 export function listWarnings(status, services) {
   const maintenance = status.siteMaintenance
     .filter(({reason}) => !services.some(service => service.texts.description.includes(reason)))
-    .map(({site, mode, requestedBy, reason}) => `${site}: ${mode}, requested by ${requestedBy}: ${reason}`);
-  const warnings = status.warnings.map(({message, code, runbook}) => `${message} [${code}, ${runbook}]`);
+    .map(({site, mode, requestedBy, reason}) => ({message: `${site}: ${mode}, requested by ${requestedBy}: ${reason}`}));
+  const warnings = status.warnings.map(({message, code, runbook}) => ({message, code, runbook}));
   return [...warnings, ...maintenance];
 }
 

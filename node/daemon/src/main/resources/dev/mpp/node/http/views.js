@@ -1,5 +1,6 @@
 // Builds the DOM for each section of the page. These functions make no network requests.
 import {collapsible, formatDuration, formatTime, formatTimeWithoutSeconds, h} from "./dom.js";
+import {manualLink} from "./manual.js";
 import {compareWorstFirst, displayLevel, isPassing, summarizeCheckpoints} from "./model.js";
 
 const muted = (...content) => h("div", {class: "muted"}, ...content);
@@ -15,7 +16,7 @@ function collapseOverflow(key, limit, elements) {
 
 // ---- Services ---------------------------------------------------------------------------------
 
-const SERVICE_DETAILS = [["Data", "dataLoss"], ["Action", "remedy"], ["Reason", "reason"], ["Runbook", "runbook"]];
+const SERVICE_DETAILS = [["Data", "dataRisks"], ["Action", "remedy"], ["Reason", "reason"]];
 
 function renderFindings(findings, prefix = "") {
   return findings.map(({result, description, remedy}) => h("li", {},
@@ -51,9 +52,15 @@ export function renderServices(services, renderControls) {
       h("p", {class: "headline", "data-field": "headline"}),
       h("p", {class: "detail", "data-field": "detail"}),
       h("dl", {}, SERVICE_DETAILS.filter(([, field]) => service.textFields.includes(field))
-        .map(([label, field]) => h("div", {}, h("dt", {}, label), h("dd", {"data-field": field})))),
+        .map(([label, field]) => h("div", {}, h("dt", {}, label), h("dd", {"data-field": field}))),
+        service.runbook ? h("div", {}, h("dt", {}, "Runbook"), h("dd", {}, manualLink(service.runbook))) : null),
+      service.lastOutageKind ? h("div", {class: "last-outage"},
+        h("h3", {}, `Last ${service.lastOutageKind}`), h("p", {"data-field": "lastOutage"})) : null,
       renderControls(service))));
 }
+
+export const renderWarnings = warnings => warnings.map(({message, code, runbook}) =>
+  h("li", {}, message, runbook ? [" [", manualLink(runbook, code), "]"] : null));
 
 /** Updates only the changed fields, so that a ticking duration does not clear a text selection in another field. */
 export function updateServiceTexts(card, texts) {

@@ -135,6 +135,7 @@ final class ApiControllerTest {
     "/api/v1/journal?last=7, 400, 'after, max, newest'",
     "/api/v1/nothing, 404, why-not",
     "/dashboard/..%2Findex.html, 404, Not Found",
+    "/dashboard/manual?page=docs/../index.html, 404, Not Found",
   })
   void returnsProblemJsonWithDetail(String path, int status, String expectedDetail)
       throws IOException {
@@ -271,6 +272,7 @@ final class ApiControllerTest {
             "model.js",
             "commands.js",
             "views.js",
+            "manual.js",
             "icon.svg")) {
       String path = name.isEmpty() ? "/" : "/dashboard/" + name;
       RawResponse file = get(path);

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -49,6 +50,7 @@ class OutageHistoryTest {
   private long epoch = 7;
   private ServerAddress site2Server = SnapshotFixtures.SITE2_PRIMARY;
   private boolean site2ServerDown;
+  private List<ServerView> site2OtherServers = List.of();
   private UnaryOperator<ServerView> site2ServerChange = UnaryOperator.identity();
   private Optional<FailoverPhase> site2Phase = Optional.empty();
   private HealthCause cause = HealthCause.NONE;
@@ -90,7 +92,10 @@ class OutageHistoryTest {
     var view =
         SnapshotFixtures.site(
             "site2",
-            List.of(site2ServerChange.apply(serverView(false))),
+            Stream.concat(
+                    Stream.of(site2ServerChange.apply(serverView(false))),
+                    site2OtherServers.stream())
+                .toList(),
             HealthLevel.OK,
             !site2ServerDown,
             "");
@@ -206,6 +211,39 @@ class OutageHistoryTest {
                 "site2's database has been down for 5 s (connection refused); writable at site1"
                     + " (10.1.0.1); no site to fail over to; failed over 4 s ago after 1."),
         statusSummary());
+  }
+
+  /** Moves the role between two servers of site2, and returns the outage that status then shows. */
+  private RecentOutage changeWriterWithinSite(ServerState oldWriterMeanwhile) {
+    ServerAddress successor = new ServerAddress("10.2.0.2", 3306);
+    site2OtherServers = List.of(healthyServer(successor, ServerState.STANDBY));
+    advanceMillis(2_000);
+    site2ServerChange = server -> with(server, "state", oldWriterMeanwhile);
+    advanceMillis(500);
+    site2ServerChange = server -> with(server, "state", ServerState.STANDBY);
+    site2OtherServers = List.of(healthyServer(successor, ServerState.ACTIVE));
+    advanceMillis(1_000);
+    NodeSnapshot s = snapshot();
+    return ServiceVerdict.of(s, s.services().getFirst(), history, nowNanos)
+        .recentOutage()
+        .orElseThrow();
+  }
+
+  private static ServerView healthyServer(ServerAddress address, ServerState state) {
+    return SnapshotFixtures.server(address, ServerType.SECONDARY, 0, HealthLevel.OK, state, "");
+  }
+
+  @Test
+  void plannedChangeWithinSiteIsSwitchover() {
+    RecentOutage outage = changeWriterWithinSite(ServerState.STANDBY);
+    assertEquals("switchover", outage.kind());
+    assertEquals("1 s ago, from 10.2.0.1:3306 to 10.2.0.2:3306", outage.facts().getFirst());
+    assertEquals(JournalKind.SWITCHOVER_COMPLETED, journal.getFirst().type());
+  }
+
+  @Test
+  void changeWithinSiteIsFailoverEvenIfFailedWriterHasReturned() {
+    assertEquals("failover", changeWriterWithinSite(ServerState.FAILED_OFFLINE).kind());
   }
 
   @Test

@@ -1,0 +1,51 @@
+package dev.mpp.node.snapshot;
+
+import dev.mpp.core.text.ElapsedTime;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A finished outage that status still shows, separately from the present state of the service.
+ *
+ * @param ageNanos the time since the outage ended
+ */
+public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
+
+  /** Returns "failover", "switchover", or "interruption" if the same server is writable again. */
+  public String kind() {
+    return !outage.hasServerChanged()
+        ? "interruption"
+        : outage.isPlanned() ? "switchover" : "failover";
+  }
+
+  /** Returns when and where the outage ended, its duration if known, and its data loss. */
+  public List<String> facts() {
+    List<String> facts = new ArrayList<>();
+    facts.add(
+        outage.hasServerChanged()
+            ? "%s, from %s to %s".formatted(describeAge(), outage.source(), outage.target())
+            : "ended %s at %s".formatted(describeAge(), outage.to().site()));
+    outage.describeDuration().ifPresent(facts::add);
+    facts.add(outage.describeLoss());
+    return facts;
+  }
+
+  /** Describes the outage for one-line messages. */
+  String toSingleLine() {
+    String verb =
+        !outage.hasServerChanged()
+            ? "recovered "
+            : outage.isPlanned() ? "switched over " : "failed over ";
+    return verb
+        + describeAge()
+        + (outage.durationNanos().isEmpty() ? "; " : " after ")
+        + outage.describeImpact();
+  }
+
+  /** A node that missed the end of the outage knows only when it learned of that end. */
+  private String describeAge() {
+    return (outage.durationNanos().isEmpty() ? "at least " : "")
+        + ElapsedTime.formatWholeUnits(ageNanos / 1_000_000)
+        + " ago";
+  }
+}

@@ -824,7 +824,7 @@ public record Fault(
                 integrity.missingRowCauses(),
                 "revert the reported setting, if any, then run mpp rejoin {} --reseed"
                     + " --admin root; or, if you have verified that its tables match the ACTIVE"
-                    + " server's, run mpp recover {}");
+                    + " server's, run mpp recover {} --data-complete");
         case BINLOG_GAP ->
             faultNeedingLocalCommand(
                 FaultType.BINLOG_UNUSABLE,

@@ -5,6 +5,7 @@ import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
@@ -509,13 +510,13 @@ public sealed interface SiteEvent {
    * An operator runs {@code mpp recover} for one server or, if none is given, for the whole pool.
    *
    * @param force whether an ACTIVE server is fenced as well
-   * @param reseeded whether the server was reseeded, which can look like a skipped transaction
+   * @param declaration what the operator states about the server's data; NONE for a whole pool
    */
   record OperatorRecover(
       ServiceName service,
       Optional<ServerAddress> server,
       boolean force,
-      boolean reseeded,
+      DataDeclaration declaration,
       String requestedBy,
       String reason)
       implements ServiceRequest {}

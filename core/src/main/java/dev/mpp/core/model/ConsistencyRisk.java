@@ -14,22 +14,24 @@ import java.util.stream.Collectors;
  * --------------------  ---------------------------------------------  ---------------------------
  * FILTERING_CHANGES     a poll shows a filter or skipped transaction   a poll without it; becomes
  *                                                                      SKIPPED_CHANGES
- * SKIPPED_CHANGES       an earlier poll showed that, of this server    mpp recover, or promotion
+ * SKIPPED_CHANGES       an earlier poll showed that, of this server    declaration, or promotion
  *                       or of the replica it replicates from
- * GTID_REUSE            the ACTIVE server has far fewer transactions   mpp recover, or promotion
+ * GTID_REUSE            the ACTIVE server has far fewer transactions   declaration, or promotion
  *                       than before, commits without logging, or is
  *                       promoted with out-of-order transactions; its
  *                       site reports this until all sites know
  * REPLICATION_DELAY     a poll shows a configured replication delay    a poll without it
- * FORCED_RECOVERY       a poll shows forced InnoDB recovery            mpp recover, or promotion
- * BINLOG_GAP            a MariaDB replica applies without logging,     mpp recover, or promotion
+ * FORCED_RECOVERY       a poll shows forced InnoDB recovery            declaration, or promotion
+ * BINLOG_GAP            a MariaDB replica applies without logging,     declaration, or promotion
  *                       and a third server may replicate from it
- * GTID_STRICT_MODE_OFF  MariaDB replicates without gtid_strict_mode    mpp recover, or promotion
+ * GTID_STRICT_MODE_OFF  MariaDB replicates without gtid_strict_mode    declaration, or promotion
  * RECOVERED_XA          XA RECOVER lists transactions after a          the same node seeing them
- *                       MariaDB start                                  end, or mpp recover
+ *                       MariaDB start                                  end, or a declaration
  * OLDER_COPY            the server lacks transactions that it had      regaining them, or another
  *                       while ACTIVE                                   server becoming ACTIVE
  * </pre>
+ *
+ * <p>A declaration is a {@link DataDeclaration} other than NONE.
  *
  * <p>A new risk needs a row here, code that detects it, and an injected fault in the simulator.
  */
@@ -44,7 +46,7 @@ public enum ConsistencyRisk {
       "filtered or rewrote replicated transactions (%s), so it is missing writes"
           + " from the ACTIVE server",
       "compare its tables with the ACTIVE server, restore the missing rows, then"
-          + " run mpp recover %s"),
+          + " run mpp recover %s --data-complete"),
   GTID_REUSE(
       "GTID_REUSE",
       "may have different data than the ACTIVE server under the same GTIDs: %s",
@@ -53,24 +55,24 @@ public enum ConsistencyRisk {
       "FORCED_RECOVERY",
       "was started with %s: its data may be damaged",
       "reseed the server (mpp rejoin --reseed), or check its tables and then run"
-          + " mpp recover %s"),
+          + " mpp recover %s --data-complete"),
   BINLOG_GAP(
       "BINLOG_GAP",
       "applied writes that are not in its binary log (%s): a lagging replica would"
           + " silently miss them",
       "fix the cause, wait until all other servers are running and have caught up,"
-          + " then run mpp recover %s"),
+          + " then run mpp recover %s --data-complete"),
   GTID_STRICT_MODE_OFF(
       "GTID_STRICT_MODE_OFF",
       "has replicated with %s: it may have transactions that its source lost in a crash",
       "turn that setting ON, also in my.cnf; if any server crashed while it was"
-          + " off, compare this server's tables with the ACTIVE server; then run mpp recover %s"),
+          + " off, compare this server's tables with the ACTIVE server; then run mpp recover %s --data-complete"),
   RECOVERED_XA(
       "RECOVERED_XA",
       "has %s: a crash may have undone their commit or rollback",
       "never commit or roll them back on the standby. If XA RECOVER also lists"
           + " them on the ACTIVE server, they complete through replication (if this"
-          + " warning persists, run mpp recover %s); otherwise reseed the server"
+          + " warning persists, run mpp recover %s --data-complete); otherwise reseed the server"
           + " (mpp rejoin --reseed)"),
   REPLICATION_DELAY(
       "REPLICATION_DELAY",
@@ -132,12 +134,19 @@ public enum ConsistencyRisk {
   }
 
   public String remedy() {
-    return remedyFormat.formatted("for it");
+    return remedyFormat.formatted("HOST:PORT");
   }
 
   /** Returns the remedy with the server's address in its {@code mpp recover} command. */
   public String remedyFor(ServerAddress server) {
     return remedyFormat.formatted(server);
+  }
+
+  /** Returns the reply to {@code mpp recover} for a server that keeps its risks. */
+  public static String remainingRiskNotice(ServerAddress server) {
+    return ("%s may still be missing rows (see mpp status); once you have verified its data, run"
+            + " mpp recover %1$s --data-complete")
+        .formatted(server);
   }
 
   /**

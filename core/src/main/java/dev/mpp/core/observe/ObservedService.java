@@ -19,6 +19,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
@@ -471,15 +472,20 @@ public final class ObservedService implements RunningService {
   }
 
   /**
-   * Handles {@code mpp recover}, the only command accepted for an observed service, by clearing the
-   * server's consistency risks. Returns empty if the server has none.
+   * Handles {@code mpp recover --data-complete}, the only command accepted for an observed service,
+   * by clearing the server's consistency risks. Returns empty if the server has none.
    */
   private Optional<OperatorResult> recover(
       SiteEvent.OperatorRecover event, boolean dryRun, StepContext step) {
     Optional<ServerAddress> serverAtRisk =
         event.server().filter(localServers::containsKey).filter(persistentStates::hasClearableRisk);
+    if (event.declaration() == DataDeclaration.NONE) {
+      return serverAtRisk.map(
+          server -> OperatorResult.refused(ConsistencyRisk.remainingRiskNotice(server)));
+    }
     if (serverAtRisk.isPresent() && !dryRun) {
-      persistentStates.onOperatorRecover(localServer(serverAtRisk.get()), event.reseeded(), step);
+      persistentStates.onOperatorRecover(
+          localServer(serverAtRisk.get()), event.declaration(), step);
       boolean unused = persistentStates.persistIfChanged(serverAtRisk.get(), step);
       observerContext(step)
           .journalOperatorCommand(

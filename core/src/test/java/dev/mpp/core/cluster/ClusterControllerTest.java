@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -120,7 +121,9 @@ class ClusterControllerTest {
     cluster.startNode("c");
     cluster.assertWriters();
     cluster.send(
-        "c", new SiteEvent.OperatorRecover(SERVICE, Optional.empty(), true, false, "dba", ""));
+        "c",
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.empty(), true, DataDeclaration.NONE, "dba", ""));
     cluster.assertWriters("c1");
   }
 
@@ -153,7 +156,12 @@ class ClusterControllerTest {
     cluster.send(
         "a",
         new SiteEvent.OperatorRecover(
-            SERVICE, Optional.of(ServerAddress.parse("a2")), true, false, "dba", ""));
+            SERVICE,
+            Optional.of(ServerAddress.parse("a2")),
+            true,
+            DataDeclaration.NONE,
+            "dba",
+            ""));
     cluster.assertWriters("a2");
 
     cluster.kill("a2");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GaleraStatus.Progress;
 import dev.mpp.core.model.OperatorResult;
@@ -170,7 +171,12 @@ class ClusterProgressTest {
 
   private static SiteEvent.OperatorRecover recover(boolean force) {
     return new SiteEvent.OperatorRecover(
-        ClusterFixture.SERVICE, Optional.of(ServerAddress.parse("a1")), force, false, "dba", "");
+        ClusterFixture.SERVICE,
+        Optional.of(ServerAddress.parse("a1")),
+        force,
+        DataDeclaration.NONE,
+        "dba",
+        "");
   }
 
   private ClusterHistory history(String site) {

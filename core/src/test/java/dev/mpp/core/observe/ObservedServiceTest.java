@@ -15,6 +15,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.OperatorResult;
@@ -184,7 +185,8 @@ final class ObservedServiceTest {
     var bound = new RpoBound(OptionalLong.of(60_000_000_000L), OptionalLong.empty());
     ObserveModeFixture fixture = new ObserveModeFixture(true, Optional.of(bound), true);
     var recover =
-        new SiteEvent.OperatorRecover(SERVICE, Optional.of(REPLICA), false, false, "ann", "");
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.of(REPLICA), false, DataDeclaration.COMPLETE, "ann", "");
     assertTrue(
         sendCommand(fixture.b, recover).startsWith("ERROR: " + SERVICE + " is in observe mode"));
     fixture.replica.readOnly = readOnly;
@@ -212,7 +214,8 @@ final class ObservedServiceTest {
     fixture.replica.skippedRowsReason = "1 transaction was skipped";
     fixture.run(1_000);
     fixture.b.dispatch(
-        new SiteEvent.OperatorRecover(SERVICE, Optional.of(REPLICA), false, false, "ann", ""));
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.of(REPLICA), false, DataDeclaration.COMPLETE, "ann", ""));
     assertTrue(fixture.b.commands.contains(new SiteCommand.MarkRepaired(SERVICE, REPLICA)));
   }
 
@@ -375,7 +378,8 @@ final class ObservedServiceTest {
             site.dispatch(new SiteEvent.OperatorActivate(SERVICE, Optional.empty(), "ann", ""));
         case 9 ->
             site.dispatch(
-                new SiteEvent.OperatorRecover(SERVICE, Optional.empty(), false, false, "ann", ""));
+                new SiteEvent.OperatorRecover(
+                    SERVICE, Optional.empty(), false, DataDeclaration.NONE, "ann", ""));
         case 10 -> site.dispatch(new SiteEvent.OperatorTakeover(SERVICE, "ann", "x"));
         default -> server.sequence += random.nextInt(5);
       }

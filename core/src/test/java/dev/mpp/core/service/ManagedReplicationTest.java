@@ -18,6 +18,7 @@ import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteCommand.StopReplication;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -156,7 +157,7 @@ final class ManagedReplicationTest extends ControllerFixture {
     assertEquals(
         Fault.FaultType.ERRANT_TRANSACTIONS, Fault.ofPool(A, view(), false).getFirst().type());
 
-    recover(FIRST_SERVER, false);
+    recover(FIRST_SERVER, DataDeclaration.NONE);
     for (int i = 0; i < 60 && state() != ServerState.ACTIVE; i++) {
       advanceWithRenewals(200);
       poll(errant);
@@ -201,7 +202,7 @@ final class ManagedReplicationTest extends ControllerFixture {
     assertEquals(ReplicationRepairRule.MAX_ATTEMPTS, tries);
     assertContains(poolServer(SECOND_SERVER).message(), DUPLICATE_KEY_ERROR, "mpp recover");
 
-    recover(SECOND_SERVER, false);
+    recover(SECOND_SERVER, DataDeclaration.NONE);
     poll(SECOND_SERVER, broken);
     tick();
     assertFalse(take(StartReplication.class).isEmpty());

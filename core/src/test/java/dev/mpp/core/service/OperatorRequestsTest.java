@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.fixture.LocalPoolFixture;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.OperatorResult;
@@ -75,7 +76,8 @@ final class OperatorRequestsTest {
   }
 
   private static SiteEvent recover(ServerAddress server, boolean force) {
-    return new SiteEvent.OperatorRecover(SERVICE, Optional.of(server), force, false, "ann", "");
+    return new SiteEvent.OperatorRecover(
+        SERVICE, Optional.of(server), force, DataDeclaration.NONE, "ann", "");
   }
 
   private void pause(boolean on) {
@@ -310,7 +312,12 @@ final class OperatorRequestsTest {
 
     pool.dispatch(
         new SiteEvent.OperatorRecover(
-            SERVICE, Optional.of(SECOND_SERVER), false, true, "ann", "restored"));
+            SERVICE,
+            Optional.of(SECOND_SERVER),
+            false,
+            DataDeclaration.RESEEDED,
+            "ann",
+            "restored"));
     pool.run(3000);
     assertTrue(view(SECOND_SERVER).isInService(), pool::trace);
   }
@@ -367,7 +374,9 @@ final class OperatorRequestsTest {
     ServerAddress server = random.nextBoolean() ? FIRST_SERVER : SECOND_SERVER;
     return switch (random.nextInt(9)) {
       case 0 -> recover(server, true);
-      case 1 -> new SiteEvent.OperatorRecover(SERVICE, Optional.empty(), false, false, "ann", "");
+      case 1 ->
+          new SiteEvent.OperatorRecover(
+              SERVICE, Optional.empty(), false, DataDeclaration.NONE, "ann", "");
       case 2 -> new SiteEvent.OperatorActivate(SERVICE, Optional.empty(), "ann", "");
       case 3 -> new SiteEvent.OperatorTakeover(SERVICE, "ann", "");
       case 4 -> new SiteEvent.OperatorClearOverride(SERVICE, server, "ann", "");

@@ -122,7 +122,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
     awaitCondition(
         START_TIMEOUT,
         "its server is in order",
-        () -> runConfirmed(pair.standbyCli, "recover " + server) == 0);
+        () -> runConfirmed(pair.standbyCli, "recover --data-complete " + server) == 0);
     awaitCondition(
         START_TIMEOUT,
         "it would take over with a proof",
@@ -158,7 +158,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
     awaitCondition(
         START_TIMEOUT,
         "its server is in order",
-        () -> runConfirmed(pair.standbyCli, "recover " + server) == 0);
+        () -> runConfirmed(pair.standbyCli, "recover --data-complete " + server) == 0);
     awaitCondition(
         START_TIMEOUT,
         "it is in sync",
@@ -185,7 +185,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
     awaitCondition(
         START_TIMEOUT,
         "its server is in order",
-        () -> runConfirmed(pair.standbyCli, "recover " + server) == 0);
+        () -> runConfirmed(pair.standbyCli, "recover --data-complete " + server) == 0);
     awaitCondition(
         START_TIMEOUT,
         "the order is taken",

@@ -71,8 +71,8 @@ public enum OperatorCommand {
       Run this command after a repair. A healthy server \
       returns to service without the hold-down period. MPP retries starting replication but does \
       not repair data (see mpp rejoin). An ACTIVE server keeps its role unless you use --force.
-      By naming a server, you also confirm that its data is complete. MPP clears its record of \
-      filtered or skipped rows and cannot verify that you restored them.
+      If MPP suspects that the server is missing rows, it keeps that record until you use \
+      --data-complete or --reseeded.
 
       Examples:
         mpp recover 10.1.0.2:3306 --reason "disk replaced"
@@ -96,6 +96,12 @@ public enum OperatorCommand {
           "--acknowledge-loss",
           "Only confirm that you have reviewed the transactions that automatic rejoin reverted"
               + " on the server, which ends the loss-not-reviewed warning."),
+      Argument.flag(
+          "data_complete",
+          "--data-complete",
+          "Confirm that you have verified or repaired the server's data, so that MPP clears"
+              + " its record of filtered or skipped rows. MPP cannot verify this: missing rows are"
+              + " lost if the server is promoted. Prompts for confirmation on a terminal."),
       Argument.flag(
           "reseeded",
           "--reseeded",

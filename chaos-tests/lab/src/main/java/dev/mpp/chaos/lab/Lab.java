@@ -610,7 +610,7 @@ public final class Lab implements Deployment {
     }
     // A standby that skipped transactions stays out of sync until an operator clears that state.
     String server = to.address() + ":" + ports.mysql();
-    node(site).runCli("recover", server, "--reason", "reseeded");
+    node(site).runCli("recover", server, "--data-complete", "--reason", "reseeded");
   }
 
   /** Starts a helper program that is killed with the lab and logs to the given directory. */

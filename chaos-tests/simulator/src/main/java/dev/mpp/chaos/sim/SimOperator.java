@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServiceName;
@@ -53,7 +54,8 @@ final class SimOperator {
         Optional<ServerAddress> address =
             random.oneIn(3) ? Optional.empty() : Optional.of(server.address);
         owner.dispatch(
-            new SiteEvent.OperatorRecover(service.name, address, true, false, "ann", ""));
+            new SiteEvent.OperatorRecover(
+                service.name, address, true, DataDeclaration.COMPLETE, "ann", ""));
       }
       case 3 -> clearOverride(owner, service, server);
       case 4 -> {
@@ -232,7 +234,7 @@ final class SimOperator {
         logCommand("recover " + s.address);
         world.sites[s.site].dispatch(
             new SiteEvent.OperatorRecover(
-                service.name, Optional.of(s.address), true, false, "ann", ""));
+                service.name, Optional.of(s.address), true, DataDeclaration.COMPLETE, "ann", ""));
       }
     }
   }

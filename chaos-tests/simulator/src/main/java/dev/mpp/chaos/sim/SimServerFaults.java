@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -398,7 +399,12 @@ final class SimServerFaults {
       if (reseeded || site.hasConsistencyRisk(server.address)) {
         site.dispatch(
             new SiteEvent.OperatorRecover(
-                service.name, Optional.of(server.address), true, true, "ann", "reseeded"));
+                service.name,
+                Optional.of(server.address),
+                true,
+                DataDeclaration.RESEEDED,
+                "ann",
+                "reseeded"));
       }
     }
   }

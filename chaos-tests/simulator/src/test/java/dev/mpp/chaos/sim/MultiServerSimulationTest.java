@@ -12,6 +12,7 @@ import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.ServerOverride;
 import java.util.ArrayList;
 import java.util.List;
@@ -501,7 +502,7 @@ final class MultiServerSimulationTest {
     assertEquals(Optional.of(active), writableServer(), this::traceText);
     world.sites[target.site].dispatch(
         new SiteEvent.OperatorRecover(
-            service.name, Optional.of(target.address), false, false, "ann", ""));
+            service.name, Optional.of(target.address), false, DataDeclaration.COMPLETE, "ann", ""));
     runUntil(15_000, target::isWritable);
   }
 

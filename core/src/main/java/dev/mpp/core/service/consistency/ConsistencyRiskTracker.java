@@ -31,7 +31,7 @@ import java.util.function.Predicate;
  * <p>A poll reveals a skipped transaction or filter within seconds (A13). If the ACTIVE server is
  * lost earlier, those rows may be lost. Otherwise the server leaves the in-sync set, and it and its
  * replicas keep the risk until they are reseeded ({@code mpp rejoin --reseed}) or an operator has
- * compared the data ({@code mpp recover}).
+ * compared the data ({@code mpp recover --data-complete}).
  */
 public final class ConsistencyRiskTracker {
   private static final String UNSENT_WRITES_CAUSE =

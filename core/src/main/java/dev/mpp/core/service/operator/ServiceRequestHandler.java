@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
@@ -300,7 +301,7 @@ public final class ServiceRequestHandler {
                         "there is nothing to recover: %s is ACTIVE (--force fences it, and the role may move)"
                             .formatted(target)));
     if (address.flatMap(this::findCopyHold).isPresent()) {
-      if (!command.reseeded()) {
+      if (command.declaration() != DataDeclaration.RESEEDED) {
         earlyResult = refuseDuringCopy(address.get());
       } else if (dryRun) {
         earlyResult =
@@ -323,10 +324,10 @@ public final class ServiceRequestHandler {
               polls + " again and returns it to service if it is healthy (mpp status)"));
     }
     address
-        .filter(
-            target -> accepted && (persistentStates.hasClearableRisk(target) || command.reseeded()))
-        .ifPresent(
-            target -> results.add(OperatorResult.started(ConsistencyRisk.recoverWarning(target))));
+        .filter(_ -> accepted)
+        .flatMap(target -> describeDataConsequence(target, command.declaration()))
+        .map(OperatorResult::started)
+        .ifPresent(results::add);
     Object subject = address.isPresent() ? address.get() : "pool";
     List<OperatorResult> unused =
         journal.journalCommand(
@@ -337,12 +338,23 @@ public final class ServiceRequestHandler {
         server.health.clearPromotionFailure();
         if (address.isPresent()) {
           // Risks are cleared only for a named server, never for a whole pool.
-          persistentStates.onOperatorRecover(server, command.reseeded(), step);
+          persistentStates.onOperatorRecover(server, command.declaration(), step);
         }
         riskTracker.persistAndJournalRisks(server.address, step);
       }
     }
     return Stream.concat(poolResult.stream(), results.stream()).toList();
+  }
+
+  /** Says that the server's consistency risks remain, or that MPP now relies on the operator. */
+  private Optional<String> describeDataConsequence(
+      ServerAddress server, DataDeclaration declaration) {
+    boolean atRisk = persistentStates.hasClearableRisk(server);
+    return switch (declaration) {
+      case NONE -> Optional.of(ConsistencyRisk.remainingRiskNotice(server)).filter(_ -> atRisk);
+      case COMPLETE -> Optional.of(ConsistencyRisk.recoverWarning(server)).filter(_ -> atRisk);
+      case RESEEDED -> Optional.of(ConsistencyRisk.recoverWarning(server));
+    };
   }
 
   /** Refuses to pin a server that could not replace the ACTIVE server. */

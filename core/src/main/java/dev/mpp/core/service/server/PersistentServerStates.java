@@ -7,6 +7,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
@@ -223,13 +224,15 @@ public final class PersistentServerStates {
   }
 
   /**
-   * Clears the server's risks for {@code mpp recover}. Polls report a skipped transaction
-   * repeatedly, so the poller is also told to stop.
-   *
-   * @param reseeded whether the server has a new copy of the data; without one, problems that no
-   *     poll has reported yet are not covered
+   * Clears the server's risks if the operator has declared its data complete. Polls report a
+   * skipped transaction repeatedly, so the poller is also told to stop.
    */
-  public void onOperatorRecover(LocalServerState server, boolean reseeded, StepContext step) {
+  public void onOperatorRecover(
+      LocalServerState server, DataDeclaration declaration, StepContext step) {
+    if (declaration == DataDeclaration.NONE) {
+      return;
+    }
+    boolean reseeded = declaration == DataDeclaration.RESEEDED;
     Set<ConsistencyRisk> risks = get(server.address).risks().keySet();
     boolean reportedByPolls =
         risks.contains(ConsistencyRisk.SKIPPED_CHANGES)

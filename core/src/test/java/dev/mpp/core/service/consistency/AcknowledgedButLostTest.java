@@ -24,6 +24,7 @@ import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.PersistentServerState;
@@ -269,8 +270,20 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     assertFalse(claimsAfterPoll(inSyncReplica()), "its rows did not come back");
     assertContains(
         incompleteDataReason(), "filtered or rewrote replicated transactions (" + FILTER + ")");
-    recover(FIRST_SERVER, false);
+    recover(FIRST_SERVER, DataDeclaration.COMPLETE);
     assertTrue(claimsAfterPoll(inSyncReplica()), this::lastDecision);
+  }
+
+  @Test
+  void recoverWithoutDeclarationKeepsMissingRowsRisk() {
+    loseActiveSite();
+    assertFalse(claimsAfterPoll(inSyncReplica().withReplicationFilter(FILTER)));
+    assertFalse(claimsAfterPoll(inSyncReplica()));
+    recover(FIRST_SERVER, DataDeclaration.NONE);
+    assertContains(commands.toString(), "may still be missing rows", "--data-complete");
+    assertNo(MarkRepaired.class);
+    repeat(3, () -> assertFalse(claimsAfterPoll(inSyncReplica()), this::lastDecision));
+    assertContains(incompleteDataReason(), FILTER);
   }
 
   @Test
@@ -287,7 +300,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     assertTrue(
         commands.contains(new PersistServerState(SERVICE, FIRST_SERVER, MISSING_ROWS_STATE)),
         commands::toString);
-    recover(FIRST_SERVER, false);
+    recover(FIRST_SERVER, DataDeclaration.COMPLETE);
     assertTrue(
         commands.contains(
             new PersistServerState(SERVICE, FIRST_SERVER, PersistentServerState.EMPTY)),
@@ -306,7 +319,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     }
     becomeStandby(inSyncReplica());
     assertEquals(restarted, hasConsistencyRisk());
-    recover(FIRST_SERVER, false);
+    recover(FIRST_SERVER, DataDeclaration.COMPLETE);
     assertEquals(restarted, commands.contains(new MarkRepaired(SERVICE, FIRST_SERVER)));
     poll(inSyncReplica());
     assertFalse(hasConsistencyRisk());
@@ -329,10 +342,10 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   @Test
   void recoverResetsDetectionOnlyForReportedRiskOrReseed() {
     becomeStandby(inSyncReplica());
-    recover(FIRST_SERVER, false);
+    recover(FIRST_SERVER, DataDeclaration.COMPLETE);
     assertNo(MarkRepaired.class);
     assertFalse(commands.toString().contains("relies on your confirmation"));
-    recover(FIRST_SERVER, true);
+    recover(FIRST_SERVER, DataDeclaration.RESEEDED);
     assertTrue(commands.contains(new MarkRepaired(SERVICE, FIRST_SERVER)));
     assertContains(
         commands.toString(),
@@ -343,7 +356,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   void refusedRecoverKeepsRisk() {
     becomeStandby(inSyncReplica().withReplicationFilter(FILTER));
     overrideState(FIRST_SERVER, ServerState.FAILED_ONLINE);
-    recover(FIRST_SERVER, true);
+    recover(FIRST_SERVER, DataDeclaration.RESEEDED);
     assertContains(commands.toString(), "by an override");
     assertFalse(
         commands.contains(

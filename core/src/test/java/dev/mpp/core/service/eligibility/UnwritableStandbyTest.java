@@ -14,6 +14,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerFacts;
@@ -78,7 +79,7 @@ final class UnwritableStandbyTest extends ControllerFixture {
     Fault fault = Fault.ofPool(A, view(), false).getFirst();
     assertEquals(
         List.of(Fault.FaultType.CANNOT_WRITE, FULL), List.of(fault.type(), fault.detail()));
-    recover(FIRST_SERVER, false);
+    recover(FIRST_SERVER, DataDeclaration.NONE);
     pollAfter(100, stopped());
     assertTrue(Fault.ofPool(A, view(), false).stream().noneMatch(f -> f.type() == fault.type()));
   }

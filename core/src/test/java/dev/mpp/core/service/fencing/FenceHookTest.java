@@ -18,6 +18,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.ServerState;
 import java.util.List;
 import java.util.Optional;
@@ -126,7 +127,8 @@ final class FenceHookTest extends ControllerFixture {
     commit();
     poll(FactsBuilder.stopped());
     dispatch(
-        new SiteEvent.OperatorRecover(SERVICE, Optional.of(FIRST_SERVER), false, false, "ann", ""));
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.of(FIRST_SERVER), false, DataDeclaration.NONE, "ann", ""));
     assertFalse(claimsWithin(5));
     assertContains(lastDecision(), "its fence hook is still running");
 

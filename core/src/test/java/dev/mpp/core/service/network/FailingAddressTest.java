@@ -13,6 +13,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressObservation.State;
 import dev.mpp.core.model.AddressReport;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert.Kind;
@@ -166,7 +167,8 @@ final class FailingAddressTest extends ControllerFixture {
 
   private String recoverPool() {
     return sendOperatorCommand(
-            new SiteEvent.OperatorRecover(SERVICE, Optional.empty(), false, false, "ann", ""))
+            new SiteEvent.OperatorRecover(
+                SERVICE, Optional.empty(), false, DataDeclaration.NONE, "ann", ""))
         .toLine();
   }
 

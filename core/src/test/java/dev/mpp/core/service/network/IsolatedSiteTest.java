@@ -12,6 +12,7 @@ import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
@@ -256,7 +257,9 @@ final class IsolatedSiteTest extends ControllerFixture {
   @Test
   void operatorEndsHoldDownOnlyAfterCheckpointsRecover() {
     startAsIsolatedStandby();
-    var recover = new SiteEvent.OperatorRecover(SERVICE, Optional.empty(), false, false, "ann", "");
+    var recover =
+        new SiteEvent.OperatorRecover(
+            SERVICE, Optional.empty(), false, DataDeclaration.NONE, "ann", "");
     assertContains(sendOperatorCommand(recover).toLine(), "cannot return to service");
     probeRounds(1, true, true);
     assertContains(sendOperatorCommand(recover).toLine(), "returns to service");

@@ -17,6 +17,7 @@ import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerState;
@@ -264,7 +265,7 @@ final class PairModeControllerTest extends ControllerFixture {
     pollWhilePeerIsActive(70, stopped("0-1-12"));
     assertTrue(view().hasAlert(NetworkAlert.Kind.SPLIT_BRAIN));
 
-    recover(FIRST_SERVER, true);
+    recover(FIRST_SERVER, DataDeclaration.RESEEDED);
     pollWhilePeerIsActive(20, FactsBuilder.replica("0-1-10"));
     assertEquals(List.of(), view().alerts());
   }

@@ -142,18 +142,19 @@ public final class GeneratedOperatorCommand implements Runnable {
 
   private void confirmIfDestructive(OperatorClient client, OperatorRequest request) {
     OperatorRequest.Recover recover = request.getRecover();
+    boolean declaresData = recover.getDataComplete() || recover.getReseeded();
     List<String> risks =
-        recover.getServer().isEmpty() ? List.of() : describeRisks(client, recover.getServer());
-    if (!risks.isEmpty()
-        || recover.getReseeded()
-        || recover.getForce()
-        || request.hasAllowAsync()
-        || request.hasDeletePool()) {
+        declaresData && !recover.getServer().isEmpty()
+            ? describeRisks(client, recover.getServer())
+            : List.of();
+    if (declaresData || recover.getForce() || request.hasAllowAsync() || request.hasDeletePool()) {
       OperatorRequests.confirmIfInteractive(cli.terminal(), client, request, risks);
     }
   }
 
-  /** Describes the server's consistency risks, which {@code mpp recover} would make MPP forget. */
+  /**
+   * Describes the server's consistency risks, which a declaration about its data makes MPP forget.
+   */
   private static List<String> describeRisks(OperatorClient client, String server) {
     return client.forServer(server).status().getLocal().getPoolsList().stream()
         .flatMap(pool -> pool.getServersList().stream())

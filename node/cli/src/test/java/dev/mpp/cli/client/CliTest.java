@@ -18,6 +18,7 @@ import dev.mpp.cli.GoldenScreens;
 import dev.mpp.cli.OperatorServerFixture;
 import dev.mpp.cli.TestTerminals;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -118,7 +119,7 @@ final class CliTest extends CliTestBase {
             SnapshotFixtures.SERVICE,
             Optional.of(SnapshotFixtures.SITE1_SECONDARY),
             false,
-            false,
+            DataDeclaration.NONE,
             "ann",
             "disk replaced"),
         control.submittedEvents.getFirst());

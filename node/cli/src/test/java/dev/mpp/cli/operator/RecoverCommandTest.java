@@ -39,6 +39,7 @@ final class RecoverCommandTest {
   @ParameterizedTest
   @CsvSource({
     "recover 10.1.0.2:3306 --force, true",
+    "recover 10.1.0.2:3306 --data-complete, true",
     "allow-async, true",
     "forget 10.1.0.9:3306, true",
     "recover 10.1.0.2:3306, false"

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql;
 
+import dev.mpp.core.model.DataDeclaration;
+
 import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -667,7 +669,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     var recover =
         assertInstanceOf(
             SiteEvent.OperatorRecover.class, control.submittedEvents.reversed().get(1));
-    assertTrue(recover.reseeded() && !recover.force(), recover::toString);
+    assertTrue(recover.declaration() == DataDeclaration.RESEEDED && !recover.force(), recover::toString);
     assertReplicatesWithSameRows("t", "locks");
     assertEquals("", first.queryValue("SHOW DATABASES LIKE 'elsewhere'"));
     assertEquals(1, first.countRows("shop_schema.t"));

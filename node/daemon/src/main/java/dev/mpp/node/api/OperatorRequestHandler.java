@@ -7,6 +7,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -405,7 +406,7 @@ final class OperatorRequestHandler {
   /**
    * Converts an {@code mpp recover} request, which clears failed states and re-runs health checks,
    * to a controller event for one local server or a whole pool. Throws if the request names
-   * neither, or declares a whole pool reseeded.
+   * neither, or declares the data of a whole pool complete.
    */
   private SiteEvent toRecoverEvent(OperatorRequest.Recover arguments) {
     if (!arguments.getServer().isEmpty()) {
@@ -413,8 +414,8 @@ final class OperatorRequestHandler {
           targets.resolveServer(arguments.getServer(), arguments.getPool());
       if (arguments.getAcknowledgeLoss()) {
         refuseIf(
-            arguments.getForce() || arguments.getReseeded(),
-            "--acknowledge-loss cannot be combined with --force or --reseeded");
+            arguments.getForce() || arguments.getDataComplete() || arguments.getReseeded(),
+            "--acknowledge-loss cannot be combined with --force, --data-complete or --reseeded");
         return new SiteEvent.OperatorAcknowledgeLoss(
             server.service(), server.address(), user, reason);
       }
@@ -422,7 +423,9 @@ final class OperatorRequestHandler {
           server.service(),
           Optional.of(server.address()),
           arguments.getForce(),
-          arguments.getReseeded(),
+          arguments.getReseeded()
+              ? DataDeclaration.RESEEDED
+              : arguments.getDataComplete() ? DataDeclaration.COMPLETE : DataDeclaration.NONE,
           user,
           reason);
     }
@@ -430,11 +433,12 @@ final class OperatorRequestHandler {
     refuseIf(
         arguments.getAcknowledgeLoss(), "--acknowledge-loss requires a single server (HOST:PORT)");
     refuseIf(arguments.getReseeded(), "--reseeded requires a single server (HOST:PORT)");
+    refuseIf(arguments.getDataComplete(), "--data-complete requires a single server (HOST:PORT)");
     return new SiteEvent.OperatorRecover(
         targets.resolvePool(arguments.getPool()).service(),
         Optional.empty(),
         arguments.getForce(),
-        arguments.getReseeded(),
+        DataDeclaration.NONE,
         user,
         reason);
   }

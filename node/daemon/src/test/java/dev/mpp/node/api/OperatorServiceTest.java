@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mpp.access.OperatorCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -121,7 +122,7 @@ final class OperatorServiceTest {
             SnapshotFixtures.SERVICE,
             Optional.of(SnapshotFixtures.SITE1_SECONDARY),
             false,
-            false,
+            DataDeclaration.NONE,
             "ann",
             ""),
         control.submittedEvents.getFirst());

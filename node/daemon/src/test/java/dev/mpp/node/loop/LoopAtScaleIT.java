@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -213,7 +214,7 @@ class LoopAtScaleIT {
       var unknownService = new ServiceName("nobody.example.com");
       var request =
           new SiteEvent.OperatorRecover(
-              unknownService, Optional.empty(), false, false, "test", "latency");
+              unknownService, Optional.empty(), false, DataDeclaration.NONE, "test", "latency");
       loop.submitRequest(request).orTimeout(5, TimeUnit.SECONDS).join();
       latenciesNanos.add(System.nanoTime() - startNanos);
       LockSupport.parkNanos(200_000_000);

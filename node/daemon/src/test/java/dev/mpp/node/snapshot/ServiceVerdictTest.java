@@ -910,7 +910,7 @@ public class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 has no usable binary log (applied"
             + " transactions are missing from the log: it was off); writable at site1 (10.1.0.1);"
             + " no server to fail over to -> fix the cause, wait until all other servers are "
-            + "running and have caught up, then run mpp recover 10.1.0.2:3306 [binlog-unusable]",
+            + "running and have caught up, then run mpp recover 10.1.0.2:3306 --data-complete [binlog-unusable]",
         noStandby);
   }
 

@@ -1,7 +1,5 @@
 package dev.mpp.node.mysql;
 
-import dev.mpp.core.model.DataDeclaration;
-
 import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import dev.mpp.cli.CliResult;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.LossReport.Verdict;
@@ -669,7 +668,8 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     var recover =
         assertInstanceOf(
             SiteEvent.OperatorRecover.class, control.submittedEvents.reversed().get(1));
-    assertTrue(recover.declaration() == DataDeclaration.RESEEDED && !recover.force(), recover::toString);
+    assertTrue(
+        recover.declaration() == DataDeclaration.RESEEDED && !recover.force(), recover::toString);
     assertReplicatesWithSameRows("t", "locks");
     assertEquals("", first.queryValue("SHOW DATABASES LIKE 'elsewhere'"));
     assertEquals(1, first.countRows("shop_schema.t"));

@@ -13,7 +13,6 @@ RESULTS = Path(__file__).resolve().parent / 'results'
 IMAGES = RESULTS.parents[2] / 'docs' / 'images'
 COLORS = ('#aab2bd', '#3b7dd8')  # The reference, and the current MPP.
 BAR_WIDTH = 0.38
-BUILDS = ('before', 'after')
 
 
 def read(name):
@@ -21,13 +20,11 @@ def read(name):
 
 
 def draw_panel(axes, title, groups):
-    """Draws a pair of bars per group. `groups` maps a label to two lists of samples, which may be empty."""
-    for position, pair in enumerate(groups.values()):
-        for index, samples in enumerate(pair):
-            if not samples:
-                continue
-            x, median = position + (index - 0.5) * BAR_WIDTH, statistics.median(samples)
-            axes.bar(x, median, BAR_WIDTH, color=COLORS[index])
+    """Draws bars. `groups` maps a label to the lists of samples of an optional reference and of MPP."""
+    for position, series in enumerate(groups.values()):
+        for index, (samples, color) in enumerate(zip(series, COLORS[-len(series):])):
+            x, median = position + (index - (len(series) - 1) / 2) * BAR_WIDTH, statistics.median(samples)
+            axes.bar(x, median, BAR_WIDTH, color=color)
             if len(samples) > 1:
                 axes.plot([x] * len(samples), samples, '.', color='black', markersize=4)
             axes.annotate(f'{median:,.0f}' if median >= 100 else f'{median:.3g}', (x, max(samples)),
@@ -44,37 +41,26 @@ def save_figure(name, legend, panels, rows=1):
     figure, grid = plt.subplots(rows, columns, figsize=(3.1 * columns + 1, 2.7 * rows + 0.3), squeeze=False)
     for axes, (title, groups) in zip(grid.flat, panels.items()):
         draw_panel(axes, title, groups)
-    figure.legend([plt.Rectangle((0, 0), 1, 1, color=color) for color in COLORS], legend,
-                  loc='lower center', ncol=2, frameon=False)
-    figure.tight_layout(rect=(0, 0.09 / rows, 1, 1))
+    if legend:
+        figure.legend([plt.Rectangle((0, 0), 1, 1, color=color) for color in COLORS], legend,
+                      loc='lower center', ncol=2, frameon=False)
+    figure.tight_layout(rect=(0, 0.09 / rows if legend else 0, 1, 1))
     figure.savefig(IMAGES / f'performance-{name}.png', dpi=110)
 
 
-def plot_failover():
-    results = read('failover.json')
-    titles = {'crash': 'Crash to first write by name (s)', 'switchover': 'Switchover pause at the servers (s)'}
-    save_figure('failover', BUILDS,
-                {title: {'': [results[case][build] for build in BUILDS]} for case, title in titles.items()})
-
-
 def plot_fleet():
-    builds = [[json.loads(line) for line in (RESULTS / f'fleet-{build}.jsonl').read_text().splitlines()]
-              for build in BUILDS]
-    fleets = sorted({(run['services'], run['servers']) for runs in builds for run in runs})
+    runs = [json.loads(line) for line in (RESULTS / 'fleet.jsonl').read_text().splitlines()]
+    fleets = sorted({(run['services'], run['servers']) for run in runs})
 
-    def by_fleet(value, kinds=('real', 'simulated')):
+    def by_fleet(value):
         return {f'{services}\n{kind}': [[value(run) for run in runs
-                                         if (run['services'], run['servers']) == (services, kind)]
-                                        for runs in builds]
-                for services, kind in fleets if kind in kinds}
+                                         if (run['services'], run['servers']) == (services, kind)]]
+                for services, kind in fleets}
 
-    save_figure('fleet', BUILDS, rows=2, panels={
+    save_figure('fleet', (), {
         'CPU, ACTIVE site (% of a core)': by_fleet(lambda run: run['nodes'][0]['cpuPercent']),
-        'CPU, standby site (% of a core)': by_fleet(lambda run: run['nodes'][1]['cpuPercent']),
-        'Recovery from a site loss (s)': by_fleet(lambda run: run['siteLossMs'] / 1000),
         'Resident memory (MiB)': by_fleet(lambda run: run['nodes'][0]['rssMib']),
-        'Threads': by_fleet(lambda run: run['nodes'][0]['threads']),
-        'Database connections': by_fleet(lambda run: run['nodes'][0]['databaseConnections'], ['real']),
+        'Recovery from a site loss (s)': by_fleet(lambda run: run['siteLossMs'] / 1000),
     })
 
 
@@ -92,8 +78,8 @@ def plot_dns():
 
     save_figure('dns', ('gdnsd', 'MPP'), {
         'Peak rate (1,000 answers/s)': by_server(lambda run: run['max']['qps'] / 1000),
-        'CPU per million answers (s)': by_server(lambda run: run['max']['cpu']),
         'Median latency at 20,000/s (µs)': by_server(lambda run: run['rate']['p50']),
+        '99th percentile at 20,000/s (ms)': by_server(lambda run: run['rate']['p99'] / 1000),
     })
 
 
@@ -102,4 +88,3 @@ if __name__ == '__main__':
     plot_fleet()
     plot_sysbench()
     plot_dns()
-    plot_failover()

@@ -256,4 +256,5 @@ nav:
           - decisions/0057-untested-server-versions.md
           - decisions/0058-address-probes.md
           - decisions/0059-failsafe-mode.md
+          - decisions/0060-overlapping-checkpoint-probes.md
           - decisions/0054-fast-crash-detection.md

@@ -93,7 +93,7 @@ public final class LabMain implements Callable<Integer> {
       names = "--sites",
       description =
           "Number of sites, 2 to 7: two database sites plus witnesses (default: 3)."
-              + " With 2 sites, a failover after a site loss may take 40 s.")
+              + " With 2 sites, a failover after a site loss may take 25 s.")
   private int sites = 3;
 
   @Option(

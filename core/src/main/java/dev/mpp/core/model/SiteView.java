@@ -135,6 +135,8 @@ public record SiteView(
    * @param spec {@code class:method:target:profile} as configured
    * @param lastWallMillis the wall-clock time of the last result, for display; 0 before the first
    * @param successes consecutive successful probes; 0 after a failure and from older versions
+   * @param successAgeMillis the time from the start of the latest of those probes to the creation
+   *     of the view, rounded up; 0 if there is none
    */
   public record CheckpointView(
       String spec,
@@ -143,7 +145,8 @@ public record SiteView(
       HealthLevel status,
       long lastWallMillis,
       String message,
-      long successes) {}
+      long successes,
+      long successAgeMillis) {}
 
   /**
    * The state of a service's pool at one site.

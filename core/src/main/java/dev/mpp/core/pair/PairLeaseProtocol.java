@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -67,7 +68,6 @@ public final class PairLeaseProtocol {
   /** How often the peer's addresses are probed while the peer is reachable. */
   private static final long REACHABLE_PROBE_INTERVAL_NANOS = 10 * SECOND_NANOS;
 
-  private static final long UNREACHABLE_PROBE_INTERVAL_NANOS = SECOND_NANOS;
   private static final long FORCE_VALIDITY_NANOS = 60 * SECOND_NANOS;
   private static final int MAX_TRACKED_MESSAGES = 64;
   private static final int MAX_CACHED_RESULTS = 256;
@@ -145,6 +145,12 @@ public final class PairLeaseProtocol {
   // Reach.
   /** The start of the latest checkpoint probe that showed sufficient reach. */
   private Map<ServiceName, Long> reachConfirmedAtNanos = Map.of();
+
+  /**
+   * While the peer is unreachable, the values of {@link #reachConfirmedAtNanos} during the last
+   * wait before a takeover, by the time at which each became current.
+   */
+  private final NavigableMap<Long, Map<ServiceName, Long>> reachHistory = new TreeMap<>();
 
   /** Since when all checkpoint probes have succeeded. */
   private final Map<ServiceName, Long> probesPassingSinceNanos = new HashMap<>();
@@ -259,7 +265,8 @@ public final class PairLeaseProtocol {
         new PeerDownDetector(
             config.probeTargets(),
             stored.verifiedPeerAddresses(),
-            5 * UNREACHABLE_PROBE_INTERVAL_NANOS);
+            PairTiming.PEER_PROBE_ROUND_NANOS,
+            5 * PairTiming.PEER_PROBE_ROUND_NANOS);
     this.startedAtNanos = nowNanos;
     this.lastContactAtNanos = nowNanos;
     this.lastMessageAtNanos = nowNanos;
@@ -322,6 +329,7 @@ public final class PairLeaseProtocol {
       }
     }
     refreshReach(nowNanos);
+    updateReachHistory(nowNanos);
     while (rollBackUnsafeInSyncUpdate(nowNanos)) {
       // Repeat for every service, because any remaining update would be committed next.
     }
@@ -357,7 +365,7 @@ public final class PairLeaseProtocol {
             Math.min(lastContactAtNanos, lastAckedSendAtNanos) + timing.continueAloneAfterNanos());
     deadlineNanos = Math.min(deadlineNanos, lastHeartbeatAtNanos + timing.heartbeatNanos());
     if (!probeInProgress && !config.probeTargets().isEmpty()) {
-      deadlineNanos = Math.min(deadlineNanos, lastProbeAtNanos + REACHABLE_PROBE_INTERVAL_NANOS);
+      deadlineNanos = Math.min(deadlineNanos, lastProbeAtNanos + reachableProbeIntervalNanos());
     }
     for (QueuedProposal queued : queuedProposals) {
       deadlineNanos =
@@ -457,6 +465,32 @@ public final class PairLeaseProtocol {
         });
   }
 
+  private void updateReachHistory(long nowNanos) {
+    if (config.isSingleSite() || isPeerReachable(nowNanos)) {
+      reachHistory.clear();
+      return;
+    }
+    if (reachHistory.isEmpty()
+        || !reachHistory.lastEntry().getValue().equals(reachConfirmedAtNanos)) {
+      reachHistory.put(nowNanos, reachConfirmedAtNanos);
+    }
+    if (reachHistory.floorKey(nowNanos - timing.takeoverAfterNanos())
+        instanceof Long oldestNeeded) {
+      reachHistory.headMap(oldestNeeded).clear();
+    }
+  }
+
+  /**
+   * Returns the start of the latest successful checkpoint probe that was known a whole takeover
+   * wait ago, or {@link LeaseClock#NEVER}.
+   */
+  private long reachConfirmedBeforeWaitNanos(ServiceName service, long nowNanos) {
+    var known = reachHistory.floorEntry(nowNanos - timing.takeoverAfterNanos());
+    return known == null
+        ? LeaseClock.NEVER
+        : known.getValue().getOrDefault(service, LeaseClock.NEVER);
+  }
+
   /** Returns whether the timestamp is within the maximum age or is the {@code ALWAYS} sentinel. */
   private static boolean isRecent(long atNanos, long maxAgeNanos, long nowNanos) {
     return atNanos == PairInput.ReachUpdate.ALWAYS || nowNanos - atNanos <= maxAgeNanos;
@@ -505,6 +539,7 @@ public final class PairLeaseProtocol {
         peerDownDetector.evaluate(
             service,
             Math.max(lastContactAtNanos, passingSinceNanos),
+            reachConfirmedBeforeWaitNanos(service, nowNanos),
             timing.takeoverAfterNanos(),
             nowNanos);
     return verdict.provenDown()
@@ -532,15 +567,14 @@ public final class PairLeaseProtocol {
   /**
    * Returns whether the peer may have accepted writes without this site in the in-sync set.
    *
-   * <p>The peer does so no earlier than {@link PairTiming#dropPeerAfterNanos} after it acknowledged
+   * <p>The peer does so no earlier than {@link PairTiming#relyOnInSyncNanos} after it acknowledged
    * a message. After a restart the stored in-sync set proves nothing, because an operator may have
    * forced a takeover in the meantime. Without {@code rpo: zero}, the peer can take over while out
    * of sync and promotes its server without waiting for this site to learn of it.
    */
   private boolean mayBeBehindPeer(ServiceName service, long nowNanos) {
     LeaseEntry entry = tentativeState.entry(service);
-    boolean mayBeDroppedFromInSync =
-        nowNanos - lastAckedSendAtNanos >= timing.dropPeerAfterNanos() - timing.leaseNanos() / 6;
+    boolean mayBeDroppedFromInSync = nowNanos - lastAckedSendAtNanos >= timing.relyOnInSyncNanos();
     boolean peerIsPromoting =
         entry.isHeldBySite(config.peer()) && !entry.lastActiveSite().equals(entry.holder());
     return !syncedSinceStart
@@ -1473,10 +1507,21 @@ public final class PairLeaseProtocol {
         && owner(serviceCommand.service()).equals(config.peer());
   }
 
+  /**
+   * Returns the time between probes of a reachable peer. Once an independent path has missed a
+   * probe, the remaining probes that show it to be broken span the wait before a takeover (P12).
+   */
+  private long reachableProbeIntervalNanos() {
+    long retryNanos = timing.takeoverAfterNanos() / (PeerDownDetector.BROKEN_PATH_PROBES - 1);
+    return peerDownDetector.hasSuspectPath()
+        ? Math.min(REACHABLE_PROBE_INTERVAL_NANOS, retryNanos)
+        : REACHABLE_PROBE_INTERVAL_NANOS;
+  }
+
   private void probePeerIfDue(long nowNanos) {
     boolean peerReachable = isPeerReachable(nowNanos);
     long intervalNanos =
-        peerReachable ? REACHABLE_PROBE_INTERVAL_NANOS : UNREACHABLE_PROBE_INTERVAL_NANOS;
+        peerReachable ? reachableProbeIntervalNanos() : PairTiming.PEER_PROBE_ROUND_NANOS;
     if (!probeInProgress
         && !config.probeTargets().isEmpty()
         && (lastProbeAtNanos == LeaseClock.NEVER || nowNanos - lastProbeAtNanos >= intervalNanos)) {

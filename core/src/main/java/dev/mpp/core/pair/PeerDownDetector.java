@@ -34,9 +34,10 @@ final class PeerDownDetector {
 
   /**
    * An independent path is broken after this many unanswered probes while the peer is reachable.
-   * Fewer would prevent the takeover from a site whose router loses power before its hosts do.
+   * The probes span the wait before a takeover, so that a site whose router loses power before its
+   * hosts do has time to switch over (P12).
    */
-  private static final int BROKEN_PATH_PROBES = 4;
+  static final int BROKEN_PATH_PROBES = 4;
 
   /** Whether the peer is proven down, with the proof or with what is missing for one. */
   record Verdict(boolean provenDown, String explanation) {}
@@ -57,23 +58,29 @@ final class PeerDownDetector {
   private final List<TargetState> targetStates;
   private final List<TargetState> independentPaths;
   private final Set<String> verifiedTargets;
+  private final long probeTimeoutNanos;
   private final long maxProbeAgeNanos;
   private long lastProbeAtNanos = NEVER;
 
   /**
    * Creates a detector.
    *
+   * @param probeTimeoutNanos how long a probe of the peer waits for a response
    * @param maxProbeAgeNanos an older probe proves nothing, and a longer pause between probes
    *     restarts the proof
    */
   PeerDownDetector(
-      List<PeerProbeTarget> targets, Set<String> previouslyVerified, long maxProbeAgeNanos) {
+      List<PeerProbeTarget> targets,
+      Set<String> previouslyVerified,
+      long probeTimeoutNanos,
+      long maxProbeAgeNanos) {
     this.targetStates = targets.stream().map(TargetState::new).toList();
     this.independentPaths =
         targetStates.stream()
             .filter(state -> state.target.kind() == Kind.INDEPENDENT_PATH)
             .toList();
     this.verifiedTargets = new HashSet<>(previouslyVerified);
+    this.probeTimeoutNanos = probeTimeoutNanos;
     this.maxProbeAgeNanos = maxProbeAgeNanos;
   }
 
@@ -136,6 +143,16 @@ final class PeerDownDetector {
             .allMatch(state -> state.missesWhilePeerReachable >= BROKEN_PATH_PROBES);
   }
 
+  /** Whether an independent path has missed its latest probe but does not count as broken yet. */
+  boolean hasSuspectPath() {
+    for (TargetState path : independentPaths) {
+      if (path.missesWhilePeerReachable > 0 && path.missesWhilePeerReachable < BROKEN_PATH_PROBES) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   static String key(PeerProbeTarget target) {
     return target.kind() + " " + target.address();
   }
@@ -145,9 +162,17 @@ final class PeerDownDetector {
    *
    * @param silentSinceNanos the later of the last contact with the peer and the last time this
    *     site's own reach was in doubt
+   * @param reachConfirmedAtNanos the start of this site's latest successful checkpoint probe, as it
+   *     was known {@code requiredNanos} ago. The first unanswered probes must have timed out before
+   *     that probe, or the cause may have been this site's own uplink
    * @param requiredNanos how long a proof must hold
    */
-  Verdict evaluate(ServiceName service, long silentSinceNanos, long requiredNanos, long nowNanos) {
+  Verdict evaluate(
+      ServiceName service,
+      long silentSinceNanos,
+      long reachConfirmedAtNanos,
+      long requiredNanos,
+      long nowNanos) {
     if (lastProbeAtNanos == NEVER
         || nowNanos - lastProbeAtNanos > maxProbeAgeNanos
         || lastProbeAtNanos - silentSinceNanos < 0) {
@@ -163,7 +188,8 @@ final class PeerDownDetector {
       return fenced;
     }
     Verdict silence =
-        checkAllAddressesSilent(serviceTargets, silentSinceNanos, requiredNanos, nowNanos);
+        checkAllAddressesSilent(
+            serviceTargets, silentSinceNanos, reachConfirmedAtNanos, requiredNanos, nowNanos);
     return silence.provenDown() || fenced.explanation().isEmpty()
         ? silence
         : notProven(silence.explanation() + "; " + fenced.explanation());
@@ -201,6 +227,7 @@ final class PeerDownDetector {
   private Verdict checkAllAddressesSilent(
       List<TargetState> serviceTargets,
       long peerSilentSinceNanos,
+      long reachConfirmedAtNanos,
       long requiredNanos,
       long nowNanos) {
     long sinceNanos = peerSilentSinceNanos;
@@ -223,8 +250,11 @@ final class PeerDownDetector {
         sinceNanos = Math.max(sinceNanos, state.silentSinceNanos);
       }
     }
+    boolean ownUplinkConfirmed = reachConfirmedAtNanos >= sinceNanos + probeTimeoutNanos;
+    long evidenceSinceNanos = ownUplinkConfirmed ? sinceNanos : nowNanos;
     return independentPathSilent
-        ? provenIfSustained("none of its addresses responds", sinceNanos, requiredNanos, nowNanos)
+        ? provenIfSustained(
+            "none of its addresses responds", evidenceSinceNanos, requiredNanos, nowNanos)
         : notProven(
             independentPaths.isEmpty()
                 ? "no independent path to it is configured, so only the inter-site link may have failed"

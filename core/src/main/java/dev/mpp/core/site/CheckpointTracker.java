@@ -53,11 +53,22 @@ public final class CheckpointTracker {
     long failedProbeStartNanos = NEVER;
     long successes;
 
+    /**
+     * The start of the second consecutive failed probe, when the first had failed or was overdue.
+     * The start of the first would be too early: the target may have stopped while answering it.
+     */
+    long failingSinceNanos = Long.MAX_VALUE;
+
     Entry(Spec spec) {
       this.spec = spec;
     }
 
-    CheckpointView view() {
+    /** Returns the start of the probe with the latest result, or {@link #NEVER}. */
+    long latestProbeStartNanos() {
+      return Math.max(successfulProbeStartNanos, failedProbeStartNanos);
+    }
+
+    CheckpointView view(long nowNanos) {
       return new CheckpointView(
           spec.text(),
           spec.kind(),
@@ -65,7 +76,8 @@ public final class CheckpointTracker {
           state.status(),
           wallMillis,
           state.message(),
-          successes);
+          successes,
+          successes == 0 ? 0 : (nowNanos - successfulProbeStartNanos) / 1_000_000 + 1);
     }
   }
 
@@ -80,8 +92,7 @@ public final class CheckpointTracker {
   /** By configured reach; cleared by every result that may change an assessment. */
   private final Map<Reach, ReachAssessment> assessments = new EnumMap<>(Reach.class);
 
-  /** Has an entry for each reach whose checkpoints have all failed their latest probe. */
-  private final Map<Reach, ReachComparison> comparisons = new EnumMap<>(Reach.class);
+  private final ReachComparison comparison = new ReachComparison();
 
   private ReachRule rule;
 
@@ -111,11 +122,14 @@ public final class CheckpointTracker {
   }
 
   /**
-   * Records a probe result and returns whether a checkpoint entered or left FAIL, which may change
-   * a pool's health.
+   * Records a probe result and returns whether it may change a decision: a checkpoint entered or
+   * left FAIL, or a further failure at an isolated site may complete the evidence of R22.
    */
   boolean recordResult(SiteEvent.CheckpointResult result) {
     ReachRule before = rule;
+    boolean wasIsolated =
+        assessments.values().stream()
+            .anyMatch(assessment -> assessment.level() == Level.INSUFFICIENT);
     @Nullable Entry entry = entries.get(result.spec());
     if (entry != null) {
       entry.state =
@@ -125,13 +139,17 @@ public final class CheckpointTracker {
       if (result.ok()) {
         entry.successfulProbeStartNanos = result.startedAtNanos();
         entry.successes++;
+        entry.failingSinceNanos = Long.MAX_VALUE;
       } else {
         entry.failedProbeStartNanos = result.startedAtNanos();
         entry.successes = 0;
+        if (entry.state.consecutiveFailures() == 2) {
+          entry.failingSinceNanos = result.startedAtNanos();
+        }
       }
       recompute();
     }
-    return !rule.equals(before);
+    return !rule.equals(before) || (wasIsolated && !result.ok());
   }
 
   /**
@@ -167,15 +185,6 @@ public final class CheckpointTracker {
     rule = new ReachRule(statuses, rule.quorumDecides());
     healthCache.clear();
     assessments.clear();
-    for (CheckpointClass kind : CheckpointClass.values()) {
-      Reach reach = ReachRule.provenBy(kind);
-      if (checkpointsProving(reach).findAny().isPresent()
-          && checkpointsProving(reach).allMatch(entry -> entry.state.consecutiveFailures() > 0)) {
-        comparisons.computeIfAbsent(reach, ReachComparison::new);
-      } else {
-        comparisons.remove(reach);
-      }
-    }
   }
 
   private Stream<Entry> checkpointsProving(Reach reach) {
@@ -183,12 +192,18 @@ public final class CheckpointTracker {
         .filter(entry -> ReachRule.provenBy(entry.spec.kind()).isSufficientFor(reach));
   }
 
-  /** Compares a peer's newest checkpoint results with the local failures, if there are any. */
-  void recordPeerView(SiteView view, long nowNanos) {
-    for (ReachComparison comparison : comparisons.values()) {
-      comparison.recordPeerView(view, nowNanos);
-      assessments.clear();
+  /**
+   * Records a peer's newest checkpoint results for comparison with local failures.
+   *
+   * @param viewTimeNanos see {@link ReachComparison#recordPeerView}
+   */
+  void recordPeerView(SiteView view, long viewTimeNanos, long nowNanos) {
+    long oldestProbeNanos = nowNanos;
+    for (Entry entry : entries.values()) {
+      oldestProbeNanos = Math.min(oldestProbeNanos, entry.latestProbeStartNanos());
     }
+    comparison.recordPeerView(view, viewTimeNanos, oldestProbeNanos, nowNanos);
+    assessments.values().removeIf(assessment -> assessment.level() == Level.INSUFFICIENT);
   }
 
   /** Assesses whether the clients of a service can reach this site, whether or not peers can. */
@@ -208,17 +223,23 @@ public final class CheckpointTracker {
         || checkpointsProving(required).noneMatch(entry -> entry.state.consecutiveFailures() > 0)) {
       return ReachAssessment.SUFFICIENT;
     }
-    ReachComparison comparison = comparisons.get(required);
-    if (comparison == null || rule.reach().isSufficientFor(required)) {
+    if (rule.reach().isSufficientFor(required)) {
       return new ReachAssessment(Level.FAILING, summarize(required), Set.of());
     }
+    long failingSinceNanos =
+        checkpointsProving(required)
+            .mapToLong(entry -> entry.failingSinceNanos)
+            .max()
+            .orElseThrow();
     long failedAtNanos =
         checkpointsProving(required)
             .mapToLong(entry -> entry.failedProbeStartNanos)
             .min()
             .orElseThrow();
     return new ReachAssessment(
-        Level.INSUFFICIENT, summarize(required), comparison.connectedSites(failedAtNanos));
+        Level.INSUFFICIENT,
+        summarize(required),
+        comparison.connectedSites(required, failingSinceNanos, failedAtNanos));
   }
 
   /** Describes the checkpoint classes from the outside in, up to the first class that answers. */
@@ -251,8 +272,8 @@ public final class CheckpointTracker {
     return rule.reach();
   }
 
-  List<CheckpointView> views() {
-    return entries.values().stream().map(Entry::view).toList();
+  List<CheckpointView> views(long nowNanos) {
+    return entries.values().stream().map(entry -> entry.view(nowNanos)).toList();
   }
 
   PoolHealth poolHealth(SiteSettings.Service service, PoolState pool, boolean disconnected) {

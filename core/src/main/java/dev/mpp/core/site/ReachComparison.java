@@ -1,13 +1,17 @@
 package dev.mpp.core.site;
 
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.reachability.ReachRule;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -15,71 +19,96 @@ import java.util.stream.Collectors;
  *
  * <p>Sites probe at different times and rates, so comparing checkpoint states is not enough: when
  * the targets fail or recover for all sites, one site always notices first. A peer counts as
- * connected only if a probe succeeded there <em>between</em> two rounds of local failures, and the
+ * connected only if a probe succeeded there <em>between</em> two local probes that failed, and the
  * peer's checkpoint has not failed since.
  *
- * <p>An instance covers one uninterrupted period in which all local checkpoints of the required
- * reach fail. Event-loop thread only.
+ * <p>A local failure is known only a timeout after its probe started, so the peers' recent
+ * successes are recorded at all times and compared afterwards. Event-loop thread only.
  */
 final class ReachComparison {
-  /** The first new success may come from a probe that started before the local failures. */
-  private static final int NEW_SUCCESSES_REQUIRED = 2;
-
-  private static final long UNCONFIRMED = Long.MAX_VALUE;
-
   private record CheckpointId(String incarnation, String spec) {}
 
-  /** A peer checkpoint's count of consecutive successes, as first and last reported. */
-  private record Streak(long first, long last, long confirmedAtNanos) {
-    /**
-     * Returns the streak with an updated count of successful probes, recording when enough new
-     * successes were first seen.
-     */
-    Streak advanceTo(long successes, long nowNanos) {
-      boolean confirmed = successes - first >= NEW_SUCCESSES_REQUIRED;
-      return new Streak(
-          first, successes, confirmed ? Math.min(confirmedAtNanos, nowNanos) : UNCONFIRMED);
+  /** A peer's successful probe, which ran entirely between these instants of the local clock. */
+  private record Success(long notBeforeNanos, long notAfterNanos) {}
+
+  /** The uninterrupted successes of one checkpoint at a peer. */
+  private static final class Streak {
+    private final Reach provenReach;
+    private final List<Success> successes = new ArrayList<>();
+    private long recordedCount;
+
+    Streak(Reach provenReach) {
+      this.provenReach = provenReach;
+    }
+
+    boolean hasSuccessBetween(long fromNanos, long toNanos) {
+      return successes.stream()
+          .anyMatch(
+              success ->
+                  success.notBeforeNanos() >= fromNanos && success.notAfterNanos() < toNanos);
+    }
+
+    /** Of the successes that ended before the instant, keeps only the latest. */
+    void forgetBefore(long instantNanos) {
+      while (successes.size() > 1 && successes.get(1).notAfterNanos() < instantNanos) {
+        successes.removeFirst();
+      }
     }
   }
 
-  private final Reach required;
   private final Map<SiteId, Map<CheckpointId, Streak>> streaks = new HashMap<>();
 
-  ReachComparison(Reach required) {
-    this.required = required;
-  }
-
-  /** Records the checkpoint results in a peer's newest view. */
-  void recordPeerView(SiteView view, long nowNanos) {
+  /**
+   * Records the checkpoint results in a peer's newest view.
+   *
+   * @param viewTimeNanos the earliest local time at which the peer can have created the view (R17),
+   *     or {@link LeaseClock#NEVER} if that is unknown
+   * @param oldestLocalProbeNanos no later call of {@link #connectedSites} asks about a period that
+   *     ends before this instant
+   */
+  void recordPeerView(
+      SiteView view, long viewTimeNanos, long oldestLocalProbeNanos, long nowNanos) {
     Map<CheckpointId, Streak> previous = streaks.getOrDefault(view.site(), Map.of());
     Map<CheckpointId, Streak> current = new HashMap<>();
     for (CheckpointView checkpoint : view.checkpoints()) {
-      long successes = checkpoint.successes();
-      if (successes > 0 && ReachRule.provenBy(checkpoint.kind()).isSufficientFor(required)) {
-        CheckpointId id = new CheckpointId(view.incarnation(), checkpoint.spec());
-        Streak streak = previous.get(id);
-        current.put(
-            id,
-            streak == null || successes < streak.last()
-                ? new Streak(successes, successes, UNCONFIRMED)
-                : streak.advanceTo(successes, nowNanos));
+      if (checkpoint.successes() <= 0) {
+        continue;
       }
+      CheckpointId id = new CheckpointId(view.incarnation(), checkpoint.spec());
+      Streak streak = previous.get(id);
+      if (streak == null || checkpoint.successes() < streak.recordedCount) {
+        streak = new Streak(ReachRule.provenBy(checkpoint.kind()));
+      }
+      if (checkpoint.successes() > streak.recordedCount
+          && checkpoint.successAgeMillis() > 0
+          && viewTimeNanos != LeaseClock.NEVER) {
+        // An implausible age is capped, so that the subtraction cannot overflow.
+        long ageNanos =
+            TimeUnit.MILLISECONDS.toNanos(
+                Math.min(checkpoint.successAgeMillis(), Integer.MAX_VALUE));
+        streak.successes.add(new Success(viewTimeNanos - ageNanos, nowNanos));
+        streak.recordedCount = checkpoint.successes();
+      }
+      streak.forgetBefore(oldestLocalProbeNanos);
+      current.put(id, streak);
     }
     streaks.put(view.site(), current);
   }
 
   /**
-   * Returns the peers whose checkpoints kept succeeding while the local checkpoints failed.
+   * Returns the peers at which a checkpoint of the required reach succeeded while the local
+   * checkpoints failed.
    *
-   * @param localFailureNanos every local checkpoint has failed a probe that started at or after
-   *     this instant
+   * @param fromNanos every local checkpoint had stopped working by this instant
+   * @param toNanos every local checkpoint has failed a probe that started at or after this instant
    */
-  Set<SiteId> connectedSites(long localFailureNanos) {
+  Set<SiteId> connectedSites(Reach required, long fromNanos, long toNanos) {
     return streaks.entrySet().stream()
         .filter(
             peer ->
                 peer.getValue().values().stream()
-                    .anyMatch(streak -> streak.confirmedAtNanos() < localFailureNanos))
+                    .filter(streak -> streak.provenReach.isSufficientFor(required))
+                    .anyMatch(streak -> streak.hasSuccessBetween(fromNanos, toNanos)))
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());
   }

@@ -310,7 +310,13 @@ public final class SiteController {
     SiteView previous = step.reachablePeer(view.site()).flatMap(PeerState::view).orElse(null);
     peer.recordView(view, step.nowNanos())
         .ifPresent(previousHead -> journalPeerRegression(view, previousHead, step));
-    peer.view().ifPresent(newest -> checkpoints.recordPeerView(newest, step.nowNanos()));
+    peer.view()
+        .ifPresent(
+            newest ->
+                checkpoints.recordPeerView(
+                    newest,
+                    step.earliestViewTimeNanos(peer, services.config.localSite()),
+                    step.nowNanos()));
     if (hasFewServices() || previous == null) {
       return true;
     }
@@ -731,7 +737,7 @@ public final class SiteController {
         config.version(),
         config.configHash(),
         checkpoints.reach(),
-        checkpoints.views(),
+        checkpoints.views(nowNanos),
         pools,
         links,
         leaseStore.recentlyConfirmedRoles(nowNanos),

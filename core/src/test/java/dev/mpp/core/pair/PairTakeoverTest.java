@@ -17,6 +17,7 @@ import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pair.LeaseRegister.Version;
 import dev.mpp.core.pair.PairWorld.Node;
+import dev.mpp.core.reachability.CheckpointTiming;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -316,6 +317,31 @@ class PairTakeoverTest {
     holder.uplinkUp = false;
     other.uplinkUp = true;
     assertTrue(await(60, () -> other.mayAct(service)) >= TIMING.takeoverAfterNanos());
+  }
+
+  /** The standby's own outage is too short for its checkpoints to notice. */
+  @Test
+  void startsTakeoverDelayOnlyOnceOwnUplinkIsConfirmed() {
+    world.timing =
+        PairTiming.of(
+            PairWorld.LEASE,
+            new CheckpointTiming(SECOND, PairWorld.DETECTION_NANOS, PairWorld.DETECTION_NANOS),
+            PairWorld.CHECKPOINTS);
+    restartOtherWithRpoAvailability();
+    cutFor(20);
+    other.uplinkUp = false;
+    world.advance(9 * SECOND / 5);
+    holder.uplinkUp = false;
+    other.uplinkUp = true;
+    assertTrue(await(60, () -> other.mayAct(service)) >= TIMING.takeoverAfterNanos());
+  }
+
+  @Test
+  void distrustsBrokenPathOneTakeoverDelayAfterFirstMiss() {
+    world.falseEvidence = true;
+    long waited = await(60, () -> other.snapshot.independentPathsDown());
+    assertTrue(waited >= TIMING.takeoverAfterNanos(), waited + " ns");
+    assertTrue(waited <= TIMING.takeoverAfterNanos() + 12 * SECOND, waited + " ns");
   }
 
   /** The peer cannot send unpersisted state, but can send what it persisted earlier. */

@@ -11,6 +11,7 @@ import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.reachability.CheckpointTiming;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -43,8 +44,9 @@ final class PairWorld {
   /** The time that a site needs to detect the loss of its uplink. */
   static final long DETECTION_NANOS = 4 * SECOND;
 
-  static final PairTiming TIMING =
-      PairTiming.of(LEASE, DETECTION_NANOS, DETECTION_NANOS, SECOND / 2);
+  static final CheckpointTiming CHECKPOINTS =
+      new CheckpointTiming(SECOND / 10, SECOND / 2, DETECTION_NANOS);
+  static final PairTiming TIMING = PairTiming.of(LEASE, CHECKPOINTS, CHECKPOINTS);
   private static final PairSnapshot NOTHING_KNOWN = new PairSnapshot(false, false, false, Map.of());
 
   final Random random;
@@ -54,6 +56,9 @@ final class PairWorld {
 
   /** The services under {@code rpo: zero}. A change takes effect when a node starts. */
   Set<ServiceName> rpoZeroServices;
+
+  /** A change takes effect when a node starts. */
+  PairTiming timing = TIMING;
 
   final List<String> overlaps = new ArrayList<>();
   private final PriorityQueue<Event> queue =
@@ -231,7 +236,7 @@ final class PairWorld {
       Set<ServiceName> all = Set.copyOf(services);
       var config =
           new PairConfig(
-              site, peer().site, incarnation(), A, all, rpoZeroServices, targets, TIMING);
+              site, peer().site, incarnation(), A, all, rpoZeroServices, targets, timing);
       protocol = new PairLeaseProtocol(config, disk, nowNanos);
       for (ServiceName s : services) {
         clocks.put(s, new LeaseClock(s, site, incarnation(), LEASE));

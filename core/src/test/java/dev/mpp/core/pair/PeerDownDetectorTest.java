@@ -35,8 +35,9 @@ class PeerDownDetectorTest {
       new PeerProbeTarget(Kind.MYSQL, Optional.of(OTHER_SERVICE), "203.0.113.6:3306");
   private static final List<PeerProbeTarget> ALL = List.of(PATH, EDGE, MPP, VIP, DB1, DB2, OTHER);
   private static final long HOLD = 10;
+  private static final long ALWAYS = PairInput.ReachUpdate.ALWAYS;
 
-  private final PeerDownDetector detector = new PeerDownDetector(ALL, Set.of(), 5);
+  private final PeerDownDetector detector = new PeerDownDetector(ALL, Set.of(), 1, 5);
   private final Map<PeerProbeTarget, Response> probeResults = new HashMap<>();
   private long now;
 
@@ -53,7 +54,7 @@ class PeerDownDetectorTest {
       now++;
       recordProbes(false);
     }
-    return detector.evaluate(SERVICE, 10, HOLD, now);
+    return detector.evaluate(SERVICE, 10, ALWAYS, HOLD, now);
   }
 
   private void timeOutAllTargets() {
@@ -96,6 +97,14 @@ class PeerDownDetectorTest {
   }
 
   @Test
+  void ignoresSilenceUntilOwnCheckpointHasSucceededAfterItBegan() {
+    timeOutAllExcept(Map.of());
+    assertDownAfterHoldTime();
+    assertFalse(detector.evaluate(SERVICE, 10, 11, HOLD, now).provenDown());
+    assertTrue(detector.evaluate(SERVICE, 10, 12, HOLD, now).provenDown());
+  }
+
+  @Test
   void anyRespondingAddressPreventsProof() {
     timeOutAllExcept(Map.of(EDGE, Response.ANSWERED));
     assertNeverProvenDown("its edge 203.0.113.1 responds");
@@ -134,12 +143,12 @@ class PeerDownDetectorTest {
 
   @Test
   void trustsPathVerifiedBeforeRestart() {
-    PeerDownDetector second = new PeerDownDetector(ALL, Set.of(PeerDownDetector.key(PATH)), 5);
+    PeerDownDetector second = new PeerDownDetector(ALL, Set.of(PeerDownDetector.key(PATH)), 1, 5);
     timeOutAllTargets();
     for (long t = 1; t <= 1 + HOLD; t++) {
       assertFalse(second.recordProbeResults(t, probeResults, false));
     }
-    assertTrue(second.evaluate(SERVICE, 0, HOLD, 1 + HOLD).provenDown());
+    assertTrue(second.evaluate(SERVICE, 0, ALWAYS, HOLD, 1 + HOLD).provenDown());
   }
 
   @Test
@@ -175,14 +184,16 @@ class PeerDownDetectorTest {
     recordLastContact(EDGE, MPP, VIP);
     probeResults.putAll(Map.of(EDGE, Response.ANSWERED, OTHER, Response.FENCED));
     assertFalse(verdictAfter(100).provenDown());
-    assertTrue(detector.evaluate(OTHER_SERVICE, 10, HOLD, now).provenDown(), "of its own they are");
+    assertTrue(
+        detector.evaluate(OTHER_SERVICE, 10, ALWAYS, HOLD, now).provenDown(),
+        "of its own they are");
   }
 
   @Test
   void ignoresStaleProbes() {
     timeOutAllExcept(Map.of());
     assertDownAfterHoldTime();
-    assertFalse(detector.evaluate(SERVICE, 10, HOLD, now + 6).provenDown());
+    assertFalse(detector.evaluate(SERVICE, 10, ALWAYS, HOLD, now + 6).provenDown());
   }
 
   @Test
@@ -198,7 +209,7 @@ class PeerDownDetectorTest {
     timeOutAllTargets();
     now = 9;
     recordProbes(false);
-    String summary = detector.evaluate(SERVICE, 10, HOLD, 11).explanation();
+    String summary = detector.evaluate(SERVICE, 10, ALWAYS, HOLD, 11).explanation();
     assertEquals("its addresses have not been probed since it became unreachable", summary);
   }
 
@@ -208,12 +219,13 @@ class PeerDownDetectorTest {
         new PeerDownDetector(
             List.of(EDGE, MPP, VIP),
             Set.of(PeerDownDetector.key(EDGE), PeerDownDetector.key(VIP)),
+            1,
             5);
     timeOutAllTargets();
     for (long second = 1; second <= 100; second++) {
       assertFalse(withoutPath.recordProbeResults(second, probeResults, false));
     }
-    PeerDownDetector.Verdict verdict = withoutPath.evaluate(SERVICE, 0, HOLD, 100);
+    PeerDownDetector.Verdict verdict = withoutPath.evaluate(SERVICE, 0, ALWAYS, HOLD, 100);
     assertFalse(verdict.provenDown());
     assertContains(verdict.explanation(), "no independent path to it is configured");
   }

@@ -43,7 +43,7 @@ public final class ChaosCases {
   static final long LEASE_TAKEOVER_MILLIS = 1_000L * LabTopology.LEASE_SECONDS + 1_500;
 
   /** The speed target in pair mode, where the peer must first be unreachable for a while. */
-  static final long PAIR_TAKEOVER_MILLIS = 40_000;
+  static final long PAIR_TAKEOVER_MILLIS = 25_000;
 
   /**
    * A frozen server cannot be fenced, so MPP waits for its dead-man switch: detection 4.4 s, fence
@@ -58,7 +58,7 @@ public final class ChaosCases {
   static final long FAILSAFE_DELAY_MILLIS = 60_000;
 
   /** The speed target from the loss of an uplink until another site accepts writes. */
-  private static final long ISOLATION_MILLIS = 60_000;
+  private static final long ISOLATION_MILLIS = 25_000;
 
   /** Longer than a clean shutdown of a server that still has clients. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(90);

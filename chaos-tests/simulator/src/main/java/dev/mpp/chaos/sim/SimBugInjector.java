@@ -91,7 +91,8 @@ final class SimBugInjector {
                           c.status(),
                           c.lastWallMillis(),
                           c.message(),
-                          c.consecutiveFailures() == 0 ? view.sequence() : 0))
+                          c.consecutiveFailures() == 0 ? view.sequence() : 0,
+                          1))
               .toList();
       return SimSite.copyView(view, checkpoints, view.pools(), view.links());
     }

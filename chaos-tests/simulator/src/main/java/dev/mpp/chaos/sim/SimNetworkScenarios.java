@@ -117,6 +117,7 @@ final class SimNetworkScenarios {
     List<BiConsumer<SimSite, SimOutsideClient>> scenarios = new ArrayList<>();
     scenarios.add(this::loseUplink);
     scenarios.add(this::flapUplink);
+    scenarios.add(this::loseUplinkBriefly);
     scenarios.add(this::loseUplinkDuringPause);
     scenarios.add(this::loseExternalTargets);
     scenarios.add(this::cutPrivateLink);
@@ -153,15 +154,28 @@ final class SimNetworkScenarios {
     world.faults.setUplinkDown(active, false);
   }
 
+  /** Each outage is shorter than the timeout, so a retry succeeds before a failure counts. */
+  private void loseUplinkBriefly(SimSite active, SimOutsideClient client) {
+    for (int i = 0; i < 5; i++) {
+      world.faults.setUplinkDown(active, true);
+      client.observe(world.deployment.probeTimeoutNanos() * 3 / 4);
+      world.faults.setUplinkDown(active, false);
+      client.observe(random.nanosBetweenMillis(3_000, 8_000));
+    }
+    client.expectMovesAtMost(0, "although the uplink failed only briefly");
+  }
+
   private void flapUplink(SimSite active, SimOutsideClient client) {
     // Failback takes the pool's hold-down and then its own; a failure shows with the next probe.
     long longestUpMillis =
-        (2 * world.deployment.holdDownNanos() - world.uplinks.maxProbeGapNanos()) / SimWorld.MS;
+        (2 * world.deployment.holdDownNanos() - world.uplinks.checkpointTiming().successGapNanos())
+            / SimWorld.MS;
     world.faults.setUplinkDown(active, true);
     client.expectCommit(60, "after the ACTIVE site lost its uplink");
     for (int i = 0; i < 4; i++) {
       client.observe(
-          world.uplinks.isolationDetectionNanos() + random.nanosBetweenMillis(3_000, 8_000));
+          world.uplinks.checkpointTiming().detectionNanos()
+              + random.nanosBetweenMillis(3_000, 8_000));
       world.faults.setUplinkDown(active, false);
       client.observe(random.nanosBetweenMillis(500, longestUpMillis));
       world.faults.setUplinkDown(active, true);
@@ -185,7 +199,7 @@ final class SimNetworkScenarios {
   private void loseExternalTargets(SimSite active, SimOutsideClient client) {
     SimSite slow = random.pick(world.sitesWith(service));
     world.faults.logFault("all external targets fail while ACTIVE is", active.id);
-    long detectionMillis = world.uplinks.isolationDetectionNanos() / SimWorld.MS;
+    long detectionMillis = world.uplinks.checkpointTiming().detectionNanos() / SimWorld.MS;
     world.uplinks.setExtraProbeDelay(slow.index, random.nanosBetweenMillis(0, 3 * detectionMillis));
     client.observe(random.nanosBetweenMillis(1_000, 5_000));
     world.uplinks.setTargetsDown(true);

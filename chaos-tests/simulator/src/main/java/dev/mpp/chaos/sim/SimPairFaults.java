@@ -168,7 +168,7 @@ final class SimPairFaults {
     SimSite second = other(first);
     world.exercised.add(Feature.ALONE_IN_TURN);
     faults.logFault("each site runs alone in turn:", second.id + ", " + first.id);
-    long turnNanos = world.uplinks.isolationDetectionNanos() + 21_000 * MS;
+    long turnNanos = world.uplinks.checkpointTiming().detectionNanos() + 21_000 * MS;
     faults.changeLinks(() -> world.net.isolate(0, true));
     world.advance(25_000 * MS);
     powerOff(first, turnNanos);

@@ -14,6 +14,7 @@ import dev.mpp.core.pair.PairOutput;
 import dev.mpp.core.pair.PairPersistentState;
 import dev.mpp.core.pair.PairTiming;
 import dev.mpp.core.pair.PeerProbeTarget;
+import dev.mpp.core.reachability.CheckpointTiming;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -107,8 +108,11 @@ final class SimPairSide {
     targets = targets();
     Set<ServiceName> services = new HashSet<>(site().localServices);
     boolean rpoZero = world.deployment.rpoZero() && !world.bugs.isEnabled(InjectedBug.PAIR_DESERTS);
-    long trueDetectionNanos = world.uplinks.isolationDetectionNanos();
-    long detectionNanos = world.bugs.isEnabled(InjectedBug.PAIR_HASTY) ? 0 : trueDetectionNanos;
+    CheckpointTiming checkpoints = world.uplinks.checkpointTiming();
+    CheckpointTiming peerCheckpoints =
+        world.bugs.isEnabled(InjectedBug.PAIR_HASTY)
+            ? new CheckpointTiming(checkpoints.probeGapNanos(), checkpoints.successGapNanos(), 0)
+            : checkpoints;
     protocol =
         new PairLeaseProtocol(
             new PairConfig(
@@ -119,11 +123,7 @@ final class SimPairSide {
                 services,
                 rpoZero ? services : Set.of(),
                 targets,
-                PairTiming.of(
-                    site().timing,
-                    detectionNanos,
-                    trueDetectionNanos,
-                    world.uplinks.maxProbeGapNanos())),
+                PairTiming.of(site().timing, checkpoints, peerCheckpoints)),
             disk,
             site().now());
   }

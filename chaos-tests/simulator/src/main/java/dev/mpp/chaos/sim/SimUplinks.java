@@ -3,9 +3,14 @@ package dev.mpp.chaos.sim;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.model.FailureThresholds;
+import dev.mpp.core.reachability.CheckpointProbeResult;
+import dev.mpp.core.reachability.CheckpointProfile;
+import dev.mpp.core.reachability.CheckpointSchedule;
 import dev.mpp.core.reachability.CheckpointSpec;
+import dev.mpp.core.reachability.CheckpointTiming;
 import dev.mpp.core.site.CheckpointTracker;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -19,7 +24,6 @@ final class SimUplinks {
   static final CheckpointSpec EXTERNAL =
       CheckpointSpec.parse("external:simple:192.0.2.1:80", Map.of());
   private static final CheckpointTracker.Spec SPEC = CheckpointTracker.Spec.of(EXTERNAL);
-  private static final FailureThresholds THRESHOLDS = FailureThresholds.DEFAULT;
 
   private final SimWorld world;
   private final SimRandom random;
@@ -33,6 +37,11 @@ final class SimUplinks {
    */
   int rejectingFirewalls;
 
+  private final CheckpointProfile profile;
+
+  /** The schedule of each site's current process, created with its first probe. */
+  private final Map<Integer, CheckpointSchedule> schedules = new HashMap<>();
+
   private final boolean[] probing;
   private final long[] extraProbeDelayNanos;
   private boolean targetsDown;
@@ -45,6 +54,12 @@ final class SimUplinks {
     int members = world.deployment.memberCount();
     uplinkFaults = new int[members];
     powerFaults = new int[members];
+    profile =
+        EXTERNAL
+            .profile()
+            .withTimes(
+                Duration.ofNanos(world.deployment.probeTimeoutNanos()),
+                Duration.ofNanos(world.deployment.probeIntervalNanos()));
     probing = new boolean[members];
     extraProbeDelayNanos = new long[members];
   }
@@ -85,18 +100,9 @@ final class SimUplinks {
     return new CheckpointTracker(List.of(SPEC), !world.deployment.isPair());
   }
 
-  /**
-   * Returns the worst-case time for a site to detect its isolation, calculated as the node does.
-   */
-  long isolationDetectionNanos() {
-    return (world.deployment.probeIntervalNanos() + world.deployment.probeTimeoutNanos())
-            * THRESHOLDS.fail()
-        + 1000 * MS;
-  }
-
-  /** Returns the longest time between two successful probes. */
-  long maxProbeGapNanos() {
-    return world.deployment.probeIntervalNanos() + world.deployment.probeTimeoutNanos() + 500 * MS;
+  /** Returns the timing of every site's checkpoint, calculated as the node does. */
+  CheckpointTiming checkpointTiming() {
+    return CheckpointTiming.of(profile);
   }
 
   /** Returns whether the site can reach external hosts and be reached by them. */
@@ -175,6 +181,7 @@ final class SimUplinks {
   }
 
   void onProcessStarted(SimSite site) {
+    schedules.remove(site.index);
     probing[site.index] = false;
     if (world.pair != null || (detailed && !site.localServices.isEmpty())) {
       startProbing(site.index);
@@ -189,34 +196,87 @@ final class SimUplinks {
     if (!probing[site]) {
       probing[site] = true;
       SimSite s = world.sites[site];
-      s.after((long) (random.nextDouble() * world.deployment.probeIntervalNanos()), () -> probe(s));
+      CheckpointSchedule schedule =
+          schedules.computeIfAbsent(
+              site,
+              _ ->
+                  new CheckpointSchedule(
+                      profile,
+                      random::nextDouble,
+                      s.now() - world.deployment.probeIntervalNanos()));
+      s.after(
+          (long) (random.nextDouble() * world.deployment.probeIntervalNanos()),
+          () -> startRound(s, schedule));
     }
   }
 
-  /**
-   * Simulates one probe of the external checkpoint. Probing repeats after a failure, and always in
-   * detailed mode.
-   */
-  private void probe(SimSite site) {
-    long intervalNanos = world.deployment.probeIntervalNanos() + extraProbeDelayNanos[site.index];
-    if (detailed && site.frozen) {
-      site.after(intervalNanos, () -> probe(site));
-      return;
+  private void startRound(SimSite site, CheckpointSchedule schedule) {
+    if (site.frozen) {
+      site.after(world.deployment.probeIntervalNanos(), () -> startRound(site, schedule));
+    } else {
+      startProbe(site, schedule);
+      awaitDeadline(site, schedule);
     }
+  }
+
+  /** Simulates one probe of the external checkpoint, which succeeds quickly or times out. */
+  private void startProbe(SimSite site, CheckpointSchedule schedule) {
     boolean ok =
         (isUplinkUp(site.index) && !targetsDown)
             || world.bugs.isEnabled(InjectedBug.PAIR_NO_REACH)
             || (detailed && world.bugs.isEnabled(InjectedBug.ISOLATION_IGNORED));
+    CheckpointSchedule.StartedProbe probe = schedule.startProbe(site.now());
+    site.after(
+        ok ? random.nanosBetweenMillis(1, 60) : world.deployment.probeTimeoutNanos(),
+        () -> {
+          schedule.recordResult(probe, new CheckpointProbeResult(ok, ok ? "" : "no answer", 0));
+          continueRound(site, schedule);
+        });
+  }
 
-    long durationNanos =
-        ok ? random.nanosBetweenMillis(1, 60) : world.deployment.probeTimeoutNanos();
-    var result =
-        new SiteEvent.CheckpointResult(SPEC.text(), ok, ok ? "" : "no answer", site.now(), 0);
-    site.after(durationNanos, () -> site.dispatch(result));
-    if (ok && !detailed) {
+  /**
+   * Reports the results that are due and starts a retry if one is due. After the round, probing
+   * repeats if it failed, and always in detailed mode.
+   */
+  private void continueRound(SimSite site, CheckpointSchedule schedule) {
+    if (!schedule.isRoundInProgress()) {
+      return;
+    }
+    if (site.frozen) {
+      site.after(world.deployment.probeIntervalNanos(), () -> continueRound(site, schedule));
+      return;
+    }
+    boolean ok = false;
+    for (CheckpointSchedule.Report report : schedule.takeReports(site.now())) {
+      ok = report.result().ok();
+      site.dispatch(
+          new SiteEvent.CheckpointResult(
+              SPEC.text(), ok, report.result().message(), report.startedAtNanos(), 0));
+    }
+    if (schedule.isRoundInProgress()) {
+      if (site.now() >= schedule.nextProbeAtNanos()) {
+        startProbe(site, schedule);
+      }
+      awaitDeadline(site, schedule);
+    } else if (ok && !detailed && isUplinkUp(site.index)) {
       probing[site.index] = false;
     } else {
-      site.after(durationNanos + intervalNanos, () -> probe(site));
+      long delayNanos = schedule.nextProbeAtNanos() - site.now() + extraProbeDelayNanos[site.index];
+      site.after(delayNanos, () -> startRound(site, schedule));
+    }
+  }
+
+  /** Continues the round at its next deadline, unless that deadline has changed by then. */
+  private void awaitDeadline(SimSite site, CheckpointSchedule schedule) {
+    long deadlineNanos = schedule.nextDeadlineNanos();
+    if (deadlineNanos != CheckpointSchedule.NOT_SCHEDULED) {
+      site.after(
+          Math.max(MS, deadlineNanos - site.now()),
+          () -> {
+            if (schedule.nextDeadlineNanos() == deadlineNanos) {
+              continueRound(site, schedule);
+            }
+          });
     }
   }
 }

@@ -38,6 +38,8 @@ final class IsolatedSiteTest extends ControllerFixture {
   private static final String EDGE = "edge:simple:10.0.0.254:80";
 
   private long successesAtB = 100;
+  private long lastProbeAtBNanos;
+  private SiteView.ViewId viewSeenByB = SiteView.ViewId.NONE;
   private List<NetworkAlert> alertsOfB = List.of();
 
   private void configure(Consumer<SiteSettings.ServiceOptions> overrides) {
@@ -70,9 +72,14 @@ final class IsolatedSiteTest extends ControllerFixture {
     repeat(
         rounds,
         () -> {
-          successesAtB = succeedsAtB ? successesAtB + 1 : 0;
+          probeAtB(succeedsAtB);
           probeAtA(succeedsAtA);
         });
+  }
+
+  private void probeAtB(boolean succeeds) {
+    successesAtB = succeeds ? successesAtB + 1 : 0;
+    lastProbeAtBNanos = nowNanos + 10 * MS;
   }
 
   private void probeAtA(boolean succeeds) {
@@ -122,7 +129,8 @@ final class IsolatedSiteTest extends ControllerFixture {
             HealthLevel.OK,
             0,
             "",
-            successesAtB);
+            successesAtB,
+            successesAtB > 0 ? (nowNanos - lastProbeAtBNanos) / MS + 1 : 0);
     SiteView view =
         new SiteView(
             B,
@@ -134,7 +142,7 @@ final class IsolatedSiteTest extends ControllerFixture {
             Reach.GLOBAL,
             List.of(checkpoint),
             List.of(pool),
-            List.of(),
+            List.of(new SiteView.LinkView(A, true, 0, 0, Optional.empty(), viewSeenByB)),
             List.of(),
             Optional.empty(),
             Optional.empty(),
@@ -176,7 +184,7 @@ final class IsolatedSiteTest extends ControllerFixture {
     repeat(
         10,
         () -> {
-          successesAtB++;
+          probeAtB(true);
           advanceWithRenewals(100);
           receiveViews();
         });
@@ -192,6 +200,68 @@ final class IsolatedSiteTest extends ControllerFixture {
     assertKeepsServing();
     probeRounds(3, false, true);
     assertTrue(leaseEntry().switchover().isPresent());
+  }
+
+  /** Reports the failure of a probe that started the default timeout ago. */
+  private void timeOutAtA() {
+    dispatch(new SiteEvent.CheckpointResult(EXTERNAL, false, "timeout", nowNanos - 4_000 * MS, 0));
+    commit();
+  }
+
+  /**
+   * A's uplink fails, and its probes start every 500 ms from then on. B's only later success starts
+   * at the given time and is reported at the given time. Returns when A's checkpoint is FAIL.
+   */
+  private void failOverlappingProbes(long successStartMillis, long successReportMillis) {
+    long outageNanos = nowNanos;
+    for (long millis = 500; millis <= 5_500; millis += 500) {
+      advanceWithRenewals(500);
+      poll(FactsBuilder.writable());
+      if (millis == successReportMillis) {
+        successesAtB++;
+        lastProbeAtBNanos = outageNanos + successStartMillis * MS;
+      }
+      receiveViews();
+      if (millis >= 4_000) {
+        timeOutAtA();
+      }
+    }
+  }
+
+  @Test
+  void usesPeerSuccessFromBeforeFirstTimeout() {
+    startActive(_ -> {});
+    failOverlappingProbes(600, 1_000);
+    assertEquals(B, leaseEntry().switchover().orElseThrow().target());
+  }
+
+  /** The targets may have failed everywhere just after they answered B. */
+  @Test
+  void ignoresPeerSuccessThatStartedBeforeLocalProbeWasOverdue() {
+    startActive(_ -> {});
+    failOverlappingProbes(400, 1_000);
+    assertKeepsServing();
+  }
+
+  /** The targets may have recovered everywhere after A's latest failed probe started. */
+  @Test
+  void ignoresPeerSuccessUntilLaterLocalProbeHasFailed() {
+    startActive(_ -> {});
+    failOverlappingProbes(1_400, 1_500);
+    assertKeepsServing();
+    advanceWithRenewals(500);
+    timeOutAtA();
+    assertTrue(leaseEntry().switchover().isPresent());
+  }
+
+  /** B's view refers to a view of A from before the outage, so it may be as old as that one. */
+  @Test
+  void ignoresPeerSuccessInDelayedView() {
+    startActive(_ -> {});
+    SiteView seen = controller.view(nowNanos, Map.of());
+    viewSeenByB = new SiteView.ViewId(seen.incarnation(), seen.sequence());
+    failOverlappingProbes(600, 1_000);
+    assertKeepsServing();
   }
 
   @Test

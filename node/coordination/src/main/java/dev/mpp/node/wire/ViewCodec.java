@@ -191,6 +191,7 @@ public final class ViewCodec {
           .setKind(CLASS.encode(checkpoint.kind()))
           .setConsecutiveFailures(checkpoint.consecutiveFailures())
           .setConsecutiveSuccesses(checkpoint.successes())
+          .setSuccessAgeMillis(checkpoint.successAgeMillis())
           .setStatus(encode(checkpoint.status()))
           .setLastWallMillis(checkpoint.lastWallMillis())
           .setMessage(checkpoint.message());
@@ -323,7 +324,8 @@ public final class ViewCodec {
         HEALTH.decode(checkpoint.getStatus()),
         checkpoint.getLastWallMillis(),
         checkpoint.getMessage(),
-        checkpoint.getConsecutiveSuccesses());
+        checkpoint.getConsecutiveSuccesses(),
+        checkpoint.getSuccessAgeMillis());
   }
 
   static dev.mpp.proto.v1.PoolView encode(PoolView pool) {

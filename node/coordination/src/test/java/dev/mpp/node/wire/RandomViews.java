@@ -111,6 +111,7 @@ final class RandomViews {
         randomElement(HealthLevel.values()),
         random.nextLong(),
         text(),
+        random.nextLong(),
         random.nextLong());
   }
 

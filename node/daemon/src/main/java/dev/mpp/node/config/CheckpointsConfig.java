@@ -10,7 +10,7 @@ import java.util.Optional;
  * One site's checkpoint settings.
  *
  * @param interval the time between probes, unless a profile overrides it
- * @param concurrency the maximum number of concurrent probes, 1 to 1000
+ * @param concurrency the maximum number of checkpoints that are probed at once, 1 to 1000
  * @param probes at least one validated {@code class:method:target:profile} specification
  */
 public record CheckpointsConfig(

@@ -1000,14 +1000,14 @@ final class SchemaKeys {
             new Range(Unit.DURATION, "100ms", "10m"),
             new Literal("2s"),
             Restart.PAIR,
-            "the interval between probes of each checkpoint"),
+            "the interval between probes of each checkpoint while its target responds"),
         key(
             "checkpoints[].concurrency",
             new Range(Unit.INTEGER, "1", "1000"),
             new Literal("64"),
             Restart.PAIR,
-            "the maximum number of concurrent probes; failing checkpoints may use half"
-                + " of these slots"),
+            "the maximum number of checkpoints that are probed at once; failing checkpoints may"
+                + " use half of these slots"),
         key(
             "checkpoints[].probes",
             new ListOf(Format.TEXT),

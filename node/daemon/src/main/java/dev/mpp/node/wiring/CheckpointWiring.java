@@ -4,7 +4,6 @@ import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Probe;
 import dev.mpp.checkpoints.ProbeFactory;
 import dev.mpp.checkpoints.ProbePasswordSource;
-import dev.mpp.checkpoints.SchedulerClock;
 import dev.mpp.core.reachability.CheckpointProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.CheckpointSpecResolver;
@@ -58,10 +57,10 @@ public final class CheckpointWiring {
 
   /** Starts probing the local site's checkpoints and passes each result to the consumer. */
   public CheckpointRunner start(
-      SchedulerClock clock, SplittableRandom random, Consumer<CheckpointRunner.Result> consumer) {
+      SplittableRandom random, Consumer<CheckpointRunner.Result> consumer) {
     int concurrency =
         config.checkpointsOf(config.site()).map(CheckpointsConfig::concurrency).orElse(1);
-    return CheckpointRunner.start(tasks, concurrency, clock, random, consumer);
+    return CheckpointRunner.start(tasks, concurrency, random, consumer);
   }
 
   /**

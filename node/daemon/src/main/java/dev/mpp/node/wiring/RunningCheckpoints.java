@@ -1,7 +1,6 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.checkpoints.CheckpointRunner;
-import dev.mpp.checkpoints.SchedulerClock;
 import dev.mpp.core.reachability.CheckpointProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.api.control.CheckpointControl;
@@ -49,7 +48,7 @@ public final class RunningCheckpoints implements CheckpointControl, AutoCloseabl
     }
     CheckpointRunner previous = runner;
     wiring = next;
-    runner = next.start(SchedulerClock.system(), random.split(), results);
+    runner = next.start(random.split(), results);
     if (previous != null) {
       // Close in the background, because a hung probe may delay it.
       Thread.ofVirtual().name("checkpoints-leave").start(previous::close);

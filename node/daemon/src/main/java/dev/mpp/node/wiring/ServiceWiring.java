@@ -13,8 +13,7 @@ import dev.mpp.core.pair.PeerProbeTarget;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.reachability.CheckpointSpec;
-import dev.mpp.core.reachability.ReachRule;
+import dev.mpp.core.reachability.CheckpointTiming;
 import dev.mpp.node.config.CheckpointSpecResolver;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
@@ -28,7 +27,6 @@ import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.store.ServerRecord;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -258,43 +256,18 @@ public final class ServiceWiring {
         pairTiming(config, peer));
   }
 
-  /** Returns the timing of a takeover from {@code failedSite}. */
+  /** Returns the timing of the site that would take over from {@code failedSite}. */
   private static PairTiming pairTiming(MppConfig config, SiteId failedSite) {
-    long localDetectionNanos = worstCaseDetectionNanos(config, config.site());
+    SiteId survivor = failedSite.equals(config.site()) ? pairPeer(config).id() : config.site();
     return PairTiming.of(
         leaseTiming(config),
-        worstCaseDetectionNanos(config, failedSite),
-        localDetectionNanos,
-        reachConfirmationNanos(config));
+        checkpointTiming(config, survivor),
+        checkpointTiming(config, failedSite));
   }
 
-  /** Returns the worst-case time that the site's slowest checkpoint needs to reach FAIL. */
-  private static long worstCaseDetectionNanos(MppConfig config, SiteId site) {
-    return CheckpointSpecResolver.resolveAll(config, site).stream()
-        .map(CheckpointSpec::profile)
-        .map(p -> p.interval().plus(p.timeout()).multipliedBy(p.thresholds().fail()).plusSeconds(1))
-        .mapToLong(Duration::toNanos)
-        .reduce(0, Math::max);
-  }
-
-  /**
-   * Returns the time needed for a fresh checkpoint result that confirms reachability: for each
-   * service, one cycle of the fastest checkpoint that satisfies its required reach, and then the
-   * maximum over all services.
-   */
-  private static long reachConfirmationNanos(MppConfig config) {
-    List<CheckpointSpec> localSpecs = CheckpointSpecResolver.resolveAll(config, config.site());
-    long slowestNanos = 0;
-    for (ServiceConfig s : config.services()) {
-      OptionalLong fastestNanos =
-          localSpecs.stream()
-              .filter(c -> ReachRule.provenBy(c.kind()).isSufficientFor(s.requireReachability()))
-              .map(CheckpointSpec::profile)
-              .map(p -> p.interval().multipliedBy(11).dividedBy(10).plus(p.timeout()))
-              .mapToLong(d -> d.plusMillis(500).toNanos())
-              .min();
-      slowestNanos = Math.max(slowestNanos, fastestNanos.orElse(0));
-    }
-    return slowestNanos;
+  private static CheckpointTiming checkpointTiming(MppConfig config, SiteId site) {
+    return CheckpointTiming.ofSite(
+        CheckpointSpecResolver.resolveAll(config, site),
+        config.services().stream().map(ServiceConfig::requireReachability).toList());
   }
 }

@@ -133,7 +133,8 @@ public final class SnapshotFixtures {
                 HealthLevel.OK,
                 WALL_MILLIS,
                 "",
-                12),
+                12,
+                700),
             new SiteView.CheckpointView(
                 "edge:simple:router." + name + ".eraser.com:default",
                 CheckpointClass.EDGE,
@@ -141,6 +142,7 @@ public final class SnapshotFixtures {
                 HealthLevel.OK_WARN,
                 WALL_MILLIS,
                 "connection timed out after 4 s",
+                0,
                 0)),
         List.of(
             new SiteView.PoolView(

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.checkpoints.CheckpointRunner;
-import dev.mpp.checkpoints.SchedulerClock;
 import dev.mpp.core.reachability.CheckpointProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.ConfigFixtures;
@@ -116,8 +115,7 @@ class CheckpointWiringTest {
     try (ServerSocket target = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"))) {
       CheckpointWiring wiring = wiring(target.getLocalPort());
       BlockingQueue<CheckpointRunner.Result> results = new LinkedBlockingQueue<>();
-      try (CheckpointRunner runner =
-          wiring.start(SchedulerClock.system(), new SplittableRandom(1), results::add)) {
+      try (CheckpointRunner runner = wiring.start(new SplittableRandom(1), results::add)) {
         assertTrue(runner != null);
         CheckpointRunner.Result first = results.poll(10, TimeUnit.SECONDS);
         while (first != null && !first.spec().method().toString().equals("simple")) {

@@ -12,6 +12,7 @@ import dev.mpp.core.pair.PairOutput;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pair.PairTiming;
 import dev.mpp.core.pair.PeerProbeTarget;
+import dev.mpp.core.reachability.CheckpointTiming;
 import dev.mpp.node.wire.GrpcTransport;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -33,6 +34,8 @@ public final class PairSiteFixture implements PairLeaseStore.PairListener, AutoC
   public static final ServiceName SERVICE = new ServiceName("mysql.eraser.com");
   public static final SiteId A = new SiteId("a");
   public static final SiteId B = new SiteId("b");
+  private static final CheckpointTiming CHECKPOINTS =
+      new CheckpointTiming(SECOND_NANOS / 2, SECOND_NANOS, SECOND_NANOS);
   static final LeaseTiming LEASE =
       new LeaseTiming(
           Duration.ofSeconds(4).toNanos(),
@@ -91,7 +94,7 @@ public final class PairSiteFixture implements PairLeaseStore.PairListener, AutoC
                 Set.of(SERVICE),
                 Set.of(),
                 site.equals(peer) ? List.of() : List.of(INDEPENDENT_PATH),
-                PairTiming.of(LEASE, SECOND_NANOS, SECOND_NANOS, SECOND_NANOS)),
+                PairTiming.of(LEASE, CHECKPOINTS, CHECKPOINTS)),
             GrpcTransport.plaintext(),
             System::nanoTime,
             this,

@@ -48,6 +48,28 @@ def save_figure(name, legend, panels, rows=1):
     figure.savefig(IMAGES / f'performance-{name}.png', dpi=110)
 
 
+def plot_failover_load():
+    runs = [json.loads(line) for line in (RESULTS / 'failover-load.jsonl').read_text().splitlines()]
+    runs = [run for run in runs if (run['kind'], run['workload']) == ('crash', 'spread') and run['loadSeconds'] <= 15]
+    curves = {'MariaDB': {0: 'single applier (server default)', 16: '16 threads, conservative mode'},
+              'MySQL': {4: '4 workers (server default)', 16: '16 workers'}}
+    figure, grid = plt.subplots(1, 2, figsize=(7.6, 3.1), sharey=True)
+    for axes, (flavor, labels) in zip(grid, curves.items()):
+        for color, (appliers, label) in zip(COLORS, labels.items()):
+            # Without load there is nothing to apply, so both curves share that run.
+            points = sorted((run['tps'], run['seconds']) for run in runs
+                            if run['flavor'] == flavor and (run['appliers'] == appliers or run['tps'] == 0))
+            axes.plot(*zip(*points), 'o-', color=color, label=label)
+        axes.set_title(flavor)
+        axes.set_xlabel('Write load (transactions per second)')
+        axes.legend(frameon=False, loc='upper left')
+        axes.spines[['top', 'right']].set_visible(False)
+    grid[0].set_ylabel('Crash to first commit (s)')
+    grid[0].set_ylim(0, grid[0].get_ylim()[1] * 1.2)
+    figure.tight_layout()
+    figure.savefig(IMAGES / 'performance-failover-load.png', dpi=110)
+
+
 def plot_fleet():
     runs = [json.loads(line) for line in (RESULTS / 'fleet.jsonl').read_text().splitlines()]
     fleets = sorted({(run['services'], run['servers']) for run in runs})
@@ -88,3 +110,4 @@ if __name__ == '__main__':
     plot_fleet()
     plot_sysbench()
     plot_dns()
+    plot_failover_load()

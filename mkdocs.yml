@@ -30,6 +30,8 @@ nav:
   - Getting started:
       - getting-started/demo.md
       - getting-started/install.md
+      - getting-started/production-checklist.md
+      - faq.md
   - Concepts:
       - concepts/sites-and-pools.md
       - concepts/topologies.md
@@ -72,9 +74,7 @@ nav:
           - how-to/galera.md
           - how-to/lvs.md
           - how-to/proxysql.md
-          - how-to/consul.md
-          - how-to/etcd.md
-          - how-to/redis.md
+          - how-to/key-value-stores.md
           - how-to/f5.md
       - DNS:
           - how-to/delegate-dns.md
@@ -92,10 +92,8 @@ nav:
           - how-to/replace-node.md
           - how-to/standby-instance.md
           - how-to/independent-paths.md
-          - how-to/manual-takeover.md
           - how-to/keep-writing.md
           - how-to/containers.md
-          - how-to/peer-proxy.md
       - Data protection:
           - how-to/backup-and-restore.md
           - how-to/rejoin-server.md
@@ -125,64 +123,27 @@ nav:
           - runbooks/no-active-site.md
           - runbooks/quorum-lost.md
           - runbooks/failsafe-mode.md
-          - runbooks/peer-not-proven-down.md
-          - runbooks/split-brain.md
-          - runbooks/failover-in-progress.md
-          - runbooks/writes-suspended.md
           - runbooks/fence-failed.md
-          - runbooks/no-failover-target.md
-          - runbooks/readiness-check-failed.md
+          - runbooks/commits.md
+          - runbooks/readiness.md
           - runbooks/data-loss.md
+          - runbooks/operations.md
       - Sites and MPP nodes:
-          - runbooks/site-unreachable.md
+          - runbooks/nodes.md
           - runbooks/site-isolated.md
           - runbooks/address-failing.md
-          - runbooks/independent-path-down.md
-          - runbooks/site-not-eligible.md
-          - runbooks/node-stalled.md
-          - runbooks/node-starting.md
-          - runbooks/node-disk-problem.md
-          - runbooks/certificate-problem.md
-      - Database servers:
-          - runbooks/server-down.md
-          - runbooks/server-seeding.md
-          - runbooks/server-unreachable.md
-          - runbooks/server-failed.md
-          - runbooks/polls-failing.md
-          - runbooks/cluster-mismatch.md
-          - runbooks/cluster-no-writer.md
-          - runbooks/cluster-not-primary.md
-          - runbooks/cluster-not-synced.md
-          - runbooks/cluster-outdated.md
-          - runbooks/cluster-stalled.md
-          - runbooks/commits-failing.md
-          - runbooks/commits-slow.md
-          - runbooks/login-refused.md
-          - runbooks/connections-exhausted.md
-          - runbooks/cannot-promote.md
-          - runbooks/no-dead-man-switch.md
-          - runbooks/recovering.md
-          - runbooks/needs-attention.md
-      - Replication:
+          - runbooks/target-out-of-date.md
+          - runbooks/pair-mode.md
+      - Servers and replication:
+          - runbooks/servers.md
           - runbooks/replication-stopped.md
           - runbooks/replication-lag.md
-          - runbooks/waiting-for-ack.md
           - runbooks/errant-transactions.md
-          - runbooks/data-inconsistent.md
-          - runbooks/binlog-unusable.md
-      - Operator actions and onboarding:
-          - runbooks/service-paused.md
-          - runbooks/server-override.md
-          - runbooks/site-maintenance.md
-          - runbooks/switchover-in-progress.md
-          - runbooks/target-out-of-date.md
-          - runbooks/release-in-progress.md
-          - runbooks/adoption-pending.md
-          - runbooks/no-primary.md
+          - runbooks/replica-data.md
+          - runbooks/galera.md
       - Recovery procedures and other symptoms:
           - runbooks/forced-takeover.md
           - runbooks/permanent-quorum-loss.md
-          - runbooks/node-data-lost.md
           - runbooks/client-errors.md
           - runbooks/node-warnings.md
       - runbooks/promotion-blockers.md
@@ -252,9 +213,10 @@ nav:
           - decisions/0051-publishers.md
           - decisions/0052-java-clients.md
           - decisions/0053-galera-routing.md
+          - decisions/0054-fast-crash-detection.md
+          - decisions/0055-work-proportional-to-change.md
           - decisions/0056-release-packaging.md
           - decisions/0057-untested-server-versions.md
           - decisions/0058-address-probes.md
           - decisions/0059-failsafe-mode.md
           - decisions/0060-overlapping-checkpoint-probes.md
-          - decisions/0054-fast-crash-detection.md

@@ -1,4 +1,4 @@
-# Add this to mpp.yml on every node, then run `mpp reload --all`. See docs/how-to/redis.md.
+# Add this to mpp.yml on every node, then run `mpp reload --all`. See docs/how-to/key-value-stores.md#redis-and-valkey.
 publish:
   - name: redis
     kind: redis

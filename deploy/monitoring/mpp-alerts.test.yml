@@ -37,7 +37,7 @@ tests:
           - exp_labels: {severity: critical, job: mpp, service: db}
             exp_annotations:
               summary: Two servers of db were writable, and their data must be reconciled.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/split-brain.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/pair-mode.md#split-brain
       - {alertname: MppSplitBrain, eval_time: 7m, exp_alerts: []}
 
   - name: MppFailsafeMode needs only one node that sees the heartbeats
@@ -91,7 +91,7 @@ tests:
           - exp_labels: {severity: warning, job: mpp, service: db}
             exp_annotations:
               summary: db cannot fail over. Run mpp ready for the cause.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/no-failover-target.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/readiness.md#no-failover-target
       - {alertname: MppNoFailoverTarget, eval_time: 9m, exp_alerts: []}
 
   - name: MppServiceDegraded leaves a complete outage to MppServiceDown
@@ -127,7 +127,7 @@ tests:
           - exp_labels: {severity: warning, job: mpp, service: db}
             exp_annotations:
               summary: Automatic failover of db has been paused for over an hour.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/service-paused.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/operations.md#service-paused
       - {alertname: MppServicePaused, eval_time: 67m, exp_alerts: []}
 
   - name: MppStandbyNotReady also reports differences that do not block a switchover
@@ -145,7 +145,7 @@ tests:
           - exp_labels: {severity: warning, job: mpp, service: db}
             exp_annotations:
               summary: A standby of db fails a readiness check. Run mpp ready.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/readiness-check-failed.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/readiness.md#readiness-check-failed
       - {alertname: MppStandbyNotReady, eval_time: 17m, exp_alerts: []}
 
   - name: MppSiteAddressFailing fires once for all nodes
@@ -203,7 +203,7 @@ tests:
           - exp_labels: {severity: warning, job: mpp, service: db, server: "db1:3306"}
             exp_annotations:
               summary: Server db1:3306 of db has failed or is held out of service.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/server-failed.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/servers.md#server-failed
       - {alertname: MppServerFailed, eval_time: 9m, exp_alerts: []}
 
   - name: MppReplicationLag tolerates 30 seconds
@@ -237,7 +237,7 @@ tests:
           - exp_labels: {severity: critical, job: mpp, service: db, server: "db1:3306"}
             exp_annotations:
               summary: The ACTIVE server db1:3306 would stay writable if its MPP node failed.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/no-dead-man-switch.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/servers.md#no-dead-man-switch
       - {alertname: MppDeadManSwitchOff, eval_time: 9m, exp_alerts: []}
 
   - name: MppLoginRefused reports failing logins
@@ -253,7 +253,7 @@ tests:
           - exp_labels: {severity: warning, job: mpp, service: db, server: "db1:3306"}
             exp_annotations:
               summary: MPP cannot open new connections to db1:3306.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/login-refused.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/servers.md#login-refused
       - {alertname: MppLoginRefused, eval_time: 9m, exp_alerts: []}
 
   - name: MppNodeDown ignores other jobs
@@ -271,7 +271,7 @@ tests:
           - exp_labels: {severity: warning, job: mpp, instance: a}
             exp_annotations:
               summary: Prometheus cannot scrape the MPP node a.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/site-unreachable.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/nodes.md#site-unreachable
       - {alertname: MppNodeDown, eval_time: 8m, exp_alerts: []}
 
   - name: MppAllNodesDown is silent while one node answers
@@ -289,7 +289,7 @@ tests:
           - exp_labels: {severity: critical, job: mpp}
             exp_annotations:
               summary: No MPP node answers. The databases may be read-only.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/site-unreachable.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/nodes.md#site-unreachable
       - {alertname: MppAllNodesDown, eval_time: 7m, exp_alerts: []}
 
   - name: MppNodeStalled reports a stalled event loop
@@ -305,7 +305,7 @@ tests:
           - exp_labels: {severity: critical, job: mpp, instance: a}
             exp_annotations:
               summary: The event loop of the MPP node a is stalled.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-stalled.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/nodes.md#node-stalled
       - {alertname: MppNodeStalled, eval_time: 7m, exp_alerts: []}
 
   - name: MppQuorumLost reports an outdated lease store
@@ -339,7 +339,7 @@ tests:
           - exp_labels: {severity: critical, job: mpp, instance: a}
             exp_annotations:
               summary: A certificate of the MPP node a has expired or expires within 7 days.
-              runbook_url: file:///usr/lib/mpp/docs/runbooks/certificate-problem.md
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/nodes.md#certificate-problem
       - {alertname: MppCertificateExpiring, eval_time: 7m, exp_alerts: []}
 
   - name: MppConfigurationDiffers allows time for a rollout
@@ -436,4 +436,4 @@ tests:
           - exp_labels: {severity: critical, job: mpp, service: db}
             exp_annotations:
               summary: Two servers of db were writable, and their data must be reconciled.
-              runbook_url: https://git.example.com/mpp/docs/runbooks/split-brain.md
+              runbook_url: https://git.example.com/mpp/docs/runbooks/pair-mode.md#split-brain

@@ -21,7 +21,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Two servers of {{ $labels.service }} were writable, and their data must be reconciled.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/split-brain.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/pair-mode.md#split-brain'
 
       - alert: MppFailsafeMode
         expr: count by (job, service) (mpp_service_failsafe == 2) > 0
@@ -51,7 +51,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.service }} cannot fail over. Run mpp ready for the cause.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/no-failover-target.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/readiness.md#no-failover-target'
 
       # Covers every fault that has no alert of its own. The modulo counts OBSERVING (3) as no fault.
       - alert: MppServiceDegraded
@@ -72,7 +72,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Automatic failover of {{ $labels.service }} has been paused for over an hour.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/service-paused.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/operations.md#service-paused'
 
       - alert: MppStandbyNotReady
         expr: |
@@ -83,7 +83,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A standby of {{ $labels.service }} fails a readiness check. Run mpp ready.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/readiness-check-failed.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/readiness.md#readiness-check-failed'
 
       - alert: MppSiteAddressFailing
         expr: max by (job, service, site) (mpp_site_address_failing) == 1
@@ -113,7 +113,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Server {{ $labels.server }} of {{ $labels.service }} has failed or is held out of service.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/server-failed.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/servers.md#server-failed'
 
       - alert: MppReplicationLag
         expr: max by (job, service, server) (mpp_server_lag_seconds) > 30
@@ -134,7 +134,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The ACTIVE server {{ $labels.server }} would stay writable if its MPP node failed.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/no-dead-man-switch.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/servers.md#no-dead-man-switch'
 
       - alert: MppLoginRefused
         expr: min by (job, service, server) (mpp_server_login) == 0
@@ -143,7 +143,7 @@ groups:
           severity: warning
         annotations:
           summary: 'MPP cannot open new connections to {{ $labels.server }}.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/login-refused.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/servers.md#login-refused'
 
   - name: mpp-nodes
     interval: 15s
@@ -155,7 +155,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Prometheus cannot scrape the MPP node {{ $labels.instance }}.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/site-unreachable.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/nodes.md#site-unreachable'
 
       # Without any metrics, MppServiceDown cannot fire.
       - alert: MppAllNodesDown
@@ -165,7 +165,7 @@ groups:
           severity: critical
         annotations:
           summary: 'No MPP node answers. The databases may be read-only.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/site-unreachable.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/nodes.md#site-unreachable'
 
       - alert: MppNodeStalled
         expr: mpp_loop_age_seconds > 6
@@ -174,7 +174,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The event loop of the MPP node {{ $labels.instance }} is stalled.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-stalled.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/nodes.md#node-stalled'
 
       # mpp_lease_store_age_seconds is absent if the node has had no quorum since it started.
       - alert: MppQuorumLost
@@ -195,7 +195,7 @@ groups:
           severity: critical
         annotations:
           summary: 'A certificate of the MPP node {{ $labels.instance }} has expired or expires within 7 days.'
-          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/certificate-problem.md'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/nodes.md#certificate-problem'
 
       - alert: MppTargetOutOfDate
         expr: mpp_publish_out_of_date == 1

@@ -8,72 +8,83 @@ package dev.mpp.core.diagnosis;
  */
 public enum FaultCode {
   ADDRESS_FAILING("address-failing"),
-  ADOPTION_PENDING("adoption-pending"),
-  BINLOG_UNUSABLE("binlog-unusable"),
-  CANNOT_PROMOTE("cannot-promote"),
-  CERTIFICATE_PROBLEM("certificate-problem"),
-  CLUSTER_MISMATCH("cluster-mismatch"),
-  CLUSTER_NOT_PRIMARY("cluster-not-primary"),
-  CLUSTER_NOT_SYNCED("cluster-not-synced"),
-  CLUSTER_NO_WRITER("cluster-no-writer"),
-  CLUSTER_OUTDATED("cluster-outdated"),
-  CLUSTER_STALLED("cluster-stalled"),
-  COMMITS_FAILING("commits-failing"),
-  COMMITS_SLOW("commits-slow"),
-  CONNECTIONS_EXHAUSTED("connections-exhausted"),
-  DATA_INCONSISTENT("data-inconsistent"),
+  ADOPTION_PENDING("adoption-pending", "operations"),
+  BINLOG_UNUSABLE("binlog-unusable", "replica-data"),
+  CANNOT_PROMOTE("cannot-promote", "servers"),
+  CERTIFICATE_PROBLEM("certificate-problem", "nodes"),
+  CLUSTER_MISMATCH("cluster-mismatch", "galera"),
+  CLUSTER_NOT_PRIMARY("cluster-not-primary", "galera"),
+  CLUSTER_NOT_SYNCED("cluster-not-synced", "galera"),
+  CLUSTER_NO_WRITER("cluster-no-writer", "galera"),
+  CLUSTER_OUTDATED("cluster-outdated", "galera"),
+  CLUSTER_STALLED("cluster-stalled", "galera"),
+  COMMITS_FAILING("commits-failing", "commits"),
+  COMMITS_SLOW("commits-slow", "commits"),
+  CONNECTIONS_EXHAUSTED("connections-exhausted", "servers"),
+  DATA_INCONSISTENT("data-inconsistent", "replica-data"),
   DATA_LOSS("data-loss"),
   ERRANT_TRANSACTIONS("errant-transactions"),
-  FAILOVER_IN_PROGRESS("failover-in-progress"),
+  FAILOVER_IN_PROGRESS("failover-in-progress", "no-active-site"),
   FAILSAFE_MODE("failsafe-mode"),
   FENCE_FAILED("fence-failed"),
-  INDEPENDENT_PATH_DOWN("independent-path-down"),
-  LOGIN_REFUSED("login-refused"),
-  NEEDS_ATTENTION("needs-attention"),
-  NODE_DISK_PROBLEM("node-disk-problem"),
-  NODE_STALLED("node-stalled"),
-  NODE_STARTING("node-starting"),
+  INDEPENDENT_PATH_DOWN("independent-path-down", "pair-mode"),
+  LOGIN_REFUSED("login-refused", "servers"),
+  NEEDS_ATTENTION("needs-attention", "servers"),
+  NODE_DISK_PROBLEM("node-disk-problem", "nodes"),
+  NODE_STALLED("node-stalled", "nodes"),
+  NODE_STARTING("node-starting", "nodes"),
   NO_ACTIVE_SITE("no-active-site"),
-  NO_DEAD_MAN_SWITCH("no-dead-man-switch"),
-  NO_FAILOVER_TARGET("no-failover-target"),
-  NO_PRIMARY("no-primary"),
-  PEER_NOT_PROVEN_DOWN("peer-not-proven-down"),
-  POLLS_FAILING("polls-failing"),
+  NO_DEAD_MAN_SWITCH("no-dead-man-switch", "servers"),
+  NO_FAILOVER_TARGET("no-failover-target", "readiness"),
+  NO_PRIMARY("no-primary", "operations"),
+  PEER_NOT_PROVEN_DOWN("peer-not-proven-down", "pair-mode"),
+  POLLS_FAILING("polls-failing", "servers"),
   QUORUM_LOST("quorum-lost"),
-  READINESS_CHECK_FAILED("readiness-check-failed"),
-  RECOVERING("recovering"),
-  RELEASE_IN_PROGRESS("release-in-progress"),
+  READINESS_CHECK_FAILED("readiness-check-failed", "readiness"),
+  RECOVERING("recovering", "servers"),
+  RELEASE_IN_PROGRESS("release-in-progress", "operations"),
   REPLICATION_LAG("replication-lag"),
   REPLICATION_STOPPED("replication-stopped"),
-  SERVER_DOWN("server-down"),
-  SERVER_FAILED("server-failed"),
-  SERVER_OVERRIDE("server-override"),
-  SERVER_SEEDING("server-seeding"),
-  SERVER_UNREACHABLE("server-unreachable"),
-  SERVICE_PAUSED("service-paused"),
+  SERVER_DOWN("server-down", "servers"),
+  SERVER_FAILED("server-failed", "servers"),
+  SERVER_OVERRIDE("server-override", "operations"),
+  SERVER_SEEDING("server-seeding", "operations"),
+  SERVER_UNREACHABLE("server-unreachable", "servers"),
+  SERVICE_PAUSED("service-paused", "operations"),
   SITE_ISOLATED("site-isolated"),
-  SITE_MAINTENANCE("site-maintenance"),
-  SITE_NOT_ELIGIBLE("site-not-eligible"),
-  SITE_UNREACHABLE("site-unreachable"),
-  SPLIT_BRAIN("split-brain"),
-  SWITCHOVER_IN_PROGRESS("switchover-in-progress"),
+  SITE_MAINTENANCE("site-maintenance", "operations"),
+  SITE_NOT_ELIGIBLE("site-not-eligible", "readiness"),
+  SITE_UNREACHABLE("site-unreachable", "nodes"),
+  SPLIT_BRAIN("split-brain", "pair-mode"),
+  SWITCHOVER_IN_PROGRESS("switchover-in-progress", "operations"),
   TARGET_OUT_OF_DATE("target-out-of-date"),
-  WAITING_FOR_ACK("waiting-for-ack"),
-  WRITES_SUSPENDED("writes-suspended");
+  WAITING_FOR_ACK("waiting-for-ack", "commits"),
+  WRITES_SUSPENDED("writes-suspended", "commits");
 
   private final String externalName;
+  private final String page;
 
+  /** Creates a code that has a runbook of its own. */
   FaultCode(String externalName) {
+    this(externalName, externalName);
+  }
+
+  /** Creates a code that is described in a section of a shared runbook. */
+  FaultCode(String externalName, String page) {
     this.externalName = externalName;
+    this.page = page;
   }
 
   public String externalName() {
     return externalName;
   }
 
-  /** Returns the path of the runbook, relative to the repository root. */
+  /**
+   * Returns the path of the runbook, relative to the repository root, with any section as an
+   * anchor.
+   */
   public String runbook() {
-    return "docs/runbooks/" + externalName + ".md";
+    return "docs/runbooks/" + page + ".md" + (page.equals(externalName) ? "" : "#" + externalName);
   }
 
   /** Appends this code and its runbook to a one-line message. */

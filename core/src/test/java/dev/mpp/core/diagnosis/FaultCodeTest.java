@@ -17,11 +17,17 @@ final class FaultCodeTest {
   void everyCodeHasCompleteRunbookListedInIndex() throws IOException {
     String index = Files.readString(REPOSITORY.resolve("docs/runbooks/index.md"));
     for (FaultCode code : FaultCode.values()) {
-      List<String> runbook = Files.readAllLines(REPOSITORY.resolve(code.runbook()));
+      String[] pageAndSection = code.runbook().split("#", -1);
+      List<String> headings =
+          pageAndSection.length > 1
+              ? List.of("## " + pageAndSection[1])
+              : List.of("## Symptom", "## Diagnosis", "## Fix", "## Verification");
       assertTrue(
-          runbook.containsAll(List.of("## Symptom", "## Diagnosis", "## Fix", "## Verification")),
+          Files.readAllLines(REPOSITORY.resolve(pageAndSection[0])).containsAll(headings),
           code.runbook());
-      assertTrue(index.contains("(" + code.externalName() + ".md)"), code.externalName());
+      String link =
+          "[`%s`](%s)".formatted(code.externalName(), code.runbook().replace("docs/runbooks/", ""));
+      assertTrue(index.contains(link), link);
     }
   }
 

@@ -141,7 +141,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
             output -> output.contains(text) && output.contains("--force"));
     eventually(
         () -> {
-          mpp("status").unwrapped().assertOutContains("DEGRADED", text);
+          mpp("status").assertOutContains("DEGRADED", text);
           mpp("ready").assertOutContains("ERROR " + name, text);
           assertContains(http("/health"), "readiness check " + name + " failed");
           assertNotContains(http("/health"), text);
@@ -246,7 +246,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     if (!mariaDb) {
       // Under super_read_only MPP cannot enable the event that replication has disabled.
       eventually(
-          () -> mpp("status").unwrapped().assertOutContains("DEGRADED", "mpp mysql prepare"));
+          () -> mpp("status").assertOutContains("DEGRADED", "mpp mysql prepare"));
       prepareAll();
     }
     eventually(() -> switchover(" --dry-run").assertExit(0));
@@ -318,9 +318,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     swapRoles();
     eventually(
         () ->
-            mpp("status")
-                .unwrapped()
-                .assertOutContains("DEGRADED", "is not running on the ACTIVE server"));
+            mpp("status").assertOutContains("DEGRADED", "is not running on the ACTIVE server"));
 
     standby.execute(mariaDb ? "RESET SLAVE 'shop' ALL" : "RESET REPLICA ALL FOR CHANNEL 'shop'");
     awaitOk();

@@ -80,7 +80,7 @@ public final class DataDirectory {
     } catch (NumberFormatException e) {
       throw new LeaseStoreStartException(
           file
-              + " is damaged: it must contain a format number. See docs/runbooks/node-data-lost.md",
+              + " is damaged: it must contain a format number. See docs/runbooks/nodes.md#node-data-lost",
           e);
     } catch (IOException e) {
       throw unusable(dataDir, e);

@@ -55,8 +55,8 @@ class DashboardIT {
       Locator failover = page.locator("#timeline > .outage").first();
       assertThat(page.locator(".last-outage")).containsText("Last failover");
       assertThat(page.locator("#topology")).containsText("Pool down");
-      page.locator("article").getByText("docs/runbooks/server-down.md").click();
-      assertThat(page.locator("dialog.manual")).containsText("Fault code: server-down");
+      page.locator("article").getByText("docs/runbooks/servers.md#server-down").click();
+      assertThat(page.locator("dialog.manual")).containsText("Database server problems");
       page.keyboard().press("Escape");
       assertThat(failover.locator("h3")).hasText("Failover " + SERVICE);
       failover.locator("summary").click();

@@ -88,7 +88,9 @@ public final class StatusSummary {
       lines.addAll(labelled("Data", verdict.getDataRisksList(), width));
       lines.addAll(labelled("Action", verdict.getRemedyStepsList(), width));
       if (!verdict.getFaultCode().isEmpty()) {
-        String code = verdict.getFaultCode() + " (" + verdict.getRunbook() + ")";
+        // The section of a shared runbook has the name of the code, so the file name is enough.
+        String code =
+            verdict.getFaultCode() + " (" + verdict.getRunbook().replaceFirst("#.*", "") + ")";
         lines.addAll(labelled("Code", List.of(code), width));
       }
       if (verdict.hasLastOutage()) {

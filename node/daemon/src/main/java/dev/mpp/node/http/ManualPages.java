@@ -16,7 +16,7 @@ final class ManualPages {
   /**
    * Returns the page's text, or empty if there is no such page.
    *
-   * @param path a path such as {@code docs/runbooks/server-down.md}
+   * @param path a path such as {@code docs/runbooks/index.md}
    */
   static Optional<String> read(String path) throws IOException {
     if (!PAGE.matcher(path).matches()) {

@@ -7,7 +7,7 @@ const LIST_MARKER = /^(-|\d+\.) /;
 const urlOf = path => `dashboard/manual?page=${path.split("#")[0]}`;
 const anchorOf = heading => heading.toLowerCase().replace(/[^\w\- ]/g, "").replaceAll(" ", "-");
 
-/** Creates a link to a path such as docs/runbooks/server-down.md. In a new tab, the link shows the plain Markdown. */
+/** Creates a link to a path such as docs/runbooks/servers.md#server-down. In a new tab, the link shows the plain Markdown. */
 export function manualLink(path, content = path) {
   const click = event => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;

@@ -14,7 +14,8 @@ final class ManualPagesTest {
   @Test
   void buildIncludesEveryRunbook() throws IOException {
     for (FaultCode code : FaultCode.values()) {
-      assertTrue(ManualPages.read(code.runbook()).isPresent(), code.runbook());
+      String page = code.runbook().replaceFirst("#.*", "");
+      assertTrue(ManualPages.read(page).isPresent(), page);
     }
   }
 

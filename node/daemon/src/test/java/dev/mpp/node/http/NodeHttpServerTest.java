@@ -334,7 +334,7 @@ final class NodeHttpServerTest {
         200,
         "{\"status\":\"UP\",\"site\":\"site1\",\"problems\":[],\"warnings\":[\"mysql.eraser.com: 10.1.0.2:3306 at site1 is down",
         "no site to fail over to",
-        "\"loop_age_ms\":100,\"lease_store_age_ms\":250,\"insecure\":true,\"services\":[{\"service\":\"mysql.eraser.com\",\"epoch\":7,\"active\":\"site1\",\"lease_expired\":false,\"serving\":true,\"holds_lease\":true,\"summary\":\"site1 holds the lease and 10.1.0.1:3306 is writable.\",\"fault_code\":\"server-down\",\"runbook\":\"docs/runbooks/server-down.md\"}]}");
+        "\"loop_age_ms\":100,\"lease_store_age_ms\":250,\"insecure\":true,\"services\":[{\"service\":\"mysql.eraser.com\",\"epoch\":7,\"active\":\"site1\",\"lease_expired\":false,\"serving\":true,\"holds_lease\":true,\"summary\":\"site1 holds the lease and 10.1.0.1:3306 is writable.\",\"fault_code\":\"server-down\",\"runbook\":\"docs/runbooks/servers.md#server-down\"}]}");
     var snapshot = CONTROL.snapshot;
     String status =
         ServiceVerdict.of(

@@ -35,7 +35,7 @@ public final class IncompleteCopyMarker {
   public static void requireAbsent(ServerSession server) throws IOException {
     if (isSet(server)) {
       throw new IOException(
-          "%s has an incomplete copy of the data: run mpp rejoin %1$s --reseed (docs/runbooks/server-seeding.md)"
+          "%s has an incomplete copy of the data: run mpp rejoin %1$s --reseed (docs/runbooks/operations.md#server-seeding)"
               .formatted(server.address()));
     }
   }

@@ -13,7 +13,8 @@
  *   - The lease store is one consistent log (A2). One claim, one other proposal and one command to
  *     enable failsafe mode can be in flight. The remaining proposals are proposed and committed in
  *     one step, which is possible at any time in the epoch.
- *   - Polls are accurate, relay logs are intact (R15), and a crash is a real crash (R25).
+ *   - Polls are accurate, and a crash is a real crash (R25). Only the candidate can lose its relay
+ *     log (R15), between its claim and the stop of its I/O thread.
  *   - An unknown replica stays connected, and acknowledges only heartbeats (A13).
  *   - Local promotions, planned restarts, pair mode, routing and GTIDs are not modelled. Neither is
  *     R31, which only delays a claim.
@@ -55,6 +56,7 @@
 #define EARLY_RELEASE 126 /* R7 */
 #define BLIND_CLAIM 127 /* A2 */
 #define ENABLE_BINDS_LATER_CONNECTION 128 /* R28 */
+#define CLAIM_RECORDS_WRITER 129 /* R29 */
 
 /* Variants 2xx break one rule each, and must lose an acknowledged commit. */
 #define FALLBACK_BEFORE_SHRINK 201 /* in-sync set */
@@ -62,6 +64,7 @@
 #define BLIND_CLAIM_LOSES_COMMIT 203 /* A2 */
 #define CLAIM_WITHOUT_IN_SYNC 204 /* in-sync set */
 #define REPLACEMENT_BEFORE_SHRINK 205 /* R19 */
+#define CLAIM_RECORDS_WRITER_LOSES_COMMIT 206 /* R15 */
 
 /* Variants 3xx run the design, and must reach the named event. */
 #define REACH_PROMOTION_WITH_RECORD 301
@@ -72,6 +75,10 @@
 #define REACH_FALLBACK_WITH_PERMIT 306
 #define REACH_RELEASE_WITH_PERMIT 307
 #define REACH_RECORD_REMOVAL 308
+
+/* Variants 4xx combine two commits of a change of site, and must satisfy both properties (ADR 61). */
+#define CLAIM_BEFORE_RELEASE_COMMITS 401
+#define CLAIM_AFTER_HANDOVER_RECORDS_WRITER 402
 
 /* Durations in ticks. As with the defaults (6 s, 4 s and 5 s), a permit outlasts the lock. */
 #ifndef LEASE
@@ -123,6 +130,9 @@ bool unknownReplica;
 mtype stage = standby;
 byte candidate = NONE;
 bool forced, confirmedDown, replicaStopped;
+bool relayLogLost;
+bool writerRecorded;          /* by the claim, in the variants that combine commits 2 and 3 */
+bool handedOver;              /* the candidate had applied everything; tracked in variant 402 only */
 byte sinceReceiptLeft;        /* R29's wait, from the replica's last receipt before it was stopped */
 byte sinceStartLeft;          /* R29's wait, from the start of the promotion */
 
@@ -138,6 +148,8 @@ bool lacks[3];
 #define clients (attached + unknownReplica)
 #define receives(replica) (assigned == replica && receiving)
 #define mayBeInSync (inSync != NONE || proposal == join)
+#define claimRecordsWriter \
+  (IS(CLAIM_RECORDS_WRITER) || IS(CLAIM_RECORDS_WRITER_LOSES_COMMIT) || handedOver)
 
 /* To save states, the data of other replicas is not tracked: they catch up before they join. */
 #define isTracked(replica) \
@@ -201,11 +213,15 @@ inline refuseClaim() {
   fi
 }
 
-inline startEpoch(site) { holder = site; proposal = noProposal; mayPromoteW = false }
+inline startEpoch(site) {
+  holder = site; proposal = noProposal; mayPromoteW = false;
+  handedOver = handedOver && site != home
+}
 
 inline vacate() { startEpoch(vacant); serving = false; ownsEpoch = false; leaseLeft = 0 }
 
 inline commitClaim() {
+  writerRecorded = writerRecorded || (claimRecordsWriter && !forced);
   startEpoch(away); serving = false; stage = claimed; sinceStartLeft = PERMIT;
   ownsEpoch = ownsEpoch && (leaseLeft > 0 || IS(STALE_RENEWAL))
 }
@@ -223,8 +239,9 @@ active proctype deployment() {
   c_code { now.variant = getenv("VARIANT") ? atoi(getenv("VARIANT")) : 0; };
   do
   /* ---- The properties ---- */
-  :: d_step { splitBrain && variant < 200 -> assert(!splitBrain) }
-  :: d_step { lostCommit && (IS(DESIGN) || variant / 100 == 2) -> assert(!lostCommit) }
+  :: d_step { splitBrain && (variant < 200 || variant > 400) -> assert(!splitBrain) }
+  :: d_step { lostCommit && (IS(DESIGN) || variant / 100 == 2 || variant > 400) ->
+       assert(!lostCommit) }
 
   /* ---- Time and the dead-man switch ---- */
   :: d_step { printf("a tick passes\n");
@@ -355,12 +372,14 @@ active proctype deployment() {
   :: d_step { canAct && proposal == noProposal && !mayPromoteW &&
          (!writable || IS(HANDOVER_WITHOUT_FENCE)) ->
        printf("the node proposes a handover\n"); proposal = handover }
-  :: d_step { proposal == handover -> printf("commit: Handover\n");
+  :: d_step { proposal == handover && holder == home -> printf("commit: Handover\n");
        REACHED(REACH_HANDOVER, record != NONE);
-       vacate(); record = NONE }
+       vacate(); record = NONE; handedOver = IS(CLAIM_AFTER_HANDOVER_RECORDS_WRITER) }
 
   /* ---- Commit 2 of 4: the claim ---- */
-  :: d_step { stage == standby && (leaseLeft == 0 || IS(EARLY_CLAIM)) &&
+  :: d_step { stage == standby &&
+         (leaseLeft == 0 || IS(EARLY_CLAIM) ||
+          (IS(CLAIM_BEFORE_RELEASE_COMMITS) && (proposal == release || proposal == handover))) &&
          (inSync != NONE || IS(CLAIM_WITHOUT_IN_SYNC)) ->
        printf("the in-sync site proposes a claim\n");
        stage = claiming; candidate = (inSync != NONE -> inSync : assigned) }
@@ -375,7 +394,12 @@ active proctype deployment() {
          (!receives(record) || IS(FORCE_WITHOUT_CONFIRMATION)) ->
        printf("the operator confirms that the unreachable replica is down\n");
        confirmedDown = true; sinceStartLeft = PERMIT }
-  :: d_step { stage == claimed -> printf("the candidate stops its I/O thread\n");
+  :: d_step { stage == claimed && !forced && !handedOver && !relayLogLost ->
+       printf("the candidate restarts and discards unapplied commits\n");
+       relayLogLost = true; lacks[candidate] = true }
+  /* The recorded writer counts as having executed every acknowledged commit (R15). */
+  :: d_step { stage == claimed && (!relayLogLost || forced || writerRecorded) ->
+       printf("the candidate stops its I/O thread\n");
        stopReplica(candidate); stage = prepared }
   :: d_step { stage == prepared && record != NONE && !replicaStopped ->
        printf("the record's replica stops its I/O thread\n"); stopReplica(record) }
@@ -384,11 +408,13 @@ active proctype deployment() {
        stage = permitExpired; forgetEvidence() }
   :: d_step { stage == claimed || stage == prepared || stage == permitExpired || stage == recorded ->
        printf("the claimant's node restarts\n");
-       stage = standby; candidate = NONE; forced = false; forgetEvidence() }
+       stage = standby; candidate = NONE; forced = false; forgetEvidence();
+       /* Recording the writer removes the record, which only the previous process remembered. */
+       record = (writerRecorded -> NONE : record) }
 
   /* ---- Commit 3 of 4: the in-sync set and the new writer ---- */
   :: d_step { stage == permitExpired -> printf("commit: SetInSyncSites with the candidate\n");
-       inSync = candidate; record = NONE; stage = recorded;
+       inSync = candidate; record = NONE; stage = recorded; relayLogLost = false;
        lacks[candidate] = lacks[candidate] && !forced /* the operator has accepted the loss */ }
   :: d_step { stage == recorded -> printf("the candidate becomes writable\n"); stage = promoted }
 

@@ -9,6 +9,7 @@ import dev.mpp.TestProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,9 +44,17 @@ class FailsafeModelIT {
 
   @Test
   void designHasSingleWriterAndLosesNoCommit() throws Exception {
-    String output = search(DESIGN);
-    assertTrue(output.contains("errors: 0"), output + readCounterexample(DESIGN));
-    assertFalse(TRUNCATED.matcher(output).find(), output);
+    assertNoCounterexample(DESIGN);
+  }
+
+  @TestFactory
+  Stream<DynamicTest> combinedCommitsAreSafe() throws IOException {
+    return variants(4)
+        .map(
+            variant ->
+                DynamicTest.dynamicTest(
+                    variant.group(1),
+                    () -> assertNoCounterexample(Integer.parseInt(variant.group(2)))));
   }
 
   @TestFactory
@@ -63,14 +72,23 @@ class FailsafeModelIT {
     return expectCounterexamples(3);
   }
 
-  /** Tests the variants with this first digit, which selects the only assertion that can fail. */
-  private static Stream<DynamicTest> expectCounterexamples(int group) throws IOException {
+  private static void assertNoCounterexample(int variant) throws Exception {
+    String output = search(variant);
+    assertTrue(output.contains("errors: 0"), output + readCounterexample(variant));
+    assertFalse(TRUNCATED.matcher(output).find(), output);
+  }
+
+  /** Returns the name and number of each variant with this first digit. */
+  private static Stream<MatchResult> variants(int group) throws IOException {
     String model = Files.readString(MODEL);
     Pattern definition = Pattern.compile("#define (\\w+) (" + group + "\\d\\d)\\b");
     assertTrue(definition.matcher(model).find(), "the model has no variant " + group + "xx");
-    return definition
-        .matcher(model)
-        .results()
+    return definition.matcher(model).results();
+  }
+
+  /** Tests the variants with this first digit, which selects the only assertion that can fail. */
+  private static Stream<DynamicTest> expectCounterexamples(int group) throws IOException {
+    return variants(group)
         .map(
             variant ->
                 DynamicTest.dynamicTest(

@@ -220,3 +220,4 @@ nav:
           - decisions/0058-address-probes.md
           - decisions/0059-failsafe-mode.md
           - decisions/0060-overlapping-checkpoint-probes.md
+          - decisions/0061-shorter-write-pause.md

@@ -23,8 +23,6 @@ import java.util.stream.Stream;
 
 /** Sets up the demo, a lab on loopback with persistent data, and checks its prerequisites. */
 public final class Demo {
-  /** Whether the demo's service uses failsafe mode. Its scripts adapt their expectations. */
-  private static final boolean ENABLES_FAILSAFE = false;
 
   /** The control socket in the demo's directory. */
   public static final String SOCKET_FILE = "control.sock";
@@ -69,8 +67,8 @@ public final class Demo {
     if (servers < 1 || servers > 3) {
       throw new LabException("--servers must be 1 to 3, but is " + servers);
     }
-    LabTopology base = LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers);
-    LabTopology topology = ENABLES_FAILSAFE ? base.withFailsafe() : base;
+    LabTopology topology =
+        LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers).withFailsafe();
     InstalledServer server = HostRequirements.findServer(serverHome);
     requireUsableFolder(folder);
     requireCurrentDataFormat(folder);

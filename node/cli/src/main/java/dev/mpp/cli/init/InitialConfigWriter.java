@@ -19,9 +19,6 @@ public final class InitialConfigWriter {
 
   private static final int WIDTH = 100;
 
-  /** Whether new configurations turn on failsafe mode where it can apply. */
-  private static final boolean ENABLES_FAILSAFE = false;
-
   private static final String TWO_SITE_CHOICES =
       """
       Two sites alone cannot tell a lost site from a failed link between them. Your choices:
@@ -406,7 +403,7 @@ public final class InitialConfigWriter {
     }
     writeLine("    rpo: " + (rpoZero ? "zero" : "availability"));
     writeLine("    semi-sync: " + (rpoZero || topology.usesSemiSync()));
-    if (ENABLES_FAILSAFE && rpoZero && topology.isMultiSite(sites) && hosts.size() >= 3) {
+    if (rpoZero && topology.isMultiSite(sites) && hosts.size() >= 3) {
       writeLine("    failsafe: true  # the ACTIVE server stays writable when MPP fails");
     }
   }

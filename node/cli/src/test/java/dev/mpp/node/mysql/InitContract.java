@@ -234,6 +234,7 @@ abstract class InitContract extends RealServerTestBase {
     assertEquals("paris[" + primary + "] rome[" + replica + "]", describePools(config));
     assertEquals(MppConfig.Mode.QUORUM, config.mode());
     assertEquals(ServiceConfig.Rpo.ZERO, config.services().getFirst().rpo());
+    assertTrue(config.services().getFirst().failsafe());
 
     for (var site : config.services().getFirst().sites()) {
       List<String> probes = config.checkpointsOf(site.site()).orElseThrow().probes();

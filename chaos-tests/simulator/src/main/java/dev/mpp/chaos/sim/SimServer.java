@@ -916,6 +916,9 @@ final class SimServer {
     promotedAtNanos = world.time.now();
     deadManArmed = true;
     failsafe.disable();
+    if (writePeriod == null) {
+      acked = applied; // Crash recovery never truncates what a former replica has committed.
+    }
     world.checker.recordAdoption(this, world.time.now());
     scheduleDeadManEvent(lockUntilNanos);
     return true;

@@ -7,6 +7,7 @@ import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.Scenario;
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.chaos.sim.base.SimRandom;
+import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -558,6 +559,11 @@ public final class LeaseSimulation {
       forceTakeover(lost, _ -> true);
     }
     world.advance(20_000 * MS);
+    Optional<SiteId> lostSite = Optional.of(lost.id);
+    if (servicesWithoutWriter().stream()
+        .anyMatch(s -> !world.leaseStore.latestLease(s.name).lastActiveSite().equals(lostSite))) {
+      world.advance(3_000 * MS); // The takeover succeeded, and a failback has paused writes.
+    }
     List<String> findings =
         servicesWithoutWriter().stream()
             .map(

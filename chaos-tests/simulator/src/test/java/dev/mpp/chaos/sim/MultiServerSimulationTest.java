@@ -329,6 +329,39 @@ final class MultiServerSimulationTest {
     assertTrue(third.lastCommandAccepted, this::traceText);
   }
 
+  /** The sites' configurations differ, as they do between the reloads of two sites. */
+  @Test
+  void standbyThatListsOnlyTwoServersSendsNoAcksWhileAnotherReplicaIsInSync() {
+    deploy(2, 2, 1);
+    SimSite standby = world.sites[initialReplica.site];
+    SimServer remaining =
+        service.servers.stream()
+            .filter(s -> s.site == standby.index && s != initialReplica)
+            .findFirst()
+            .orElseThrow();
+    remaining.setFilterEnabled(true); // The ACTIVE site will not assign it.
+    advanceMillis(3_000);
+    world.faults.crash(initialReplica);
+    runUntil(30_000, () -> inSyncReplica().filter(s -> s.site == active.site).isPresent());
+    SimServer localReplica = inSyncReplica().orElseThrow();
+
+    standby.reload(
+        service.name,
+        s ->
+            standby.withPool(
+                standby.withPool(s, standby.id, List.of(remaining.address)),
+                world.sites[active.site].id,
+                List.of(active.address)),
+        false,
+        () -> {});
+    assertTrue(standby.lastCommandAccepted, this::traceText);
+
+    for (int i = 0; i < 50; i++) {
+      advanceMillis(100);
+      assertEquals(List.of(localReplica), ackingReplicas(), this::traceText);
+    }
+  }
+
   @Test
   void refusesServerRemovalWhileLeaseStoreIsStale() {
     deploy(2, 2, 1);

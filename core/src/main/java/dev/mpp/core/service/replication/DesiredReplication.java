@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * servers  replica                           sends semi-sync ACKs
  * -------  --------------------------------  ---------------------------------
  * two      the only replica                  always, if replication is managed
+ * two      another one is in sync            never
  * more     has just been assigned            on one new connection
  * more     is in sync, or assigned earlier   while that connection lasts
  * more     any other                         never
@@ -104,6 +105,12 @@ public record DesiredReplication(
             : defaultAckMode(
                 topology.service(),
                 !restartedWithAcksOn && (inSync || server.equals(semiSyncReplica)));
+    // The ACTIVE site's configuration may have a third server that this site's lacks (R19).
+    if (ackMode == SemiSyncAckMode.ALWAYS
+        && !entry.relayLog().server().isEmpty()
+        && !entry.relayLog().belongsTo(server)) {
+      ackMode = SemiSyncAckMode.NEVER;
+    }
     return new DesiredReplication(source, ackMode, inSync && topology.service().semiSync());
   }
 

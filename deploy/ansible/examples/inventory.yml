@@ -1,0 +1,25 @@
+---
+# Two sites and a witness. See docs/how-to/ansible.md.
+all:
+  hosts:
+    db1: {ansible_host: 10.1.0.1, mpp_site: site1}
+    db2: {ansible_host: 10.2.0.1, mpp_site: site2}
+    arbiter: {ansible_host: 10.3.0.1, mpp_site: witness}
+  children:
+    # The hosts that run an MPP node, one per site.
+    mpp_nodes:
+      hosts: {db1: null, db2: null, arbiter: null}
+    # The hosts that run a database server, starting with the current primary.
+    mpp_servers:
+      hosts: {db1: null, db2: null}
+  vars:
+    mpp_package: /root/mpp_0.1.0_amd64.deb
+    mpp_service: db.example.com
+    mpp_server_unit: mariadb
+    # The directory in the last !includedir line of my.cnf.
+    mpp_server_option_dir: /etc/mysql/mariadb.conf.d
+    mpp_init_options:
+      - --checkpoint=external:dns:9.9.9.9:default
+      - --checkpoint=external:dns:1.1.1.1:default
+      - --server-ca=/etc/mysql/ca.pem
+    # Keep mpp_admin_password and mpp_replication_password in Ansible Vault.

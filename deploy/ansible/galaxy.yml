@@ -1,0 +1,12 @@
+---
+namespace: mpp
+name: cluster
+version: 0.1.0
+description: Installs and operates MPP, a multi-site cluster manager for MySQL and MariaDB
+readme: README.md
+authors:
+  - The MPP authors
+license:
+  - Apache-2.0
+tags:
+  - database

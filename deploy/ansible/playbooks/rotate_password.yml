@@ -1,0 +1,22 @@
+---
+- name: Check the inventory
+  hosts: mpp_nodes:mpp_servers
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check the inventory
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: check_inventory
+
+- name: Rotate a database password
+  hosts: mpp_nodes
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Rotate the password
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: rotate_password

@@ -1,0 +1,48 @@
+---
+- name: Check the inventory
+  hosts: mpp_nodes:mpp_servers
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Check the inventory
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: check_inventory
+
+- name: Prepare the upgrade
+  hosts: mpp_nodes
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Upload the package and update the schema
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: prepare_upgrade
+
+- name: Upgrade the nodes of the other sites
+  hosts: mpp_nodes
+  serial: 1
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Upgrade the node
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: upgrade_node
+      when: mpp_needs_upgrade and not mpp_is_active_site
+
+- name: Upgrade the nodes of the ACTIVE sites
+  hosts: mpp_nodes
+  serial: 1
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Upgrade the node
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: upgrade_node
+      when: mpp_needs_upgrade and mpp_is_active_site

@@ -1,0 +1,9 @@
+---
+# Validates the mpp.yml in mpp_checked_dir with the user and the environment of the node. Sets mpp_validation.
+- name: Validate mpp.yml
+  ansible.builtin.command: >-
+    systemd-run --quiet --wait --pipe --collect -p User=mpp -p Group=mpp -p EnvironmentFile=-/etc/default/mpp
+    mpp node --config {{ mpp_checked_dir }}/mpp.yml --check
+  register: mpp_validation
+  changed_when: false
+  failed_when: false

@@ -1,0 +1,71 @@
+---
+# Sets mpp_was_active and, for the ACTIVE server, mpp_target. Changes nothing.
+- name: Require a healthy service
+  ansible.builtin.import_tasks: await_status.yml
+  vars:
+    mpp_condition: "{{ mpp_service_status.verdict.level == 'OK' }}"
+    mpp_patience_seconds: 15
+
+- name: Require an inventory that matches the pools
+  ansible.builtin.assert:
+    that:
+      - mpp_own_server_views | length == 1
+      - mpp_server_views | length == groups.mpp_servers | length
+    fail_msg: The group mpp_servers must contain exactly the servers that mpp status lists for {{ mpp_service }}.
+    quiet: true
+
+- name: Record the server's role
+  vars:
+    mpp_view: "{{ mpp_own_server_views[0] }}"
+  ansible.builtin.set_fact:
+    mpp_was_active: "{{ mpp_view.state == 'SERVER_STATE_ACTIVE' }}"
+    mpp_is_promotable_standby: >-
+      {{ mpp_view.state == 'SERVER_STATE_STANDBY' and mpp_view.type != 'SERVER_TYPE_READ_ONLY' and mpp_view.override is not defined }}
+
+- name: Plan the switchover
+  when: mpp_was_active
+  vars:
+    mpp_standbys: "{{ groups.mpp_servers | map('extract', hostvars) | selectattr('mpp_is_promotable_standby') | map(attribute='mpp_host') | list }}"
+  block:
+    - name: Read the service's settings
+      ansible.builtin.import_tasks: read_config.yml
+
+    - name: Compare the file with the running configuration
+      ansible.builtin.command: mpp reload --dry-run --json
+      delegate_to: "{{ mpp_site_node }}"
+      register: mpp_preview
+      changed_when: false
+
+    - name: Require that the file shows the settings in effect
+      ansible.builtin.assert:
+        that: (mpp_preview.stdout | from_json).changes == []
+        fail_msg: mpp.yml differs from the running configuration. Run the playbook "configure" first.
+        quiet: true
+
+    - name: Require a failover service with a standby
+      ansible.builtin.assert:
+        that:
+          - mpp_service_config.logic | default('failover') == 'failover'
+          - mpp_standbys != []
+        fail_msg: This playbook needs a standby that can be promoted and has no override. It does not support Galera.
+        quiet: true
+
+    - name: Refuse to stop the last replica in strict mode
+      ansible.builtin.assert:
+        that: not mpp_service_config['semi-sync-strict'] | default(false) | bool or mpp_standbys | length > 1
+        fail_msg: >-
+          {{ mpp_service }} is in strict mode, and restarting its last replica would stop writes. No server was
+          restarted. Add a server, or turn off semi-sync-strict for the duration of the restarts.
+        quiet: true
+
+    - name: Choose the target
+      ansible.builtin.set_fact:
+        mpp_target: >-
+          {{ mpp_switchover_to
+             or (mpp_standbys | selectattr('site', '==', mpp_site) | map(attribute='server') | list
+                 + mpp_standbys | map(attribute='site') | list) | first }}
+
+    - name: Check that a switchover is possible
+      ansible.builtin.command: mpp switchover {{ mpp_service }} --to {{ mpp_target }} --dry-run
+      delegate_to: "{{ mpp_site_node }}"
+      changed_when: false

@@ -1,0 +1,75 @@
+---
+# Installs the package and the files of a node that has never started.
+- name: Install MPP
+  when: not mpp_found.package
+  block:
+    - name: Upload the package
+      ansible.builtin.import_tasks: copy_package.yml
+
+    - name: Install the uploaded package
+      ansible.builtin.import_tasks: install_package.yml
+
+- name: Mark the node as new
+  ansible.builtin.copy:
+    content: ""
+    dest: "{{ mpp_bootstrap_marker }}"
+    mode: "0600"
+
+- name: Create the directories for keys and passwords
+  ansible.builtin.file:
+    path: /etc/mpp/{{ item }}
+    state: directory
+    owner: root
+    group: mpp
+    mode: "0750"
+  loop: [tls, secrets]
+
+- name: Generate the configuration
+  ansible.builtin.include_tasks: generate_config.yml
+  when: mpp_is_admin_node and mpp_are_all_nodes_new and (mpp_config_dir ~ '/mpp.yml') is not exists
+
+- name: Create the CA on the control host
+  ansible.builtin.command:
+    cmd: mpp certs init {{ mpp_ca_dir | quote }} --deployment {{ mpp_deployment }}
+    creates: "{{ mpp_ca_dir }}/ca.crt"
+  delegate_to: localhost
+  become: false
+  when: mpp_is_admin_node and mpp_are_all_nodes_new
+
+- name: Copy the CA certificate
+  ansible.builtin.copy:
+    src: "{{ mpp_ca_dir }}/ca.crt"
+    dest: /etc/mpp/tls/ca.crt
+    owner: root
+    group: mpp
+    mode: "0644"
+
+- name: Give the node a certificate
+  ansible.builtin.import_tasks: issue_certificate.yml
+
+- name: Give the node the database passwords
+  when: mpp_is_data_node and not mpp_is_admin_node
+  block:
+    - name: List the password files
+      ansible.builtin.find:
+        paths: /etc/mpp/secrets
+      delegate_to: "{{ mpp_admin_node }}"
+      register: mpp_secrets
+
+    - name: Copy the password files
+      ansible.builtin.import_tasks: copy_passwords.yml
+      vars:
+        mpp_password_files: "{{ mpp_secrets.files | default([]) | map(attribute='path') | list }}"
+
+- name: Name the node's site
+  ansible.builtin.copy:
+    content: "{{ mpp_site }}\n"
+    dest: /etc/mpp/site
+    owner: root
+    group: mpp
+    mode: "0644"
+
+- name: Install the configuration
+  ansible.builtin.import_tasks: copy_config.yml
+  vars:
+    mpp_destination: /etc/mpp

@@ -1,0 +1,38 @@
+---
+- name: Start the nodes that have run before
+  ansible.builtin.systemd:
+    name: mpp
+    state: started
+    enabled: true
+  when: not mpp_is_new_node
+
+# An interrupted installation may have started only some nodes.
+- name: Require observe mode before the remaining nodes bootstrap
+  ansible.builtin.import_tasks: await_status.yml
+  when: mpp_new_nodes != [] and not mpp_is_new_node
+  vars:
+    mpp_goal: proof that the deployment is new
+    mpp_condition: "{{ mpp_status.services | rejectattr('observed') | list == [] }}"
+    mpp_patience_seconds: 15
+
+- name: Start the new nodes
+  when: mpp_is_new_node
+  block:
+    - name: Pass --bootstrap to the next start
+      ansible.builtin.copy:
+        content: "MPP_ONCE=--bootstrap\n"
+        dest: /run/mpp.once
+        mode: "0644"
+
+    - name: Start the node in observe mode
+      ansible.builtin.systemd:
+        name: mpp
+        state: restarted
+        enabled: true
+
+- name: Prevent another bootstrap
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: ["{{ mpp_bootstrap_marker }}", /run/mpp.once]
+  when: mpp_is_new_node or mpp_found.marker

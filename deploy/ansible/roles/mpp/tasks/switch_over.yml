@@ -1,0 +1,5 @@
+---
+- name: Switch over
+  ansible.builtin.command: mpp switchover {{ mpp_service }} --to {{ mpp_target }} --reason {{ mpp_reason | quote }}
+  delegate_to: "{{ mpp_site_node }}"
+  changed_when: true

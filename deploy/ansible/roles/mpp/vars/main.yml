@@ -1,0 +1,36 @@
+---
+# Derived values, which Ansible evaluates at each use.
+
+mpp_node_hosts: "{{ groups.mpp_nodes | map('extract', hostvars, 'mpp_host') | list }}"
+mpp_server_hosts: "{{ groups.mpp_servers | map('extract', hostvars, 'mpp_host') | list }}"
+mpp_data_sites: "{{ mpp_server_hosts | map(attribute='site') | unique | list }}"
+mpp_is_node: "{{ inventory_hostname in groups.mpp_nodes }}"
+mpp_is_server: "{{ inventory_hostname in groups.mpp_servers }}"
+mpp_is_data_node: "{{ mpp_is_node and mpp_site in mpp_data_sites }}"
+# The node of this host's site.
+mpp_site_node: "{{ (mpp_node_hosts | selectattr('site', '==', mpp_site) | first).name }}"
+# The node that runs the commands that log in to the servers.
+mpp_admin_node: "{{ (mpp_node_hosts | selectattr('site', 'in', mpp_data_sites) | first).name }}"
+mpp_is_admin_node: "{{ inventory_hostname == mpp_admin_node }}"
+
+# Temporary files on the hosts. Those that may contain secrets are in memory.
+mpp_cache_dir: /var/cache/mpp-ansible
+mpp_run_dir: /run/mpp-ansible
+mpp_staging_dir: /run/mpp-ansible-staged
+# Exists from the creation of a deployment until the node's first start. A node that loses its disk loses this file too.
+mpp_bootstrap_marker: /var/lib/mpp/bootstrap-pending
+
+mpp_existing_config_files: "{{ mpp_config_files | map('regex_replace', '^', mpp_config_dir ~ '/') | select('file') | map('relpath', mpp_config_dir) | list }}"
+
+# The result of the last await_status.yml on this host.
+mpp_status: "{{ mpp_status_result.stdout | from_json }}"
+mpp_is_healthy: "{{ mpp_status.services | map(attribute='verdict.level') | reject('in', ['OK', 'OBSERVING']) | list == [] }}"
+mpp_service_status: "{{ mpp_status.services | selectattr('service', '==', mpp_service) | first }}"
+mpp_server_views: >-
+  {{ ([mpp_status.local] + mpp_status.peers | selectattr('view', 'defined') | map(attribute='view') | list)
+     | map(attribute='pools') | flatten | selectattr('service', '==', mpp_service)
+     | map(attribute='servers') | flatten }}
+mpp_own_server_views: "{{ mpp_server_views | selectattr('host', '==', mpp_host.address) | selectattr('port', '==', mpp_server_port | int) | list }}"
+
+# The result of the last read_config.yml on this host.
+mpp_service_config: "{{ (mpp_config_file.content | b64decode | from_yaml).services | selectattr('name', '==', mpp_service) | first }}"

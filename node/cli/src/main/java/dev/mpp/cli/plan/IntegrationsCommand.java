@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
  *
  * <ul>
  *   <li>A paragraph containing the service name is repeated per service; 3306 and 3307 stand for
- *       its client ports.
+ *       its client ports. The VRRP router ID and virtual IP address are counted up.
  *   <li>A line with an address of site1, including its indented block, is repeated per server, node
  *       or name server.
  *   <li>The corresponding lines of other sites are dropped.
@@ -76,6 +76,8 @@ public final class IntegrationsCommand extends Subcommand {
     FILE_DESCRIPTIONS.put("lvs-sysctl.conf", "kernel settings for an LVS director");
     FILE_DESCRIPTIONS.put("lvs-masquerade.nft", "source NAT for an LVS director");
     FILE_DESCRIPTIONS.put("mpp-check", "server health check script");
+    FILE_DESCRIPTIONS.put("virtual-ip.conf", "keepalived, a virtual IP on the ACTIVE server");
+    FILE_DESCRIPTIONS.put("mpp-vip-check", "check script for the virtual IP");
     FILE_DESCRIPTIONS.put("proxysql.sql", "ProxySQL");
     FILE_DESCRIPTIONS.put("dnsmasq.conf", "MPP's zone in dnsmasq");
     FILE_DESCRIPTIONS.put("unbound.conf", "MPP's zone in unbound");
@@ -89,11 +91,12 @@ public final class IntegrationsCommand extends Subcommand {
   private static final Pattern FIRST_SITE_ADDRESS = Pattern.compile("\\b10\\.1\\.0\\.10?\\b");
   private static final Pattern OTHER_SITE_ADDRESS = Pattern.compile("\\b10\\.[23]\\.0\\.10?\\b");
 
-  /** Matches the example's addresses, site, service or zone name, and client ports. */
+  /** Matches the example's addresses, site, service or zone name, and per-service numbers. */
   private static final Pattern EXAMPLE_VALUE =
       Pattern.compile(
           "10\\.1\\.0\\.10?(?:(?<between>\\D{1,4})(?:3306|7480|53)\\b)?"
               + "|(?<site>site1)|(?<virtual>192\\.0\\.2\\.1)(?<colon>:?)|(?<family>ip daddr)"
+              + "|(?<=virtual_router_id |198\\.51\\.100\\.)(?<numbered>\\d+)"
               + "|(?<name>db\\.example\\.com)|\\b(?<front>330[67])\\b");
 
   @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
@@ -368,6 +371,9 @@ public final class IntegrationsCommand extends Subcommand {
       }
       if (m.group("name") != null) {
         return zone.isEmpty() ? services.get(serviceIndex).name().name() : zone;
+      }
+      if (m.group("numbered") != null) {
+        return String.valueOf(Integer.parseInt(m.group("numbered")) + serviceIndex);
       }
       if (m.group("front") != null) {
         return String.valueOf(Integer.parseInt(m.group("front")) + 10 * serviceIndex);

@@ -155,10 +155,37 @@ final class IntegrationsCommandIT {
             .contains("ip6 daddr 2001:db8::8 ct original ip6 daddr != 2001:db8::8 masquerade"));
   }
 
+  @Test
+  void givesEachServiceItsOwnVirtualRouterAndAddress() throws IOException {
+    mpp("integrations --config %s --out %s", large, folder).assertExit(0);
+    assertEquals(
+        List.of(
+            "vrrp_instance orders.sql.shop.test {",
+            "virtual_router_id 51",
+            "198.51.100.1",
+            "vrrp_instance users.sql.shop.test {",
+            "virtual_router_id 52",
+            "198.51.100.2"),
+        readLines("virtual-ip.conf", "(vrrp_instance|virtual_router_id|198).*"));
+    assertEquals(
+        List.of(
+            "orders.sql.shop.test 10.7.0.1 3306",
+            "orders.sql.shop.test 10.7.0.2 3306",
+            "orders.sql.shop.test 10.8.0.1 3306",
+            "orders.sql.shop.test 2001:db8::8 3307",
+            "users.sql.shop.test 10.7.0.1 3316",
+            "users.sql.shop.test 10.9.0.1 3316"),
+        readLines("mpp-vip-check", "(orders|users).*"));
+  }
+
   private List<String> readEndpoints(String file) throws IOException {
+    return readLines(file, "(virtual|real).*");
+  }
+
+  private List<String> readLines(String file, String regex) throws IOException {
     return Files.readAllLines(folder.resolve(file)).stream()
         .map(String::strip)
-        .filter(line -> line.matches("(virtual|real).*"))
+        .filter(line -> line.matches(regex))
         .distinct()
         .toList();
   }
@@ -194,6 +221,7 @@ final class IntegrationsCommandIT {
         "dnsmasq --test -C dnsmasq.conf",
         "named-checkconf named.conf",
         "bash -n mpp-check",
+        "bash -n mpp-vip-check",
       })
   void generatedFilesPassNativeSyntaxChecks(String command) throws Exception {
     List<String> args = new ArrayList<>(List.of(command.split(" ")));

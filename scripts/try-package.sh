@@ -9,23 +9,14 @@ scripts=$(dirname "$(readlink -f "$0")")
 source "$scripts/prerequisites.sh"
 # shellcheck source=scripts/package-test/system.sh
 source "$scripts/package-test/system.sh"
+# shellcheck source=scripts/package-test/checks.sh
+source "$scripts/package-test/checks.sh"
 
 admin=(--admin root --admin-password-file /root/.mysql-root)
 usage='Usage: scripts/try-package.sh SUITE PACKAGE.deb [NEWER.deb]
 SUITE is bookworm (Debian 12) or trixie (Debian 13). The test installs PACKAGE.deb and upgrades to NEWER.deb, which
 by default is the same package rebuilt with a higher version. Requires root.
 The Debian test system is cached in ~/.cache/mpp.'
-
-# check DESCRIPTION COMMAND...: runs a command, and ends the test with the command's output if it fails.
-check() {
-  if "${@:2}" >"$work/output" 2>&1; then
-    printf 'ok %4d s  %s\n' "$SECONDS" "$1"
-  else
-    echo "FAILED     $1"
-    cat "$work/output"
-    exit 1
-  fi
-}
 
 clean_up() {
   local status=$?
@@ -34,22 +25,6 @@ clean_up() {
   rm -rf --one-file-system "$work"
 }
 
-# exits_with PATTERN COMMAND...: succeeds if the command's exit status matches the regular expression.
-exits_with() {
-  local status=0
-  "${@:2}" || status=$?
-  [[ $status =~ ^($1)$ ]]
-}
-
-# prints TEXT COMMAND...: succeeds if the command's output contains the text, whatever its exit status.
-prints() {
-  local output
-  output=$("${@:2}" 2>&1) || true
-  echo "$output"
-  [[ $output == *"$1"* ]]
-}
-
-prints_nothing() { ! grep . < <("$@" 2>&1); }
 as_user() { inside runuser -u "$1" -- "${@:2}"; }
 query() { inside mariadb --skip-ssl -S "/srv/db$1/sock" -BN -e "$2"; }
 has_unit_property() { [[ $(inside systemctl show -P "$1" mpp) == "$2" ]]; }
@@ -59,21 +34,6 @@ await_status_ok() { until_true 120 inside mpp status; }
 count_writes() { wc -l <"$root/root/$1"; }
 has_acknowledged() { (($(count_writes acknowledged) >= $1)); }
 await_more_writes() { until_true 60 has_acknowledged $(($(count_writes acknowledged) + 20)); }
-
-# rebuild_with_higher_version PACKAGE OUTPUT: as in a real upgrade, MPP's jars get new names and report a new version.
-rebuild_with_higher_version() (
-  dpkg-deb --raw-extract "$1" "$work/rebuilt"
-  cd "$work"
-  sed -i '/^Version:/s/$/.1/' rebuilt/DEBIAN/control
-  rm rebuilt/DEBIAN/md5sums
-  for jar in rebuilt/usr/lib/mpp/lib/mpp-*.jar; do
-    unzip -qo "$jar" META-INF/MANIFEST.MF
-    sed -i '/^Implementation-Version:/s/\r$/.1\r/' META-INF/MANIFEST.MF
-    zip -q "$jar" META-INF/MANIFEST.MF
-    mv "$jar" "${jar%.jar}.1.jar"
-  done
-  dpkg-deb -Znone --build rebuilt "$2" >/dev/null
-)
 
 # Succeeds if the process uses files of the package, and none of these files has been deleted or replaced.
 has_intact_files() {

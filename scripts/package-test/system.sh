@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Runs a minimal Debian system with its own systemd and network namespace. Sourced by try-package.sh, which sets $work
-# and $root.
+# Runs a minimal Debian system with its own systemd and network namespace. Sourced by try-package.sh and
+# try-ansible.sh, which set $work and $root.
 
 cgroup=$(findmnt -n -o TARGET -t cgroup2 | head -n 1)/mpp-try-package-$$
 init=
@@ -45,27 +45,41 @@ until_true() {
   done
 }
 
-# start_system SUITE CACHE: boots a copy of the Debian release, which is downloaded to CACHE on first use.
-start_system() {
-  local template=$2/$1
+# create_system SUITE TEMPLATE [PACKAGE,...]: copies the Debian release to $root. TEMPLATE caches the download.
+create_system() {
+  local template=$2
   if [[ ! -d $template ]]; then
     rm -rf --one-file-system "$template.new"
     check "debootstrap creates $template" \
-      debootstrap --variant=minbase --include=systemd,dbus,mariadb-server,iproute2 "$1" "$template.new"
+      debootstrap --variant=minbase --include=systemd,dbus,mariadb-server,iproute2"${3:+,$3}" "$1" "$template.new"
     mv "$template.new" "$template"
   fi
   cp -a "$template" "$root"
   tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id"
-  rm -f "$root"/etc/systemd/system/*.wants/mariadb.{service,socket}
-  mkdir "$cgroup"
+}
+
+# boot_system [NETWORK_NAMESPACE_FILE]: starts systemd and sets $init. By default, the system has only loopback.
+# shellcheck disable=SC2120 # hosts.sh passes the argument
+boot_system() {
+  local group=$cgroup/$SRANDOM
+  mkdir -p "$group"
   (
-    echo "$BASHPID" >"$cgroup/cgroup.procs"
-    exec unshare --fork --kill-child --pid --mount --uts --ipc --net --cgroup bash -ec boot
+    echo "$BASHPID" >"$group/cgroup.procs"
+    local command=(unshare --fork --kill-child --pid --mount --uts --ipc --cgroup)
+    (($# == 0)) || exec nsenter --net="$1" "${command[@]}" bash -ec boot
+    exec "${command[@]}" --net bash -ec boot
   ) >"${work:?}/boot.log" 2>&1 &
   until_true 10 pgrep -P $! || fail "The test system did not start:" "$(<"$work/boot.log")"
   init=$(pgrep -P $!)
   # Until systemd runs, commands would still see the host's file system.
   until_true 60 grep -qx systemd "/proc/$init/comm" || fail "systemd did not start:" "$(<"$work/boot.log")"
+}
+
+# start_system SUITE CACHE: boots a new system in which MariaDB is installed but does not start.
+start_system() {
+  create_system "$1" "$2/$1"
+  rm -f "$root"/etc/systemd/system/*.wants/mariadb.{service,socket}
+  boot_system
   check "Debian $(<"$root/etc/debian_version") boots" until_true 60 inside systemctl is-active multi-user.target
 }
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # A client that connects by the service name, keeps its session as long as possible, and inserts a row every 20 ms.
-# It records every write in /root/acknowledged or /root/failed.
+# It records every write in /root/acknowledged or /root/failed. Its IDs follow the optional argument.
 trap '' PIPE
-id=0
+id=${1:-0}
 while [[ ! -e /root/stop-writer ]]; do
   host=$(getent ahostsv4 db.example.com | awk 'NR == 1 {print $1}')
   if [[ -z $host ]]; then

@@ -1,0 +1,469 @@
+#!/usr/bin/env bash
+# Tests the Ansible collection and the virtual IP address on three Debian systems with systemd and SSH, with TLS, while
+# a client writes. The test stops at the first failed check, with exit status 1.
+set -euo pipefail
+umask 022
+export LC_ALL=C.UTF-8 TZ=UTC
+
+scripts=$(dirname "$(readlink -f "$0")")
+# shellcheck source=scripts/prerequisites.sh
+source "$scripts/prerequisites.sh"
+# shellcheck source=scripts/package-test/system.sh
+source "$scripts/package-test/system.sh"
+# shellcheck source=scripts/package-test/checks.sh
+source "$scripts/package-test/checks.sh"
+# shellcheck source=scripts/package-test/hosts.sh
+source "$scripts/package-test/hosts.sh"
+
+steps=(install configure certificates password restart upgrade faults virtual_ip bootstrap)
+virtual_ip=10.1.0.100
+usage="Usage: scripts/try-ansible.sh SUITE PACKAGE.deb [STEP...]
+SUITE is bookworm (Debian 12) or trixie (Debian 13). Requires root. The steps are, by default:
+  ${steps[*]}
+The first step must be install. With MPP_TEST_DIR=DIR, the hosts' files and the logs remain in DIR, and a later run
+boots the same hosts and continues with the steps that you name. The Debian test system is cached in ~/.cache/mpp."
+
+clean_up() {
+  local status=$? host
+  if ((status != 0)); then
+    for host in "${!inits[@]}"; do
+      on "$host" mpp status || true
+      on "$host" journalctl -u mpp -u mariadb -u keepalived --no-pager -n 20 || true
+    done
+  fi
+  stop_hosts
+  [[ -n ${MPP_TEST_DIR:-} ]] || rm -rf --one-file-system "$work"
+}
+
+# Installs the collection and the mpp command, and writes the inventory.
+set_up_control_host() {
+  [[ -d $work/control ]] || dpkg-deb --extract "$package" "$work/control"
+  export PATH=$work/control/usr/bin:$PATH MPP_CACHE=''
+  export ANSIBLE_HOME=$work/ansible ANSIBLE_COLLECTIONS_PATH=$work/collections ANSIBLE_PIPELINING=true
+  export ANSIBLE_LOG_PATH=$work/ansible.log ANSIBLE_SSH_CONTROL_PATH_DIR=/run/netns/ssh
+  check "the collection installs" ansible-galaxy collection install --force "$scripts/../deploy/ansible" </dev/null
+  cat >"$work/inventory.yml" <<END
+all:
+  hosts:
+    db1: {ansible_host: 10.1.0.1, mpp_site: site1}
+    db2: {ansible_host: 10.1.0.2, mpp_site: site2}
+    witness: {ansible_host: 10.1.0.3, mpp_site: witness}
+  children:
+    mpp_nodes: {hosts: {db1: null, db2: null, witness: null}}
+    mpp_servers: {hosts: {db1: null, db2: null}}
+  vars:
+    ansible_user: root
+    ansible_python_interpreter: /usr/bin/python3
+    ansible_ssh_private_key_file: $work/ssh-key
+    ansible_ssh_common_args: -F none -o UserKnownHostsFile=$work/known-hosts
+    mpp_package: $package
+    mpp_service: db.example.com
+    mpp_server_unit: mariadb
+    mpp_server_option_dir: /etc/mysql/mariadb.conf.d
+    mpp_init_options: [--no-checkpoints, --server-ca=/srv/tls/db.crt]
+    mpp_ca_dir: $work/ca
+    mpp_admin_user: dba
+    mpp_admin_password: $admin_password
+    mpp_replication_password: $replication_password
+    mpp_wait_seconds: 90
+END
+}
+
+# play PLAYBOOK [OPTION...]: runs a playbook with the most revealing output, and prints the end of that output.
+play() {
+  local status=0
+  ansible-playbook -i "$work/inventory.yml" -vvv --diff "mpp.cluster.$1" "${@:2}" </dev/null >"$work/play" 2>&1 ||
+    status=$?
+  grep -vE '^(<|Using module|Pipelining|task path)' "$work/play" | tail -n 120
+  return $status
+}
+
+# changes_nothing PLAYBOOK [OPTION...]
+changes_nothing() { play "$@" && ! grep -E '^changed: |changed=[1-9]' "$work/play"; }
+# reports_changes PLAYBOOK [OPTION...]
+reports_changes() { play "$@" && grep -E 'changed=[1-9]' "$work/play"; }
+# is_refused TEXT PLAYBOOK [OPTION...]
+is_refused() { ! play "${@:2}" && sed -n '/^fatal: /,$p' "$work/play" | grep -F "$1"; }
+
+# set_service_key KEY VALUE: edits the control host's mpp.yml.
+set_service_key() {
+  sed -i "/^    $1:/d; /^  - name: db.example.com/a\\    $1: $2" "$work/mpp/mpp.yml"
+}
+
+# print_property UNIT PROPERTY HOST...
+print_property() {
+  local host
+  for host in "${@:3}"; do on "$host" systemctl show -P "$2" "$1"; done
+}
+
+list_node_runs() { print_property mpp InvocationID "${hosts[@]}"; }
+list_server_runs() { print_property mariadb InvocationID db1 db2; }
+have_all_changed() { ! grep -xFf <(echo "$1") <<<"$2"; }
+print_config_sums() { sha256sum "$work"/{db1,db2,witness}/etc/mpp/mpp.yml; }
+is_writable() { [[ $(query "$1" 'SELECT @@read_only' 2>/dev/null) == 0 ]]; }
+find_active() { if is_writable db1; then echo db1; else is_writable db2 && echo db2; fi; }
+other_server() { if [[ $1 == db1 ]]; then echo db2; else echo db1; fi; }
+count_writes() { wc -l <"$work/witness/root/$1"; }
+has_acknowledged() { (($(count_writes acknowledged) >= $1)); }
+await_more_writes() { until_true 60 has_acknowledged $(($(count_writes acknowledged) + 20)); }
+forget_failed_writes() { : >"$work/witness/root/failed"; }
+
+# print_metric HOST NAME: polling the metrics takes much less CPU time than polling mpp status.
+print_metric() {
+  curl -s --noproxy '*' -m 2 "http://${address[$1]}:7480/metrics" |
+    awk -v name="$2{" 'index($1, name) == 1 {print $2 + 0}'
+}
+
+is_status_ok() { [[ $(print_metric db1 mpp_service_status)$(print_metric db2 mpp_service_status) == 00 ]]; }
+
+# point_client_at [ADDRESS]: without an address, the client uses MPP's DNS.
+point_client_at() {
+  printf '127.0.0.1 localhost witness\n%s\n' "${1:+$1 db.example.com}" >"$work/witness/etc/hosts"
+}
+
+start_writer() {
+  on witness systemctl stop writer 2>/dev/null || true
+  install -m 755 "$scripts/package-test/writer.sh" "$work/witness/root"
+  touch "$work/witness/root/acknowledged"
+  on witness systemd-run --quiet --collect --unit=writer /root/writer.sh \
+    $(($(tail -n 1 "$work/witness/root/acknowledged") + 1000))
+  check "the client starts writing" await_more_writes
+  forget_failed_writes
+}
+
+check_nothing_was_lost() {
+  check "the client writes" await_more_writes
+  sort "$work/witness/root/acknowledged" >"$work/acknowledged"
+  query "$(find_active)" 'SELECT id FROM shop.orders' | sort >"$work/rows"
+  check "all $(wc -l <"$work/acknowledged") acknowledged rows exist" \
+    prints_nothing comm -23 "$work/acknowledged" "$work/rows"
+}
+
+check_no_write_failed() {
+  check "the status is OK" until_true 90 is_status_ok
+  check_nothing_was_lost
+  check "no write has failed" prints_nothing cat "$work/witness/root/failed"
+}
+
+check_recovery() {
+  check "the status returns to OK" until_true 120 is_status_ok
+  check_nothing_was_lost
+  echo "           $(find_active) is ACTIVE, and $(count_writes failed) writes failed"
+  forget_failed_writes
+}
+
+# Searches Ansible's output and the hosts' journals for the passwords and keys, also in the encoding of slurp.
+check_secrets() {
+  local file host
+  {
+    printf '%s\n' "$admin_password" "$replication_password"
+    for file in "$work"/db1/etc/mpp/secrets/* "$work"/*/etc/mpp/tls/*.key "$work/ca/ca.key"; do
+      grep -m 1 -v -e ----- "$file"
+      base64 -w 0 "$file" | tail -c 60 && echo
+    done
+  } >>"$work/secrets"
+  for host in "${hosts[@]}"; do on "$host" journalctl --no-pager -o export; done >"$work/journals"
+  check "no secret was logged" prints_nothing grep -alFf "$work/secrets" "$work/ansible.log" "$work/journals"
+  for host in "${hosts[@]}"; do
+    check "$host has no CA key" prints_nothing on "$host" find /etc /run /root /tmp /var/cache /var/tmp -name ca.key
+  done
+}
+
+test_install() {
+  if [[ ! -e $work/db1/usr/lib/mpp ]]; then
+    check "check mode reports the installation" reports_changes install --check
+    check "check mode has installed nothing" test ! -e "$work/db1/usr/lib/mpp" -a ! -e "$work/mpp"
+    check "an installation with a wrong password stops" is_refused "cannot inspect" install -e mpp_admin_password=wrong
+  fi
+  check "the next run installs MPP and adopts the servers" reports_changes install
+  check "the nodes use TLS" grep '^tls:' "$work/witness/etc/mpp/mpp.yml"
+  check "the witness has no passwords" prints_nothing ls "$work/witness/etc/mpp/secrets"
+  check "the servers will start read-only" grep read_only "$work"/db{1,2}/etc/mysql/mariadb.conf.d/zz-mpp-after-adoption.cnf
+  point_client_at
+  check "a second run changes nothing" changes_nothing install
+  check "check mode reports no change" changes_nothing install --check
+  check_no_write_failed
+  check_secrets
+}
+
+test_configure() {
+  local sums runs
+  sums=$(print_config_sums) runs=$(list_node_runs)
+  cp "$work/db1/etc/mpp/mpp.yml" "$work/mpp/mpp.yml"
+  set_service_key hold-down soon
+  check "an invalid file is refused" is_refused hold-down configure
+  set_service_key hold-down 5s
+  echo 'lease: {profile: wan}' >>"$work/mpp/mpp.yml"
+  check "new lease timings are refused" is_refused "rolling restart" configure
+  sed -i '/^lease:/d' "$work/mpp/mpp.yml"
+  check "check mode reports a change" reports_changes configure --check
+  check "the nodes still have their files" test "$(print_config_sums)" = "$sums"
+  check "a change is applied" reports_changes configure
+  check "the nodes use the new value" prints '"5s"' on witness mpp list pool --json
+  check "no node was restarted" test "$(list_node_runs)" = "$runs"
+  echo 'ports: {instance: 7499}' >>"$work/mpp/mpp.yml"
+  check "a change that needs a restart is applied" reports_changes configure
+  check "every node was restarted" have_all_changed "$runs" "$(list_node_runs)"
+  check "a second run changes nothing" changes_nothing configure
+  check_no_write_failed
+}
+
+print_served_certificates() {
+  local host
+  for host in "${hosts[@]}"; do
+    { openssl s_client -connect "${address[$host]}:7402" -alpn h2 </dev/null 2>/dev/null || true; } |
+      openssl x509 -noout -serial
+  done
+}
+
+serves_new_certificates() {
+  local serials
+  serials=$(print_served_certificates) && have_all_changed "$1" "$serials"
+}
+
+test_certificates() {
+  local serials
+  serials=$(print_served_certificates)
+  [[ -d $work/other-ca ]] || mpp certs init "$work/other-ca" --deployment mysql >/dev/null
+  check "certificates from another CA are refused" is_refused "certs" renew_certificates -e "mpp_ca_dir=$work/other-ca"
+  check "the certificates are renewed" reports_changes renew_certificates
+  check "every node presents its new certificate" until_true 20 serves_new_certificates "$serials"
+  check_no_write_failed
+  check_secrets
+}
+
+can_log_in() { on "$1" env "MYSQL_PWD=$2" mariadb --ssl-ca=/srv/tls/db.crt -h "${address[$1]}" -u mpp -e 'DO 1'; }
+
+test_password() {
+  local old new host
+  old=$(<"$work/db2/etc/mpp/secrets/mpp")
+  on db2 mount --bind -o ro /etc/mpp/secrets /etc/mpp/secrets
+  check "the rotation stops if a node cannot receive the password" exits_with 2 play rotate_password
+  on db2 umount /etc/mpp/secrets
+  check "the old password still works" can_log_in db2 "$old"
+  check "the next run completes the rotation" reports_changes rotate_password
+  new=$(<"$work/db2/etc/mpp/secrets/mpp")
+  for host in db1 db2; do
+    check "$host accepts the new password" can_log_in "$host" "$new"
+    check "$host rejects the old password" prints "Access denied" can_log_in "$host" "$old"
+  done
+  check "the replication password is rotated" reports_changes rotate_password -e mpp_rotate_replication=true
+  check_no_write_failed
+  check_secrets
+}
+
+# Prints the failed writes outside the last run of the task "Switch over", according to the times in Ansible's log.
+list_failures_outside_switchover() {
+  awk 'NR == FNR {
+         if (/[|] TASK /) start = /: Switch over]/ ? substr($2, 1, 8) : ""
+         if (start != "" && /[|] changed: /) { from = start; to = substr($2, 1, 8) }
+         next
+       }
+       $1 < from || $1 > to' "$work/ansible.log" "$work/witness/root/failed"
+}
+
+has_reloaded() { prints "configuration reloaded" on "$1" journalctl -u mpp --since "$2"; }
+
+set_strict_mode() {
+  local host since=@$EPOCHREALTIME
+  set_service_key semi-sync-strict "$1"
+  for host in "${hosts[@]}"; do
+    cp "$work/mpp/mpp.yml" "$work/$host/etc/mpp"
+    on "$host" systemctl kill --signal=HUP --kill-whom=main mpp && until_true 20 has_reloaded "$host" "$since" || return
+  done
+}
+
+test_restart() {
+  local runs active
+  runs=$(list_server_runs) active=$(find_active)
+  check "strict mode is enabled" set_strict_mode true
+  check "the restart of strict mode's last replica is refused" is_refused "strict mode" restart_servers
+  check "no server was restarted" test "$(list_server_runs)" = "$runs"
+  check "strict mode is disabled" set_strict_mode false
+  check "the servers are restarted" play restart_servers
+  check "every server has a new process" have_all_changed "$runs" "$(list_server_runs)"
+  check "the other server is ACTIVE" is_writable "$(other_server "$active")"
+  check "no write has failed outside the switchover" prints_nothing list_failures_outside_switchover
+  check_recovery
+}
+
+test_upgrade() {
+  local active version host
+  active=$(find_active)
+  [[ -f $work/newer.deb ]] || rebuild_with_higher_version "$package" "$work/newer.deb"
+  version=$(dpkg-deb --field "$work/newer.deb" Version)
+  check "MPP is upgraded to $version" reports_changes upgrade -e "mpp_package=$work/newer.deb"
+  for host in "${hosts[@]}"; do
+    check "$host runs the new version" prints "MPP ${version//\~/-} at" on "$host" mpp status --all
+  done
+  check "the same server is ACTIVE" is_writable "$active"
+  check "a second run changes nothing" changes_nothing upgrade -e "mpp_package=$work/newer.deb"
+  check_no_write_failed
+}
+
+has_exited() { [[ ! -e /proc/$1 ]]; }
+
+# Each fault hits the ACTIVE site.
+test_faults() {
+  local active since=@$EPOCHREALTIME
+  active=$(find_active)
+  check "systemctl reload succeeds" on "$active" systemctl reload mpp
+  check "the node has reloaded its file" until_true 20 has_reloaded "$active" "$since"
+  check_no_write_failed
+
+  on "$active" systemctl kill --signal=STOP --kill-whom=main mpp
+  check "the watchdog kills a frozen node" until_true 60 prints "Watchdog timeout" on "$active" journalctl -u mpp -b
+  check_recovery
+
+  active=$(find_active)
+  on "$active" systemctl reboot || true
+  check "$active shuts down" until_true 120 has_exited "${inits[$active]}"
+  boot_host "$active"
+  await_boot "$active"
+  check_recovery
+}
+
+holds_virtual_ip() { [[ $(ip -n "$1" -o address) == *" $virtual_ip/"* ]]; }
+is_only_holder() { holds_virtual_ip "$1" && ! holds_virtual_ip "$(other_server "$1")"; }
+
+# Follows docs/how-to/virtual-ip.md.
+set_up_virtual_ip() {
+  local host
+  check "mpp integrations writes the files" on db1 mpp integrations --out /root/integrations --overwrite
+  query "$(find_active)" "CREATE USER IF NOT EXISTS mpp_vip@'10.1.0.%' IDENTIFIED BY 'vip'"
+  for host in db1 db2; do
+    install -m 755 "$work/db1/root/integrations/mpp-vip-check" "$work/$host/usr/local/sbin"
+    printf '[client]\nuser=mpp_vip\npassword=vip\nssl-ca=/srv/tls/db.crt\n' >"$work/$host/etc/keepalived/mpp-vip.cnf"
+    sed "s/198.51.100.1/$virtual_ip/" "$work/db1/root/integrations/virtual-ip.conf" \
+      >"$work/$host/etc/keepalived/keepalived.conf"
+    check "$host can query its server" until_true 10 prints "the server is " \
+      on "$host" /usr/local/sbin/mpp-vip-check db.example.com --without-mpp
+    check "keepalived accepts the file" on "$host" keepalived --config-test
+    check "keepalived starts on $host" on "$host" systemctl restart keepalived
+  done
+}
+
+# A transaction that was waiting for its ACK remains on the old server. The operator's remedy is mpp rejoin.
+is_ok_after_rejoin() {
+  is_status_ok && return
+  if prints errant-transactions on "$1" mpp status; then
+    echo "$admin_password" | on "$1" mpp rejoin "${address[$1]}:3306" --discard-errant --yes --admin dba \
+      --out "/root/discarded-$SRANDOM.sql"
+  fi
+  is_status_ok
+}
+
+# check_virtual_ip_moves FROM
+check_virtual_ip_moves() {
+  local start=${EPOCHREALTIME/./}
+  check "the address moves away from $1" until_true 60 is_only_holder "$(other_server "$1")"
+  echo "           after $(((${EPOCHREALTIME/./} - start) / 1000)) ms"
+  check_nothing_was_lost
+}
+
+# check_return HOST: the former ACTIVE server returns as a standby without ever taking the address.
+check_return() {
+  local since=@$EPOCHSECONDS
+  forget_failed_writes
+  check "$1 returns as a standby" until_true 120 is_ok_after_rejoin "$1"
+  check "$1 has not taken the address" prints_nothing \
+    on "$1" sh -c "journalctl -u keepalived --since $since | grep 'Entering MASTER'"
+  check "the address stays" is_only_holder "$(other_server "$1")"
+  check_no_write_failed
+}
+
+test_virtual_ip() {
+  local active host
+  set_up_virtual_ip
+  active=$(find_active)
+  check "only the ACTIVE server's host has the address" until_true 20 is_only_holder "$active"
+  point_client_at $virtual_ip
+  start_writer
+
+  # systemd restarts the server after five seconds.
+  on "$active" systemctl kill --signal=KILL mariadb
+  check_virtual_ip_moves "$active"
+  check_return "$active"
+
+  # The link stays up, so only the check can make the isolated host give up the address.
+  active=$(find_active)
+  ip link set "$active" nomaster
+  check_virtual_ip_moves "$active"
+  ip link set "$active" master lan
+  check_return "$active"
+
+  active=$(find_active)
+  for host in db1 db2; do
+    ip netns exec "$host" nft 'add table inet test; add chain inet test out { type filter hook output priority 0; };
+      add rule inet test out tcp dport 7480 drop'
+  done
+  check "MPP does not answer the check" prints "no answer" on "$active" /usr/local/sbin/mpp-vip-check db.example.com
+  check "the writable server's host keeps the address" exits_with 1 until_true 6 exits_with 1 is_only_holder "$active"
+  check_no_write_failed
+  check "the server becomes read-only in a switchover" \
+    on "$active" mpp switchover --reason test --to "$(<"$work/$(other_server "$active")/etc/mpp/site")"
+  check_virtual_ip_moves "$active"
+  for host in db1 db2; do ip netns exec "$host" nft delete table inet test; done
+  check_recovery
+  point_client_at
+}
+
+test_bootstrap() {
+  on witness systemctl stop mpp
+  on witness mv /var/lib/mpp/witness /root/lost-data
+  check "a node that has lost its data does not start" is_refused "Unable to start service" install
+  on witness systemctl stop mpp
+  on witness mv /etc/mpp/mpp.yml /root
+  check "a reinstalled host is refused" is_refused "must join" install
+  check "no lease store was created" test ! -e "$work/witness/var/lib/mpp/witness/lease-store/member"
+  on witness sh -ec 'rm -rf /var/lib/mpp/witness; mv /root/lost-data /var/lib/mpp/witness; mv /root/mpp.yml /etc/mpp'
+  on witness systemctl start mpp
+  check_no_write_failed
+}
+
+[[ $# -ge 2 && -f $2 && $EUID == 0 ]] || fail "$usage"
+for step in "${@:3}"; do
+  [[ " ${steps[*]} " == *" $step "* ]] || fail "$usage"
+done
+if [[ -z ${MPP_TEST_IS_ISOLATED:-} ]]; then
+  for program in curl debootstrap openssl zip unzip; do
+    require_program "$program" "$program" "$program"
+  done
+  require_program ansible-playbook ansible-core ansible-core
+  require_program ssh openssh-client openssh-clients
+  require_program ip iproute2 iproute
+  require_program nft nftables nftables
+  require_program pgrep procps procps-ng
+  [[ -e /usr/share/keyrings/debian-archive-keyring.gpg ]] || add_package debian-archive-keyring debian-keyring
+  install_missing
+
+  mkdir -p "$tool_cache/package-test" ${MPP_TEST_DIR:+"$MPP_TEST_DIR"}
+  work=$(readlink -f "${MPP_TEST_DIR:-$(mktemp -d "$tool_cache/package-test/run-XXXXXX")}")
+  # The download needs the real network.
+  [[ -d $work/witness ]] || create_hosts "$1" "$tool_cache/package-test"
+  MPP_TEST_IS_ISOLATED=$work exec unshare --net --mount "$0" "$@"
+fi
+
+work=$MPP_TEST_IS_ISOLATED
+package=$(readlink -f "$2")
+(($# == 2)) || steps=("${@:3}")
+trap clean_up EXIT
+create_network
+set_up_control_host
+for host in "${hosts[@]}"; do boot_host "$host"; done
+for host in "${hosts[@]}"; do await_boot "$host"; done
+if [[ -e $work/db1/etc/mysql/mariadb.conf.d/zz-mpp-after-adoption.cnf ]]; then
+  point_client_at
+  check "the deployment starts" until_true 120 is_status_ok
+else
+  [[ -d $work/db1/var/lib/mysql/shop ]] || check "db2 replicates from db1" start_replication
+  query db2 'SET GLOBAL read_only = 1'
+  point_client_at 10.1.0.1
+fi
+start_writer
+for step in "${steps[@]}"; do
+  echo "Step $step"
+  "test_$step"
+done
+on witness systemctl stop writer
+echo "All checks passed."

@@ -73,6 +73,7 @@ nav:
           - how-to/haproxy.md
           - how-to/galera.md
           - how-to/lvs.md
+          - how-to/virtual-ip.md
           - how-to/proxysql.md
           - how-to/key-value-stores.md
           - how-to/f5.md
@@ -101,6 +102,7 @@ nav:
           - how-to/strict-mode.md
           - how-to/mysql-shutdown.md
       - Monitoring and automation:
+          - how-to/ansible.md
           - how-to/monitoring.md
           - how-to/notifications.md
           - how-to/logging.md

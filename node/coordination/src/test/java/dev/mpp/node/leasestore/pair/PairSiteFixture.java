@@ -34,8 +34,6 @@ public final class PairSiteFixture implements PairLeaseStore.PairListener, AutoC
   public static final ServiceName SERVICE = new ServiceName("mysql.eraser.com");
   public static final SiteId A = new SiteId("a");
   public static final SiteId B = new SiteId("b");
-  private static final CheckpointTiming CHECKPOINTS =
-      new CheckpointTiming(SECOND_NANOS / 2, SECOND_NANOS, SECOND_NANOS);
   static final LeaseTiming LEASE =
       new LeaseTiming(
           Duration.ofSeconds(4).toNanos(),
@@ -46,6 +44,8 @@ public final class PairSiteFixture implements PairLeaseStore.PairListener, AutoC
           Duration.ofSeconds(2).toNanos());
 
   private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final CheckpointTiming CHECKPOINTS =
+      new CheckpointTiming(SECOND_NANOS / 2, SECOND_NANOS, SECOND_NANOS);
   private static final AtomicLong INCARNATION_COUNTER = new AtomicLong();
   private static final PeerProbeTarget INDEPENDENT_PATH =
       new PeerProbeTarget(PeerProbeTarget.Kind.INDEPENDENT_PATH, Optional.empty(), "edge");

@@ -211,9 +211,10 @@ final class SimNodeOutages {
         world.advance(SECOND_NANOS / 2);
         service.catchUp();
       }
+      // A replica that was adopted because it was writable has no clients.
       if (!active.isWritable()
           || active.promotedAtNanos() != promotedAtNanos
-          || !world.checker.hasAcknowledgedSince(service, startNanos)) {
+          || (active.hasClients() && !world.checker.hasAcknowledgedSince(service, startNanos))) {
         failures.add("writes stopped at %.0f s %s".formatted(world.time.now() / 1e9, situation));
       }
     }

@@ -71,6 +71,22 @@ final class FailsafeSimulationTest {
     assertTrue(trace().contains("repeated the failsafe heartbeat"), this::trace);
   }
 
+  /** The checker reports a DNS answer that rests on the old heartbeats. */
+  @Test
+  void doesNotRouteToFencedServerWhenItsBacklogArrives() {
+    deploy(2, 1, Feature.FAILSAFE);
+    SimServer replica =
+        service.servers.stream().filter(server -> server != active).findFirst().orElseThrow();
+    Stream.of(world.sites).filter(s -> s.index != replica.site).forEach(s -> s.kill(false));
+    world.faults.changeLinks(() -> world.net.isolate(active.site, true));
+    world.advance(15 * SECOND_NANOS);
+    assertFalse(active.isWritable(), this::trace);
+
+    world.faults.changeLinks(() -> world.net.isolate(active.site, false));
+    runUntil(replica::isConnectedToSource);
+    world.advance(10 * SECOND_NANOS);
+  }
+
   @Test
   void postponesLocalFailbackUntilQuorumReturns() {
     deploy(2, 2, Feature.FAILSAFE);

@@ -19,8 +19,10 @@ import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,13 @@ public final class FailsafeMonitor {
   private final SiteConditions site;
 
   private final Map<ServerAddress, Heartbeat> heartbeats = new HashMap<>();
+
+  /**
+   * The replicas whose heartbeats were interrupted. Their next ones may be the backlog of a server
+   * that has been fenced since, so only later ones are fresh.
+   */
+  private final Set<ServerAddress> interrupted = new HashSet<>();
+
   private FailsafeState state = FailsafeState.NONE;
 
   /** How long the lease has been claimable while this site had a quorum. */
@@ -85,6 +94,7 @@ public final class FailsafeMonitor {
     FailsafeGrant grant = servingGrant().orElse(null);
     if (grant == null) {
       heartbeats.clear();
+      interrupted.clear();
     } else {
       localPool.localServers().forEach(server -> trackHeartbeats(server, grant, nowNanos));
     }
@@ -246,19 +256,29 @@ public final class FailsafeMonitor {
         || !facts.isConnectedToSource()
         || (topology.hasMoreThanTwoServers() && !facts.hasSource(grant.server()))) {
       heartbeats.remove(replica.address);
+      if (facts != null) {
+        interrupted.add(replica.address);
+      }
       return;
     }
     long number = facts.failsafe().sourceHeartbeat();
     long polledAtNanos = replica.polls.pollStartedAtNanos();
     Heartbeat last = heartbeats.get(replica.address);
-    heartbeats.put(
-        replica.address,
-        last == null
-            ? new Heartbeat(number, LeaseClock.NEVER, nowNanos, polledAtNanos)
-            : number > last.number()
-                ? new Heartbeat(number, last.polledAtNanos(), nowNanos, polledAtNanos)
-                : new Heartbeat(
-                    number, last.receivedAfterNanos(), last.seenAtNanos(), polledAtNanos));
+    Heartbeat next;
+    if (last == null) {
+      next = new Heartbeat(number, LeaseClock.NEVER, nowNanos, polledAtNanos);
+    } else if (number > last.number()) {
+      long receivedAfterNanos =
+          interrupted.remove(replica.address) ? LeaseClock.NEVER : last.polledAtNanos();
+      next = new Heartbeat(number, receivedAfterNanos, nowNanos, polledAtNanos);
+    } else {
+      if (polledAtNanos - last.seenAtNanos()
+          >= topology.config().timing().heartbeatTimeoutNanos()) {
+        interrupted.add(replica.address);
+      }
+      next = new Heartbeat(number, last.receivedAfterNanos(), last.seenAtNanos(), polledAtNanos);
+    }
+    heartbeats.put(replica.address, next);
   }
 
   private FailsafeState deriveState(FailsafeGrant grant, long nowNanos) {

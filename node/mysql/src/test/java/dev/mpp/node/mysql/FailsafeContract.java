@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -67,11 +68,19 @@ abstract class FailsafeContract extends RealServerTestBase {
   @AfterEach
   void disconnectReplicas() throws Exception {
     replica.thaw();
-    source.executeInDialect("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
-    for (ServerProcess db : List.of(replica, other)) {
-      db.executeInDialect("STOP SLAVE");
-    }
-    killDumpThreads();
+    // A fence that is still running kills this test's sessions too.
+    Awaitility.await("the replicas are disconnected")
+        .atMost(seconds(60))
+        .pollInSameThread()
+        .ignoreExceptionsInstanceOf(SQLException.class)
+        .untilAsserted(
+            () -> {
+              source.executeInDialect("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
+              for (ServerProcess db : List.of(replica, other)) {
+                db.executeInDialect("STOP SLAVE");
+              }
+              killDumpThreads();
+            });
   }
 
   private ManagedServerFixture manageReplication(ServerProcess db) throws Exception {
@@ -136,7 +145,7 @@ abstract class FailsafeContract extends RealServerTestBase {
         "SELECT ID FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SET GLOBAL super_read_only%'";
     await(
         "the dead-man switch acts",
-        () -> source.isFenced() || (!mariaDb && !query(pending).isEmpty()));
+        () -> source.isFenced() || (!mariaDb && source.evaluatesTrue("EXISTS (" + pending + ")")));
   }
 
   @Test

@@ -51,7 +51,9 @@ public final class WritablePeriodTracker {
   void update(StepContext step) {
     LeaseEntry entry = lease.entry();
     boolean sameSiteAgain = entry.holder().or(entry::lastActiveSite).equals(entry.lastActiveSite());
-    if (entry.epoch() > lastEpoch + (sameSiteAgain ? 0 : 1) || (entry.serving() && !wasServing)) {
+    boolean mayHavePromoted =
+        entry.epoch() > lastEpoch + (sameSiteAgain ? 0 : 1) || (entry.serving() && !wasServing);
+    if (mayHavePromoted) {
       lastPromotionAtNanos = step.nowNanos();
     }
     lastEpoch = entry.epoch();
@@ -63,8 +65,12 @@ public final class WritablePeriodTracker {
       boolean claimable = lease.isClaimable(step.nowNanos());
       if (entry.serving() && !claimable) {
         writesStoppedAtNanos = LeaseClock.NEVER;
-      } else if (writesStoppedAtNanos == LeaseClock.NEVER) {
-        writesStoppedAtNanos = claimable ? lease.claimableSinceNanos() : step.nowNanos();
+      } else if (writesStoppedAtNanos == LeaseClock.NEVER || entry.serving() || mayHavePromoted) {
+        // A site that was isolated can learn of renewals and promotions after their lease has
+        // ended.
+        writesStoppedAtNanos =
+            Math.max(
+                writesStoppedAtNanos, claimable ? lease.claimableSinceNanos() : step.nowNanos());
       }
     }
   }

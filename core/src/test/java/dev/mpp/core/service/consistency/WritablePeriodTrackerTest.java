@@ -49,6 +49,22 @@ final class WritablePeriodTrackerTest extends ServiceContextFixture {
     assertEquals(nowNanos, period.writesEndedAtNanos(position, true, nowNanos));
   }
 
+  /** An isolated site applies the renewal only after that period of the lease has also expired. */
+  @Test
+  void writesEndLaterIfRenewalIsAppliedLate() {
+    nowNanos = 20 * SECOND;
+    period.update(step());
+    nowNanos = 30 * SECOND;
+    changeLease(UnaryOperator.identity());
+
+    nowNanos = 60 * SECOND;
+    period.update(step());
+
+    assertEquals(
+        30 * SECOND + TIMING.claimWaitNanos(),
+        period.writesEndedAtNanos(position, false, nowNanos));
+  }
+
   @Test
   void claimOfAnotherSiteCannotPromoteFormerActiveServer() {
     changeLeaseAt(2, entry -> entry.vacant().epoch(2).holder(A, "a1"));

@@ -245,8 +245,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     eventually(() -> assertEquals(1, active.countRows("mpp.armed")));
     if (!mariaDb) {
       // Under super_read_only MPP cannot enable the event that replication has disabled.
-      eventually(
-          () -> mpp("status").assertOutContains("DEGRADED", "mpp mysql prepare"));
+      eventually(() -> mpp("status").assertOutContains("DEGRADED", "mpp mysql prepare"));
       prepareAll();
     }
     eventually(() -> switchover(" --dry-run").assertExit(0));
@@ -317,8 +316,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     eventually(() -> switchover(" --force").assertExit(0));
     swapRoles();
     eventually(
-        () ->
-            mpp("status").assertOutContains("DEGRADED", "is not running on the ACTIVE server"));
+        () -> mpp("status").assertOutContains("DEGRADED", "is not running on the ACTIVE server"));
 
     standby.execute(mariaDb ? "RESET SLAVE 'shop' ALL" : "RESET REPLICA ALL FOR CHANNEL 'shop'");
     awaitOk();

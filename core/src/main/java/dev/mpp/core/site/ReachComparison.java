@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -83,9 +82,7 @@ final class ReachComparison {
           && checkpoint.successAgeMillis() > 0
           && viewTimeNanos != LeaseClock.NEVER) {
         // An implausible age is capped, so that the subtraction cannot overflow.
-        long ageNanos =
-            TimeUnit.MILLISECONDS.toNanos(
-                Math.min(checkpoint.successAgeMillis(), Integer.MAX_VALUE));
+        long ageNanos = Math.min(checkpoint.successAgeMillis(), Integer.MAX_VALUE) * 1_000_000L;
         streak.successes.add(new Success(viewTimeNanos - ageNanos, nowNanos));
         streak.recordedCount = checkpoint.successes();
       }

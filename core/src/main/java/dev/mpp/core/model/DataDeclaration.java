@@ -1,6 +1,6 @@
 package dev.mpp.core.model;
 
-/** What an operator states about a server's data with {@code mpp recover}. MPP cannot verify it. */
+/** An operator's unverified statement about a server's data, made with {@code mpp recover}. */
 public enum DataDeclaration {
   /** No statement. The server keeps its {@linkplain ConsistencyRisk consistency risks}. */
   NONE,

@@ -47,7 +47,7 @@ final class ReachComparison {
                   success.notBeforeNanos() >= fromNanos && success.notAfterNanos() < toNanos);
     }
 
-    /** Of the successes that ended before the instant, keeps only the latest. */
+    /** Discards the successful probes that ended before the instant, except for the latest. */
     void forgetBefore(long instantNanos) {
       while (successes.size() > 1 && successes.get(1).notAfterNanos() < instantNanos) {
         successes.removeFirst();

@@ -27,7 +27,7 @@ class CheckpointScheduleTest {
 
   private record RunningProbe(StartedProbe probe, boolean ok, long endMillis) {}
 
-  /** What happened in one run. {@code failMillis} is when the checkpoint became FAIL, or -1. */
+  /** The result of one run. {@code failMillis} is when the checkpoint became FAIL, or -1. */
   private record Trace(List<Long> starts, List<Long> reportedStarts, long failMillis) {}
 
   private static CheckpointProfile profile(long intervalMillis, long timeoutMillis) {

@@ -36,6 +36,9 @@ public class InMemoryServer implements MySqlServer {
   public volatile boolean readOnly = true;
   public volatile boolean alive = true;
 
+  /** Runs on a command's thread before the server becomes writable, and may block. */
+  public volatile Runnable beforeMakeWritable = () -> {};
+
   public InMemoryServer(
       ServerAddress address, List<InMemoryServer> allServers, Consumer<String> violations) {
     this.address = address;
@@ -126,6 +129,7 @@ public class InMemoryServer implements MySqlServer {
               "",
               "");
       case ServerCommand.MakeWritable _ -> {
+        beforeMakeWritable.run();
         if (alive) {
           readOnly = false;
           allServers.stream()

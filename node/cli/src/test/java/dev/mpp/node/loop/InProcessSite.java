@@ -7,6 +7,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -319,6 +320,14 @@ public final class InProcessSite implements AutoCloseable {
     } catch (AssertionError | ConditionTimeoutException e) {
       throw new AssertionError(e.getMessage() + "\n" + mpp("status --wide").out() + violations, e);
     }
+  }
+
+  /** Waits until a snapshot shows the phase. */
+  public void awaitPhase(FailoverPhase phase) {
+    Awaitility.await("the phase " + phase)
+        .until(
+            () -> node.requireSnapshot().localView().pools().getFirst().failoverPhase(),
+            Optional.of(phase)::equals);
   }
 
   public ServerView serverView(ServerAddress address) {

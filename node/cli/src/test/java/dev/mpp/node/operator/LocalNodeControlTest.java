@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
@@ -144,6 +145,8 @@ class LocalNodeControlTest {
     site.servers.get(PRIMARY).kill();
     site.awaitServer("seen to fail for long", n -> n.consecutiveFailures() >= 8, PRIMARY);
     assertEquals(ServerState.STANDBY, site.serverView(SECONDARY).state());
+    // An in-memory server could otherwise be promoted between two snapshots, in no measurable time.
+    site.servers.get(SECONDARY).beforeMakeWritable = () -> site.awaitPhase(FailoverPhase.PROMOTION);
     assertEquals("OK: mysql.eraser.test is resumed\n", runSuccessfully("resume --all").out());
     site.awaitServer(ServerState.ACTIVE, SECONDARY);
     site.mpp("status --all").assertOutOmits("PAUSED");

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * Event-loop thread only.
  *
  * <ol>
- *   <li>OTHERS: fence the former ACTIVE site's servers directly (tier 2; best effort with a
- *       timeout, and skipped after a handover, which records the fenced position). At the same
+ *   <li>OTHERS: start to fence the former ACTIVE site's servers directly (tier 2; best effort with
+ *       a timeout, and skipped after a handover, which records the fenced position). At the same
  *       time, stop the I/O thread and apply the relay log. This waits as long as the applier is
  *       working, because a new epoch would face the same transaction. In failsafe mode, also wait
  *       until the former writer's permit has expired (R29).
@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
  *       <i>partner</i>) to replicate. Otherwise continue alone.
  *   <li>STATE: commit this site and any partner as the in-sync set. The commit also proves that
  *       this process still holds the lease.
- *   <li>FRESH: wait for a committed renewal from the last half lease, preferably one that leaves
- *       enough time for the last stage.
+ *   <li>FRESH: wait for the direct fences, and for a committed renewal from the last half lease,
+ *       preferably one that leaves enough time for the last stage.
  *   <li>SEMISYNC: without a partner, stop waiting for the replicas of an earlier role.
  *   <li>WRITABLE: hold the dead-man lock and make the server writable in one statement that is
  *       conditional on the lock.
@@ -126,7 +126,7 @@ public final class Promotion {
     JOIN,
     /** Recording the new in-sync set in the lease store. */
     STATE,
-    /** Waiting for a recent lease renewal. */
+    /** Waiting for the direct fences and a recent lease renewal. */
     FRESH,
     /** Disabling semi-sync that is left over from an earlier role. */
     SEMISYNC,
@@ -547,10 +547,7 @@ public final class Promotion {
       // Aborting before STATE keeps the other sites in the in-sync set.
       abort("the server is down");
     }
-    if (stage == Stage.OTHERS
-        && prepared
-        && permitExpired
-        && (remoteFenceIds.isEmpty() || nowNanos >= startedAtNanos + REMOTE_FENCE_BUDGET_NANOS)) {
+    if (stage == Stage.OTHERS && prepared && permitExpired) {
       stage = hasPartner() ? Stage.JOIN : Stage.STATE;
     }
     if (stage == Stage.JOIN) {
@@ -573,6 +570,7 @@ public final class Promotion {
       firstInSyncSequence = firstInSyncSequence == 0 ? lastInSyncSequence : firstInSyncSequence;
     }
     if (stage == Stage.FRESH
+        && (remoteFenceIds.isEmpty() || nowNanos >= startedAtNanos + REMOTE_FENCE_BUDGET_NANOS)
         && lease.isRecentlyRenewed(nowNanos)
         && (adoption || hasLeaseHeadroom(nowNanos))) {
       stage = Stage.SEMISYNC;

@@ -191,6 +191,23 @@ final class FenceHookTest extends ControllerFixture {
   }
 
   @Test
+  void recordsWriterDuringRemoteFenceButStaysReadOnlyUntilItsResult() {
+    becomeStandby(replica());
+    makeActive(nextOriginOfB());
+    FenceRemoteServer fence = takeOverFromB();
+    complete(takeFirst(SiteCommand.PreparePromotion.class));
+    assertTrue(hasProposal(LeaseCommand.SetInSyncSites.class));
+    commit();
+    tick(20);
+    completeAll(SiteCommand.SetSemiSync.class);
+    assertNo(SiteCommand.MakeWritable.class, "the direct fence is still running (R8)");
+
+    complete(fence);
+    completeAll(SiteCommand.SetSemiSync.class);
+    assertFalse(take(SiteCommand.MakeWritable.class).isEmpty());
+  }
+
+  @Test
   void runsHookForFormerActiveWithoutDelayingPromotion() {
     becomeStandby(replica());
     makeActive(nextOriginOfB());

@@ -67,6 +67,9 @@ public final class ServerProfileCollector extends PeriodicWorker {
    */
   private static final long RECHECK_DELAY_NANOS = Duration.ofSeconds(3).toNanos();
 
+  /** Limits the delay of inspections, whose findings may explain why a role change is stuck. */
+  private static final long MAX_POSTPONEMENT_NANOS = Duration.ofSeconds(3).toNanos();
+
   private static final class InspectedServer {
     final ServiceName service;
     final ServerAddress address;
@@ -119,6 +122,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
   private final Map<ServiceName, CompletableFuture<List<ServerProfile>>> requests =
       new ConcurrentHashMap<>();
 
+  private long postponeUntilNanos;
   private int seenChangeCount;
   private long recheckAtNanos = Long.MIN_VALUE;
 
@@ -133,6 +137,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     super(Thread.ofPlatform().daemon().name("server-profiles"));
     this.site = node.config().site();
     this.node = node;
+    this.postponeUntilNanos = node.nanos();
     this.profiles = profiles;
     this.onProfileChanged = onProfileChanged;
   }
@@ -219,6 +224,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
       pool.servers().forEach(n -> views.put(pool.service() + " " + n.address(), n));
     }
     serveRequests(views);
+    boolean postponed = updatePostponement(snapshot, nowNanos);
     List<InspectedServer> dueServers = new ArrayList<>();
     for (InspectedServer inspected : servers.values()) {
       ServerView polled = views.get(inspected.service + " " + inspected.address);
@@ -242,12 +248,30 @@ public final class ServerProfileCollector extends PeriodicWorker {
     }
     postBlockedSites(snapshot, nowNanos);
     for (InspectedServer inspected : dueServers) {
-      if (isClosed() || node.nanos() - nowNanos > MAX_ROUND_NANOS) {
+      if (isClosed() || postponed || node.nanos() - nowNanos > MAX_ROUND_NANOS) {
         // Defer the rest to the next round, because lag must be sampled every few seconds.
         return;
       }
       inspectAndPublish(inspected);
     }
+  }
+
+  /**
+   * Returns whether routine inspections should wait, because they would compete for the CPU with a
+   * failover or switchover that has just begun.
+   */
+  private boolean updatePostponement(NodeSnapshot snapshot, long nowNanos) {
+    boolean roleChanging =
+        snapshot.services().stream()
+            .map(NodeSnapshot.Service::entry)
+            .anyMatch(
+                entry ->
+                    entry.switchover().isPresent()
+                        || (!entry.serving() && entry.lastActiveSite().isPresent()));
+    if (!roleChanging) {
+      postponeUntilNanos = nowNanos + MAX_POSTPONEMENT_NANOS;
+    }
+    return roleChanging && nowNanos - postponeUntilNanos < 0;
   }
 
   /**

@@ -70,14 +70,26 @@ public final class EagerCommitRpcType implements RpcType {
         long callId, boolean heartbeat) throws RaftLogIOException {
       resendFirstEntryIfUncommitted();
       long committed = getRaftLog().getLastCommittedIndex();
-      boolean announceCommit =
-          committed > Math.max(announcedCommitIndex, getFollower().getCommitIndex())
-              && !hasAppendEntries()
-              && !hasPendingDataRequests();
+      boolean announceCommit = isAnnouncementDue(committed);
       if (announceCommit) {
         announcedCommitIndex = committed;
       }
       return super.newAppendEntriesRequest(callId, heartbeat || announceCommit);
+    }
+
+    /**
+     * Does not sleep while a commit is unannounced. Ratis drops a wake-up that arrives while the
+     * appender is busy, which would delay the announcement until the next heartbeat.
+     */
+    @Override
+    public long getWaitTimeMs() {
+      return isAnnouncementDue(getRaftLog().getLastCommittedIndex()) ? 0 : super.getWaitTimeMs();
+    }
+
+    private boolean isAnnouncementDue(long committedIndex) {
+      return committedIndex > Math.max(announcedCommitIndex, getFollower().getCommitIndex())
+          && !hasAppendEntries()
+          && !hasPendingDataRequests();
     }
 
     /**

@@ -119,10 +119,17 @@ final class ManagedServer implements MySqlServer {
   /** When a poll last found the server fully read-only; monotonic. */
   private volatile long lastReadOnlyNanos;
 
+  /** The time that a failover or switchover normally takes at most. */
+  private static final long ROLE_CHANGE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** When the last promotion, or the last fence of the writable server, began; monotonic. */
+  private volatile long roleChangeAtNanos;
+
   private record HangDiagnosis(String reason, boolean applierBusy, long atNanos) {}
 
   ManagedServer(ServerOptions options, LoginLimiter loginLimiter) {
     context = new ManagedServerContext(options, loginLimiter);
+    roleChangeAtNanos = context.clock.getAsLong() - ROLE_CHANGE_NANOS;
     tripwire = new TripwireSession(context);
     loginBlocker = new ApplicationLoginBlocker(context);
     fence = new ServerFencer(context, loginBlocker);
@@ -464,7 +471,7 @@ final class ManagedServer implements MySqlServer {
     if (isReachable() && !context.readOnly) {
       rearmDeadManIfNeeded();
     }
-    if (isReachable() && context.adminSession.isIdle()) {
+    if (isReachable() && context.adminSession.isIdle() && !isSchemaCheckPostponed()) {
       schemaProblem =
           context
               .adminSession
@@ -487,6 +494,14 @@ final class ManagedServer implements MySqlServer {
       log.atLevel(fence.shouldRetryChannelStop() ? Level.DEBUG : Level.INFO)
           .log("{}: fenced{}", address(), outcome);
     }
+  }
+
+  /**
+   * Returns whether a role change has just begun. Its next steps need the admin session while
+   * writes are paused.
+   */
+  private boolean isSchemaCheckPostponed() {
+    return context.clock.getAsLong() - roleChangeAtNanos < ROLE_CHANGE_NANOS;
   }
 
   private boolean isReachable() {
@@ -579,6 +594,7 @@ final class ManagedServer implements MySqlServer {
     return switch (command) {
       case ServerCommand.Fence fenceCommand -> fence(fenceCommand, deadlineNanos);
       case ServerCommand.PreparePromotion _ -> {
+        roleChangeAtNanos = context.clock.getAsLong();
         CommandResult result = promoter.preparePromotion(deadlineNanos);
         finishPromotionStep(promotionId, result.isOk() || !result.applierActivity().isEmpty());
         yield result;
@@ -676,6 +692,7 @@ final class ManagedServer implements MySqlServer {
     context.runningFences.incrementAndGet();
     try {
       if (!context.readOnly) {
+        roleChangeAtNanos = startNanos;
         events.disableBeforeFence(deadlineNanos);
       }
       CommandResult result = fence.fence(startNanos, deadlineNanos, command.leaseReleased());

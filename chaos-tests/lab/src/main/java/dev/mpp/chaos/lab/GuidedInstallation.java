@@ -3,7 +3,6 @@ package dev.mpp.chaos.lab;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabException;
-import dev.mpp.chaos.process.LabFlavor;
 import dev.mpp.chaos.process.LabNode;
 import dev.mpp.chaos.process.UncheckedIo;
 import dev.mpp.chaos.process.Waits;
@@ -135,9 +134,6 @@ record GuidedInstallation(Lab lab) {
         server.appendOptions(
             UncheckedIo.read(fragments.resolve("zz-mpp.cnf")),
             UncheckedIo.read(fragments.resolve("zz-mpp-after-adoption.cnf")));
-        if (server.flavor() == LabFlavor.MARIADB) {
-          server.appendOptions("slave_parallel_threads=4"); // recommended by the guide
-        }
       }
     }
   }

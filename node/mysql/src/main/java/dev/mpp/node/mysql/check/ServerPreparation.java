@@ -61,8 +61,13 @@ public final class ServerPreparation {
    * One SQL statement.
    *
    * @param redactedSql the statement without passwords, safe to display
+   * @param recoverySql runs if the step fails, to start a thread that the step may have stopped
    */
-  public record Step(String redactedSql, String sql) {
+  public record Step(String redactedSql, String sql, Optional<String> recoverySql) {
+    public Step(String redactedSql, String sql) {
+      this(redactedSql, sql, Optional.empty());
+    }
+
     @Override
     public String toString() {
       return redactedSql;
@@ -408,7 +413,9 @@ public final class ServerPreparation {
     return List.copyOf(optionFileLines);
   }
 
-  /** Describes the excess privileges of MPP's accounts and the remedy; empty if there are none. */
+  /**
+   * Describes optional improvements, such as removing excess privileges; empty if there are none.
+   */
   public String advice() {
     return advice;
   }
@@ -461,8 +468,17 @@ public final class ServerPreparation {
     if (StoredProcedures.hasBeenManaged(connection)) {
       settings.unsafePersistedVariables().forEach(this::planResetPersist);
     }
+    ParallelApplyPlan parallelApply = ParallelApplyPlan.of(context, settings);
+    parallelApply
+        .sql()
+        .ifPresent(sql -> settingSteps.add(new Step(sql, sql, parallelApply.recoverySql())));
+    parallelApply.advice().ifPresent(this::addAdvice);
     planIoThreadRestart();
-    optionFileLines.addAll(poolMemberOptions(settings, requirements));
+    optionFileLines.addAll(poolMemberOptions(settings, parallelApply, requirements));
+  }
+
+  private void addAdvice(String text) {
+    advice += (advice.isEmpty() ? "" : "; ") + text;
   }
 
   /**
@@ -472,15 +488,20 @@ public final class ServerPreparation {
   public static List<OptionFileLine> readOptionFileLines(
       ServerSession server, ServerCheck.Requirements requirements) throws IOException {
     return server.query(
-        connection ->
-            requirements.usage() == ServerCheck.ServerUsage.EXTERNAL_REPLICA
-                ? externalReplicaOptions(connection)
-                : poolMemberOptions(
-                    new ServerSettings(new CheckContext(server), requirements), requirements));
+        connection -> {
+          if (requirements.usage() == ServerCheck.ServerUsage.EXTERNAL_REPLICA) {
+            return externalReplicaOptions(connection);
+          }
+          CheckContext context = new CheckContext(server);
+          ServerSettings settings = new ServerSettings(context, requirements);
+          return poolMemberOptions(settings, ParallelApplyPlan.of(context, settings), requirements);
+        });
   }
 
   private static List<OptionFileLine> poolMemberOptions(
-      ServerSettings settings, ServerCheck.Requirements requirements) {
+      ServerSettings settings,
+      ParallelApplyPlan parallelApply,
+      ServerCheck.Requirements requirements) {
     List<OptionFileLine> lines = new ArrayList<>();
     for (ServerSettings.Setting setting : settings.missingFromOptionFile()) {
       boolean unusable =
@@ -490,6 +511,15 @@ public final class ServerPreparation {
               unusable ? Urgency.RESTART_REQUIRED : Urgency.BEFORE_NEXT_RESTART,
               setting.optionLine(),
               setting.consequence()));
+    }
+    for (String line : parallelApply.optionLines()) {
+      if (lines.stream().noneMatch(existing -> existing.text().equals(line))) {
+        lines.add(
+            new OptionFileLine(
+                Urgency.BEFORE_NEXT_RESTART,
+                line,
+                "a standby can fall behind under load, which delays a failover"));
+      }
     }
     settings
         .optionLinesOnceManaged(requirements.semiSync())
@@ -602,7 +632,7 @@ public final class ServerPreparation {
       }
       for (Step step : settingSteps) {
         currentStep = step.redactedSql();
-        Rows.executeVerbatim(connection, List.of(step.sql()));
+        executeSettingStep(step);
       }
       return verifyNothingLogged(before, Rows.query(connection, stateQuery));
     } catch (SQLException e) {
@@ -614,6 +644,23 @@ public final class ServerPreparation {
     }
   }
 
+  private void executeSettingStep(Step step) throws SQLException {
+    try {
+      Rows.executeVerbatim(connection, List.of(step.sql()));
+    } catch (SQLException e) {
+      try {
+        Rows.executeVerbatim(connection, step.recoverySql().stream().toList());
+      } catch (SQLException recoveryFailure) {
+        throw new SQLException(
+            e.getMessage()
+                + "; replication may be stopped: run "
+                + step.recoverySql().orElse("mpp mysql check"),
+            recoveryFailure);
+      }
+      throw e;
+    }
+  }
+
   private void tryInstallClonePlugin() throws SQLException {
     try {
       server.runMaintenance(List.of(INSTALL_CLONE_SQL));
@@ -622,7 +669,7 @@ public final class ServerPreparation {
       if (e.getSuppressed().length > 0) {
         throw e; // The server may have been left writable.
       }
-      advice += (advice.isEmpty() ? "" : "; ") + "mpp rejoin cannot reseed: " + e.getMessage();
+      addAdvice("mpp rejoin cannot reseed: " + e.getMessage());
     }
   }
 

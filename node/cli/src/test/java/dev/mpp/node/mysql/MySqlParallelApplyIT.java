@@ -1,0 +1,5 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link ParallelApplyContract} against MySQL. */
+@WithMySql
+class MySqlParallelApplyIT extends ParallelApplyContract {}

@@ -222,6 +222,25 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/replication-lag.md
       - {alertname: MppReplicationLag, eval_time: 12m, exp_alerts: []}
 
+  - name: MppSlowFailover fires once for all nodes
+    interval: 1m
+    input_series:
+      - series: 'mpp_node_warnings{job="mpp", instance="a", code="slow-failover", subject="db2:3306"}'
+        values: 1+0x11 stale
+      - series: 'mpp_node_warnings{job="mpp", instance="b", code="slow-failover", subject="db2:3306"}'
+        values: 1+0x11 stale
+    alert_rule_test:
+      - {alertname: MppSlowFailover, eval_time: 1m45s, exp_alerts: []}
+      - alertname: MppSlowFailover
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mpp, subject: "db2:3306"}
+            exp_annotations:
+              summary: A failover to db2:3306 would be slow because of its relay log backlog. Check its applier, and enable parallel apply.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/node-warnings.md#slow-failover
+      - {alertname: MppNodeWarning, eval_time: 11m, exp_alerts: []}
+      - {alertname: MppSlowFailover, eval_time: 13m, exp_alerts: []}
+
   - name: MppDeadManSwitchOff applies only to the ACTIVE server
     interval: 1m
     input_series:

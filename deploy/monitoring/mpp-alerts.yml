@@ -124,6 +124,16 @@ groups:
           summary: 'Server {{ $labels.server }} of {{ $labels.service }} has more than 30 seconds of replication lag.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/replication-lag.md'
 
+      # The warning also covers a blocked applier, for which no time can be predicted.
+      - alert: MppSlowFailover
+        expr: max by (job, subject) (mpp_node_warnings{code="slow-failover"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A failover to {{ $labels.subject }} would be slow because of its relay log backlog. Check its applier, and enable parallel apply.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-warnings.md#slow-failover'
+
       - alert: MppDeadManSwitchOff
         expr: |
           max by (job, service, server) (mpp_server_dead_man) == 0
@@ -217,7 +227,7 @@ groups:
 
       # Each code and subject is a separate alert, so a lasting warning cannot hide the next.
       - alert: MppNodeWarning
-        expr: mpp_node_warnings > 0
+        expr: mpp_node_warnings{code!="slow-failover"} > 0
         for: 10m
         labels:
           severity: warning

@@ -8,6 +8,7 @@ import dev.mpp.core.event.SiteRanking.Candidate;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.QuorumConnectivity;
@@ -17,6 +18,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.text.ElapsedTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -328,9 +330,15 @@ public record FailoverPlan(
           int priority = Objects.requireNonNull(settings.members().get(site)).priority();
           long progress = pool(site).orElseThrow().progress();
           boolean reachable = pool(site).orElseThrow().reachProblem().isEmpty();
+          ApplyBacklog backlog = pool(site).orElseThrow().candidateBacklog();
           candidates.add(
               new Candidate(
-                  site, progress, reachable, preferred.equals(Optional.of(site)), priority));
+                  site,
+                  progress,
+                  reachable,
+                  backlog,
+                  preferred.equals(Optional.of(site)),
+                  priority));
         }
       }
       List<SiteId> ranked = new ArrayList<>(SiteRanking.bestFirst(candidates));
@@ -614,8 +622,21 @@ public record FailoverPlan(
                   + " failover requires mpp takeover %s --force.")
               .formatted(
                   nextActiveSite, known.activeSite().get(), worstCaseText, settings.service())
-          : "%s takes over in epoch %d, within %s at worst, plus Raft commit latency."
-              .formatted(nextActiveSite, entry.epoch() + 1, worstCaseText);
+          : "%s takes over in epoch %d, within %s at worst, plus Raft commit latency%s."
+              .formatted(
+                  nextActiveSite,
+                  entry.epoch() + 1,
+                  worstCaseText,
+                  describeCatchUp(nextActiveSite));
+    }
+
+    private String describeCatchUp(SiteId site) {
+      ApplyBacklog backlog = pool(site).orElseThrow().candidateBacklog();
+      String time =
+          backlog.isEstimated()
+              ? "about " + ElapsedTime.formatWholeUnits(backlog.catchUpMillis())
+              : "an unknown time";
+      return backlog.isSlow() ? " and " + time + " to apply the relay log" : "";
     }
 
     /**

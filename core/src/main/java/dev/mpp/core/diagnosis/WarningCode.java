@@ -42,6 +42,7 @@ public enum WarningCode {
   RELOAD_REJECTED("reload-rejected"),
   REPLICATION_SOURCE_WRONG("replication-source-wrong"),
   RESTART_PENDING("restart-pending"),
+  SLOW_FAILOVER("slow-failover"),
   TARGET_CANNOT_HOLD("target-cannot-hold"),
   TARGET_OUT_OF_DATE("target-out-of-date"),
   VOTERS_DIFFER("voters-differ");

@@ -290,6 +290,22 @@ public record SiteView(
       return cluster.isPresent() ? ServiceKind.CLUSTER : ServiceKind.FAILOVER;
     }
 
+    /** Returns the standby that the site would promote, identified by its position. */
+    public Optional<ServerView> findCandidate() {
+      // Unlike a server's facts, the candidate position reaches peers without its GTID gaps.
+      Optional<Long> executed = candidatePosition.map(GtidSet::progress);
+      return servers.stream()
+          .filter(server -> server.state() == ServerState.STANDBY && server.isPromotable())
+          .filter(server -> server.pollFailure().isEmpty() && server.facts().isPresent())
+          .filter(
+              server -> server.facts().map(facts -> facts.executed().progress()).equals(executed))
+          .findFirst();
+    }
+
+    public ApplyBacklog candidateBacklog() {
+      return findCandidate().map(ServerView::backlog).orElse(ApplyBacklog.UNREPORTED);
+    }
+
     /** Whether the site reports an alert of that kind. */
     public boolean hasAlert(NetworkAlert.Kind kind) {
       return alerts.stream().anyMatch(alert -> alert.kind() == kind);
@@ -384,6 +400,7 @@ public record SiteView(
    * @param cause the classification of the last poll
    * @param afterView the lease holder's newest view received before the poll of {@code facts}
    *     began; the facts are newer than anything the holder knew in that view
+   * @param backlog what the server must apply before it can be promoted
    */
   public record ServerView(
       ServerAddress address,
@@ -399,7 +416,42 @@ public record SiteView(
       Optional<OverrideView> override,
       Optional<PollFailure> pollFailure,
       HealthCause cause,
-      ViewId afterView) {
+      ViewId afterView,
+      ApplyBacklog backlog) {
+
+    /** Creates the view of a server whose backlog is not measured. */
+    public ServerView(
+        ServerAddress address,
+        ServerType type,
+        int consecutiveFailures,
+        HealthLevel status,
+        HealthLevel measured,
+        ServerState state,
+        String message,
+        long lastWallMillis,
+        long skippedPolls,
+        Optional<ServerFacts> facts,
+        Optional<OverrideView> override,
+        Optional<PollFailure> pollFailure,
+        HealthCause cause,
+        ViewId afterView) {
+      this(
+          address,
+          type,
+          consecutiveFailures,
+          status,
+          measured,
+          state,
+          message,
+          lastWallMillis,
+          skippedPolls,
+          facts,
+          override,
+          pollFailure,
+          cause,
+          afterView,
+          ApplyBacklog.UNREPORTED);
+    }
 
     /** Returns whether the configuration and overrides allow the server to become ACTIVE. */
     public boolean isPromotable() {
@@ -422,7 +474,8 @@ public record SiteView(
           override,
           pollFailure,
           newCause,
-          afterView);
+          afterView,
+          backlog);
     }
 
     /** Returns whether the server is ACTIVE or STANDBY. */

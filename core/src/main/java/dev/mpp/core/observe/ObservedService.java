@@ -18,6 +18,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.GtidSet;
@@ -799,6 +800,12 @@ public final class ObservedService implements RunningService {
                 site,
                 progress(candidate.requireFacts()),
                 true,
+                poolView(site, context).stream()
+                    .flatMap(view -> view.servers().stream())
+                    .filter(view -> view.address().equals(candidate.address()))
+                    .map(ServerView::backlog)
+                    .findFirst()
+                    .orElse(ApplyBacklog.UNREPORTED),
                 false,
                 siteSettings.priority(site)));
       }

@@ -10,6 +10,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.service.health.ReplicationSourceWarnings;
 import dev.mpp.node.api.FailoverTargets;
+import dev.mpp.node.snapshot.FailoverPrediction;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -57,6 +58,7 @@ public final class SnapshotWarnings {
       warnings.addAll(
           ReplicationSourceWarnings.of(
               s.name(), servicePools.flatMap(p -> p.servers().stream()).toList()));
+      addSlowFailoverWarnings(snapshot, s, nowNanos, warnings);
     }
     for (SiteView view : currentViews) {
       view.leaseStore()
@@ -137,6 +139,22 @@ public final class SnapshotWarnings {
                           + " the affected node")
                       .formatted(localPool.service(), other.address(), peer.site())));
         }
+      }
+    }
+  }
+
+  private static void addSlowFailoverWarnings(
+      NodeSnapshot snapshot,
+      NodeSnapshot.Service service,
+      long nowNanos,
+      List<NodeWarning> warnings) {
+    for (var prediction : FailoverPrediction.ofEachSuccessor(snapshot, service, nowNanos)) {
+      if (prediction.backlog().persistent()) {
+        warnings.add(
+            new NodeWarning(
+                WarningCode.SLOW_FAILOVER,
+                prediction.server().toString(),
+                service.name() + ": " + prediction.describe() + "; " + prediction.remedy()));
       }
     }
   }

@@ -2,8 +2,10 @@ package dev.mpp.core.service.eligibility;
 
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
@@ -22,6 +24,7 @@ import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses which local server to promote: by pool priority, unless a server lacks data that another
- * one has. Event-loop thread only.
+ * one has or would take clearly longer to apply the same data. Event-loop thread only.
  */
 public final class PromotionCandidates {
   private final ServiceTopology topology;
@@ -147,6 +150,8 @@ public final class PromotionCandidates {
       boolean hasConsistencyRisk,
       boolean behind,
       boolean unwritable) {
+    private static final Drawbacks NONE = new Drawbacks(false, false, false, false, false);
+
     public static final Comparator<Drawbacks> BEST_FIRST =
         Comparator.comparing(Drawbacks::mayLackAcknowledgedWrites)
             .thenComparing(Drawbacks::exceedsRpoBound)
@@ -155,7 +160,7 @@ public final class PromotionCandidates {
             .thenComparing(Drawbacks::unwritable);
   }
 
-  /** Returns the candidates with worse drawbacks than the best one. */
+  /** Returns the candidates with worse drawbacks than the best one, or a slower catch-up. */
   private Set<ServerAddress> findInferiorCandidates(long nowNanos) {
     List<LocalServerState> candidates = localPool.promotionCandidates();
     if (candidates.size() < 2) {
@@ -181,8 +186,62 @@ public final class PromotionCandidates {
               behind.contains(server.address),
               !server.unwritableReason().isEmpty()));
     }
+    List<LocalServerState> flawless =
+        candidates.stream()
+            .filter(server -> Drawbacks.NONE.equals(drawbacks.get(server.address)))
+            .toList();
     drawbacks.values().removeIf(Collections.min(drawbacks.values(), Drawbacks.BEST_FIRST)::equals);
-    return drawbacks.keySet();
+    Set<ServerAddress> inferior = new HashSet<>(drawbacks.keySet());
+    inferior.addAll(findSlowerCandidates(flawless));
+    return inferior;
+  }
+
+  /**
+   * Returns the servers to skip so that a failover promotes an equally safe but faster one.
+   *
+   * @param flawless the candidates without drawbacks, by priority
+   */
+  private List<ServerAddress> findSlowerCandidates(List<LocalServerState> flawless) {
+    if (!topology.managesReplication()
+        || lease.entry().paused().isPresent()
+        || sendingServer() != null) {
+      return List.of();
+    }
+    int best = 0;
+    for (int i = 1; i < flawless.size(); i++) {
+      if (isFasterSubstitute(flawless.get(i), flawless.get(best))) {
+        best = i;
+      }
+    }
+    return flawless.stream().limit(best).map(server -> server.address).toList();
+  }
+
+  /**
+   * Returns whether the substitute would be writable clearly sooner than the preferred server, has
+   * all its transactions, and has no promotion blocker that the preferred server may be free of.
+   */
+  public boolean isFasterSubstitute(LocalServerState substitute, LocalServerState preferred) {
+    if (!preferred.backlog.current().isClearlySlowerThan(substitute.backlog.current())) {
+      return false;
+    }
+    ServerFacts facts = substitute.polls.requireFacts();
+    return hasFinalPosition(preferred)
+        && facts
+            .executedOrReceived()
+            .contains(preferred.polls.requireFacts().significantTransactions())
+        && (!topology.service().rpoZero()
+            || (hasProvenAcknowledgedWrites(substitute)
+                && writeEvidence.isRelayLogIntact(substitute)))
+        && facts.isReadOnly()
+        && facts.deadManWorking()
+        && !facts.vitals().login().refused()
+        && !substitute.polls.isIncompleteSource()
+        && substitute.persistentCause().equals(HealthCause.NONE);
+  }
+
+  /** Returns false if the server may have received more from its source since its last poll. */
+  private static boolean hasFinalPosition(LocalServerState server) {
+    return !server.polls.isConnectedToSource() || server.backlog.hasStoppedReceiving();
   }
 
   /**

@@ -108,7 +108,10 @@ public final class PromotionQueue {
         String reason =
             !localPool.localServer(poolServer).unwritableReason().isEmpty()
                 ? "promoted instead of %s, which would be unable to accept writes"
-                : "promoted instead of %s, which is missing transactions";
+                : candidates.isFasterSubstitute(
+                        localPool.localServer(request.server()), localPool.localServer(poolServer))
+                    ? "promoted instead of %s, which would take longer to apply its relay log"
+                    : "promoted instead of %s, which is missing transactions";
         journal.append(
             step,
             JournalKind.POSITION,

@@ -11,6 +11,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -669,9 +670,15 @@ public final class RoleDecider {
     // starting gets more time.
     boolean firstEpoch = entry.epoch() == 0;
     List<Candidate> eligible = new ArrayList<>();
+    LocalServerState server = candidates.bestCandidate();
+    ApplyBacklog backlog = server == null ? ApplyBacklog.UNREPORTED : server.backlog.current();
     eligible.add(
         candidate(
-            topology.localSite(), eligibility.progress(), !isolation.affectsClients(), entry));
+            topology.localSite(),
+            eligibility.progress(),
+            !isolation.affectsClients(),
+            backlog,
+            entry));
     for (SiteId peer : topology.otherSites().toList()) {
       directory
           .peerPool(peer, step)
@@ -680,7 +687,13 @@ public final class RoleDecider {
               pool -> {
                 // Assume equal progress until the site reports its own.
                 long progress = pool.competesForLease() ? pool.progress() : eligibility.progress();
-                eligible.add(candidate(peer, progress, pool.reachProblem().isEmpty(), entry));
+                eligible.add(
+                    candidate(
+                        peer,
+                        progress,
+                        pool.reachProblem().isEmpty(),
+                        pool.candidateBacklog(),
+                        entry));
               });
     }
     List<SiteId> ranked = SiteRanking.bestFirst(eligible);
@@ -712,8 +725,10 @@ public final class RoleDecider {
    * @param progress its replication progress; higher is more up to date
    * @param reachable whether its checkpoints show no reachability problem
    */
-  private Candidate candidate(SiteId site, long progress, boolean reachable, LeaseEntry entry) {
+  private Candidate candidate(
+      SiteId site, long progress, boolean reachable, ApplyBacklog backlog, LeaseEntry entry) {
     boolean preferred = entry.settings().preferredSite().equals(Optional.of(site));
-    return new Candidate(site, progress, reachable, preferred, topology.config().priority(site));
+    return new Candidate(
+        site, progress, reachable, backlog, preferred, topology.config().priority(site));
   }
 }

@@ -23,6 +23,7 @@ public final class LocalServerState {
   public final ServerAddress address;
   public final PollHistory polls = new PollHistory();
   public final ServerHealthState health = new ServerHealthState();
+  public final ApplyBacklogEstimator backlog = new ApplyBacklogEstimator();
 
   public final PendingFence fence;
   public final DeadManEvidence deadMan;
@@ -65,6 +66,7 @@ public final class LocalServerState {
     polls.recordSuccess(newFacts, startedAtNanos, holderView, nowNanos, wallMillis);
     deadMan.onSuccessfulPoll(newFacts.isReadOnly(), nowNanos);
     writability.onSuccessfulPoll();
+    backlog.onSuccessfulPoll(newFacts, nowNanos);
   }
 
   /**
@@ -76,6 +78,7 @@ public final class LocalServerState {
     auditor.onFailedPoll(failure);
     deadMan.onFailedPoll(failure, nowNanos);
     health.onFailedPoll();
+    backlog.onFailedPoll();
     errantDetector.reset();
   }
 
@@ -141,7 +144,8 @@ public final class LocalServerState {
             override,
             Optional.ofNullable(polls.pollFailure()),
             health.diagnosis(),
-            polls.holderViewBeforePoll());
+            polls.holderViewBeforePoll(),
+            backlog.current());
     ServerView last = cachedView;
     if (last != null && last.equals(next)) {
       return last;

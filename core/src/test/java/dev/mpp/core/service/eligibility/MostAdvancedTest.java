@@ -73,6 +73,52 @@ final class MostAdvancedTest extends ControllerFixture {
         THIRD_SERVER, successor(replicaAt("0-1-19"), replicaAt("0-1-10").received("0-1-20")));
   }
 
+  /** Lets the second server apply one transaction per poll, up to number 24. */
+  private FactsBuilder slowSecondServer(String received) {
+    for (int executed = 21; executed <= 24; executed++) {
+      advanceWithRenewals(1_000);
+      poll(writable(received).noSource());
+      poll(SECOND_SERVER, replicaAt("0-1-" + executed).received(received));
+    }
+    return replicaAt("0-1-24").received(received);
+  }
+
+  @Test
+  void prefersClearlyFasterServerWithSameTransactions() {
+    assertEquals(THIRD_SERVER, successor(slowSecondServer("0-1-90"), replicaAt("0-1-90")));
+    assertContains(journal("position").getFirst().reason(), "longer to apply its relay log");
+  }
+
+  @Test
+  void ignoresSmallDifferenceInCatchUpTime() {
+    assertEquals(SECOND_SERVER, successor(slowSecondServer("0-1-26"), replicaAt("0-1-26")));
+  }
+
+  @Test
+  void keepsSlowServerThatHasMoreTransactions() {
+    assertEquals(SECOND_SERVER, successor(slowSecondServer("0-1-90"), replicaAt("0-1-89")));
+  }
+
+  @Test
+  void keepsSlowServerThatIsStillReceiving() {
+    FactsBuilder receiving = slowSecondServer("0-1-89").received("0-1-90");
+    poll(SECOND_SERVER, receiving);
+    assertEquals(SECOND_SERVER, successor(receiving, replicaAt("0-1-90")));
+  }
+
+  @Test
+  void keepsSlowServerWhenFasterServerHasOnlyAnOldPosition() {
+    slowSecondServer("0-1-90");
+    timeOutActivePoll();
+    assertEquals(SECOND_SERVER, failOverAndGetCandidate());
+  }
+
+  @Test
+  void keepsSlowServerWhenFasterServerHasNoDeadManSwitch() {
+    assertEquals(
+        SECOND_SERVER, successor(slowSecondServer("0-1-90"), replicaAt("0-1-90").noDeadMan()));
+  }
+
   @Test
   void poolOrderBreaksTie() {
     assertEquals(SECOND_SERVER, successor(replicaAt("0-1-20"), replicaAt("0-1-20")));

@@ -105,6 +105,9 @@ public record CompactStatusScreen(StatusReply reply, Terminal terminal, AnsiColo
               StatusSummary.qualifyIfNoQuorum(
                   reply, "in sync: " + String.join(", ", service.getInSyncSitesList()))));
     }
+    if (!service.getFailoverPrediction().isEmpty()) {
+      notes.addAll(wrap(service.getFailoverPrediction()));
+    }
     if (!notes.isEmpty()) {
       lines.add("");
     }

@@ -208,6 +208,9 @@ public final class StatusCommand extends Subcommand.WithOutput {
             StatusSummary.qualifyIfNoQuorum(
                 reply, "in sync: " + String.join(", ", s.getInSyncSitesList())));
       }
+      if (!s.getFailoverPrediction().isEmpty()) {
+        page.paragraph(2, s.getFailoverPrediction());
+      }
       if (!s.getDriftSummary().isEmpty()) {
         page.warning(s.getDriftSummary() + " (mpp ready " + s.getService() + ")");
       }

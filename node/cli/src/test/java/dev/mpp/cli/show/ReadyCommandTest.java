@@ -13,6 +13,7 @@ import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.CliTestBase;
 import dev.mpp.cli.OperatorQueriesTest;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
@@ -110,6 +111,27 @@ final class ReadyCommandTest extends CliTestBase {
         .assertOutContains("NOT_CHECKED COMPARISON 10.2.0.1:3306: accounts not compared")
         .assertOutOmits("matches the ACTIVE server");
     mpp("ready --json").assertOutContains("CHECK_RESULT_NOT_CHECKED");
+  }
+
+  private void addSlowStandby(boolean persistent) {
+    var backlog = new ApplyBacklog(ApplyBacklog.State.ESTIMATED, 9_000, 19_000, persistent);
+    var active = SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE);
+    var standby =
+        SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_SECONDARY, ServerState.STANDBY);
+    control.snapshot =
+        OperatorQueriesTest.fullyConnected(
+            SnapshotFixtures.snapshot(List.of(active, with(standby, "backlog", backlog)), true));
+  }
+
+  @Test
+  void warnsOnlyWhenPredictedFailoverTimeStaysHigh() {
+    String prediction = "predicted failover time: about 20 s (10.1.0.2:3306 has 9000 transactions";
+    addSlowStandby(false);
+    mpp("ready").assertExit(0).unwrapped().assertOutContains(prediction);
+    mpp("status").unwrapped().assertOutContains(prediction).assertOutOmits("slow-failover");
+    addSlowStandby(true);
+    mpp("ready").assertExit(4).unwrapped().assertOutContains(prediction, "enable parallel apply");
+    mpp("status").unwrapped().assertOutContains("enable parallel apply", "[slow-failover]");
   }
 
   @Test

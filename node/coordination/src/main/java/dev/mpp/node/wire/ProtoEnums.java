@@ -2,6 +2,7 @@ package dev.mpp.node.wire;
 
 import dev.mpp.core.check.CheckResult;
 import dev.mpp.core.check.Severity;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
@@ -22,6 +23,7 @@ import dev.mpp.core.model.ServerFacts.ReplicationStatus;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.pool.PoolMessage;
+import dev.mpp.proto.v1.ApplyBacklogState;
 import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.CommitProtection;
@@ -65,6 +67,16 @@ final class ProtoEnums {
               });
 
   private ProtoEnums() {}
+
+  static ApplyBacklogState encodeBacklogState(ApplyBacklog.State state) {
+    return switch (state) {
+      case UNREPORTED -> ApplyBacklogState.APPLY_BACKLOG_STATE_UNSPECIFIED;
+      case ESTIMATED -> ApplyBacklogState.APPLY_BACKLOG_STATE_ESTIMATED;
+      case MEASURING -> ApplyBacklogState.APPLY_BACKLOG_STATE_MEASURING;
+      case STALLED -> ApplyBacklogState.APPLY_BACKLOG_STATE_STALLED;
+      case STOPPED -> ApplyBacklogState.APPLY_BACKLOG_STATE_STOPPED;
+    };
+  }
 
   static dev.mpp.proto.v1.HealthLevel encodeHealthLevel(HealthLevel value) {
     return switch (value) {

@@ -4,6 +4,7 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
@@ -48,6 +49,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
+import dev.mpp.proto.v1.ApplyBacklogState;
 import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.CommitProtection;
@@ -76,6 +78,11 @@ public final class ViewCodec {
           HealthLevel.FAIL,
           dev.mpp.proto.v1.HealthLevel.HEALTH_LEVEL_UNSPECIFIED,
           ProtoEnums::encodeHealthLevel);
+  private static final WireEnum<ApplyBacklog.State, ApplyBacklogState> BACKLOG_STATE =
+      new WireEnum<>(
+          ApplyBacklog.State.UNREPORTED,
+          ApplyBacklogState.APPLY_BACKLOG_STATE_UNSPECIFIED,
+          ProtoEnums::encodeBacklogState);
   private static final WireEnum<ServerState, dev.mpp.proto.v1.ServerState> STATE =
       new WireEnum<>(
           ServerState.UNKNOWN,
@@ -510,6 +517,9 @@ public final class ViewCodec {
     builder
         .setSeenViewIncarnation(server.afterView().incarnation())
         .setSeenViewSequence(server.afterView().sequence());
+    if (!server.backlog().equals(ApplyBacklog.UNREPORTED)) {
+      builder.setBacklog(encode(server.backlog()));
+    }
     return builder.build();
   }
 
@@ -528,7 +538,25 @@ public final class ViewCodec {
         server.hasOverride() ? Optional.of(decode(server.getOverride())) : Optional.empty(),
         PollFailure.of(server.getPollFailure()),
         CAUSE.decode(server.getCause()).withDetail(server.getCauseDetail()),
-        new SiteView.ViewId(server.getSeenViewIncarnation(), server.getSeenViewSequence()));
+        new SiteView.ViewId(server.getSeenViewIncarnation(), server.getSeenViewSequence()),
+        decode(server.getBacklog()));
+  }
+
+  private static dev.mpp.proto.v1.ApplyBacklog encode(ApplyBacklog backlog) {
+    return dev.mpp.proto.v1.ApplyBacklog.newBuilder()
+        .setState(BACKLOG_STATE.encode(backlog.state()))
+        .setTransactions(backlog.transactions())
+        .setCatchUpMillis(backlog.catchUpMillis())
+        .setPersistent(backlog.persistent())
+        .build();
+  }
+
+  private static ApplyBacklog decode(dev.mpp.proto.v1.ApplyBacklog backlog) {
+    return new ApplyBacklog(
+        BACKLOG_STATE.decode(backlog.getState()),
+        backlog.getTransactions(),
+        backlog.getCatchUpMillis(),
+        backlog.getPersistent());
   }
 
   public static dev.mpp.proto.v1.ServerOverride encode(OverrideView o) {

@@ -3,6 +3,7 @@ package dev.mpp.node.wire;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressReport;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.ClusterHistory;
@@ -169,7 +170,12 @@ final class RandomViews {
         randomOptional(this::override),
         randomOptional(() -> randomElement(PollFailure.values())),
         randomElement(HealthCause.Kind.values()).withDetail(text()),
-        new SiteView.ViewId(text(), random.nextLong()));
+        new SiteView.ViewId(text(), random.nextLong()),
+        new ApplyBacklog(
+            randomElement(ApplyBacklog.State.values()),
+            random.nextLong(),
+            random.nextLong(),
+            random.nextBoolean()));
   }
 
   private SiteView.OverrideView override() {

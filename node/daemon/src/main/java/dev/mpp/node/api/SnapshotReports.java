@@ -26,6 +26,7 @@ import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.core.text.Clauses;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.snapshot.FailoverPrediction;
 import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
@@ -231,6 +232,12 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           .setReason(m.reason())
           .setHandedOver(m.position().isPresent());
     }
+    FailoverPrediction.of(snapshot, service, nowNanos)
+        .ifPresent(
+            prediction -> {
+              builder.setFailoverPrediction(prediction.describe());
+              prediction.millis().ifPresent(builder::setPredictedFailoverMillis);
+            });
     entry.inSyncSites().forEach(site -> builder.addInSyncSites(site.name()));
     if (service.leaseEndNanos() != Long.MIN_VALUE) {
       builder.setLeaseRemainingMillis(toMillis(service.leaseEndNanos() - nowNanos));
@@ -659,6 +666,14 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           "; the service is %s: %s (see mpp status)"
               .formatted(status.level(), status.text().headline());
     }
+    Optional<FailoverPrediction> prediction = FailoverPrediction.of(snapshot, service, nowNanos);
+    boolean staysSlow = prediction.filter(p -> p.backlog().persistent()).isPresent();
+    if (failoverPossible && prediction.isPresent()) {
+      explanation +=
+          "; if only the ACTIVE server crashes, "
+              + prediction.get().describe()
+              + (staysSlow ? " -> " + prediction.get().remedy() : "");
+    }
     String verdict =
         failoverPossible ? "a failover would work now: " : "a failover would NOT work now: ";
     boolean allSitesEligible =
@@ -693,6 +708,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
                     && status.level() == ServiceVerdict.Level.OK
                     && allSitesEligible
                     && standbysMatchActive
+                    && !staysSlow
                     && failedPromotion.isEmpty()
                     && readiness.activeFindings().stream().noneMatch(f -> f.hasFailed()))
             .setSummary(

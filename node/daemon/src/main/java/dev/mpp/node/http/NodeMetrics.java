@@ -2,6 +2,7 @@ package dev.mpp.node.http;
 
 import static dev.mpp.node.http.MetricSamples.ABSENT;
 
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.Reach;
@@ -12,6 +13,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.node.snapshot.FailoverPrediction;
 import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
@@ -190,6 +192,14 @@ public final class NodeMetrics {
         "1 while no other site can take over; in a single-site deployment, while no"
             + " other server can",
         s.explainNoFailoverTarget(v, nowNanos).isPresent());
+    FailoverPrediction.of(s, v, nowNanos).stream()
+        .flatMapToLong(prediction -> prediction.millis().stream())
+        .forEach(
+            millis ->
+                samples.gauge(
+                    "mpp_service_predicted_failover_seconds",
+                    "Predicted write outage if the ACTIVE server crashed now; absent when unknown",
+                    millis / 1e3));
     samples.gauge(
         "mpp_service_failsafe",
         "Failsafe mode: 0 off or not ready, 1 ready, 2 running, 3 unknown to this node",
@@ -259,6 +269,16 @@ public final class NodeMetrics {
         "mpp_server_consecutive_failures",
         "Consecutive failed polls; -1 before the first poll",
         n.consecutiveFailures());
+    samples.gauge(
+        "mpp_server_backlog_transactions",
+        "Transactions that a standby has received but not applied; absent when unknown",
+        n.backlog().state() == ApplyBacklog.State.UNREPORTED
+            ? ABSENT
+            : (double) n.backlog().transactions());
+    samples.gauge(
+        "mpp_server_catch_up_seconds",
+        "Predicted time for a standby to apply its backlog; absent when unknown",
+        n.backlog().isEstimated() ? n.backlog().catchUpMillis() / 1e3 : ABSENT);
     ServerOverride override =
         n.override().map(SiteView.OverrideView::settings).orElse(ServerOverride.NONE);
     String help = "1 for each server attribute that an operator has overridden";

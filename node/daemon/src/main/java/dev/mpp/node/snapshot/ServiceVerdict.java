@@ -185,7 +185,10 @@ public record ServiceVerdict(
       }
       return switch (snapshot.kindOf(service)) {
         case FAILOVER ->
-            snapshot.isObserveOnly(service) ? evaluateObserveMode() : evaluateManaged(localSite);
+            snapshot.isObserveOnly(service)
+                ? evaluateObserveMode()
+                : evaluateManaged(localSite)
+                    .withDetail(FailoverPrediction.describeCatchUp(snapshot, service, nowNanos));
         case CLUSTER -> new ClusterVerdict(snapshot, service, outageHistory, nowNanos).evaluate();
       };
     }
@@ -891,7 +894,7 @@ public record ServiceVerdict(
       String readinessClause =
           promotionFailed || !blockers.isEmpty()
               ? " would be tried in a failover"
-              : lastResort ? " would take over only as a last resort" : " ready to take over";
+              : lastResort ? " would take over only as a last resort" : describeReadyTarget();
       String standby =
           noFailoverReason.isPresent()
               ? describeMissingTarget(active)
@@ -955,6 +958,13 @@ public record ServiceVerdict(
           readyTargets.isEmpty() || localFailoverProblem.isEmpty()
               ? "mpp ready " + service.name()
               : "if this persists, run mpp mysql check");
+    }
+
+    private String describeReadyTarget() {
+      return FailoverPrediction.of(snapshot, service, nowNanos)
+          .flatMap(FailoverPrediction::describeDelay)
+          .map(delay -> " can take over, but " + delay)
+          .orElse(" ready to take over");
     }
 
     /** Distinguishes a missing standby site from a missing standby server. */

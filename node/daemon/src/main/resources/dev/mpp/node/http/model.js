@@ -41,7 +41,7 @@ function isSwitchoverTarget(site, serviceName) {
 
 /** Returns the services, worst first. `texts` holds the parts that may change every second. */
 export function listServices(status, sites) {
-  return status.services.map(({service, verdict, activeSite, observed, paused, switchover, addresses}) => ({
+  return status.services.map(({service, verdict, activeSite, observed, paused, switchover, addresses, failoverPrediction}) => ({
     service,
     level: verdict.level,
     sinceWallMillis: verdict.sinceWallMillis,
@@ -57,7 +57,7 @@ export function listServices(status, sites) {
     texts: {
       description: verdict.description || verdict.summary,
       headline: verdict.headline,
-      detail: verdict.details.join("\n"),
+      detail: [...verdict.details, failoverPrediction].filter(Boolean).join("\n"),
       faultCode: verdict.faultCode,
       dataRisks: verdict.dataRisks.join("\n"),
       remedy: verdict.remedySteps.join("\n"),

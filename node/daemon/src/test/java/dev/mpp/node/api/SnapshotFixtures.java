@@ -7,6 +7,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -93,7 +94,8 @@ public final class SnapshotFixtures {
         Optional.empty(),
         Optional.empty(),
         cause,
-        SiteView.ViewId.NONE);
+        SiteView.ViewId.NONE,
+        state == ServerState.STANDBY ? ApplyBacklog.EMPTY : ApplyBacklog.UNREPORTED);
   }
 
   private static ServerFacts facts(ServerState state) {

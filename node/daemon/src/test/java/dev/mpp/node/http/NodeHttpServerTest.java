@@ -430,6 +430,7 @@ final class NodeHttpServerTest {
         """
         mpp_server_state{pool="mysql.eraser.com_pool",server="10.1.0.1:3306",service="mysql.eraser.com",state="ACTIVE"} 1.0
         mpp_server_consecutive_failures{pool="mysql.eraser.com_pool",server="10.1.0.2:3306",service="mysql.eraser.com"} 45.0
+        mpp_service_predicted_failover_seconds{service="mysql.eraser.com"} 1.0
         mpp_server_lag_seconds{pool="mysql.eraser.com_pool",server="10.1.0.2:3306",service="mysql.eraser.com"} 1.0
         mpp_service_lease_left_seconds{service="mysql.eraser.com"} 4.9
         mpp_service_epoch{service="mysql.eraser.com"} 7.0

@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -176,6 +178,40 @@ public class ServiceVerdictTest {
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
         healthySnapshot());
+  }
+
+  private static ServerView standbyWithBacklog(ApplyBacklog.State state, long catchUpMillis) {
+    return with(STANDBY, "backlog", new ApplyBacklog(state, 9_000, catchUpMillis, false));
+  }
+
+  @Test
+  void slowOrUnknownTakeoverIsNotCalledReady() {
+    String prefix = "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 can take over, but ";
+    assertVerdict(
+        prefix + "a failover may take about 20 s",
+        withSite2Pool(
+            healthySnapshot(),
+            "servers",
+            List.of(standbyWithBacklog(ApplyBacklog.State.ESTIMATED, 19_000))));
+    assertVerdict(
+        prefix + "the failover time is unknown",
+        healthySnapshot(ACTIVE, standbyWithBacklog(ApplyBacklog.State.STALLED, 0)));
+  }
+
+  @Test
+  void showsProgressOfCatchUp() {
+    NodeSnapshot snapshot =
+        withLease(
+            healthySnapshot(standbyWithBacklog(ApplyBacklog.State.ESTIMATED, 12_000)),
+            "serving",
+            false);
+    SiteView catchingUp =
+        SnapshotFixtures.withPoolChanges(
+            snapshot.localView(), "failoverPhase", Optional.of(FailoverPhase.CATCH_UP));
+    assertVerdict(
+        "DOWN mysql.eraser.com not writable: site1 is taking over; 10.1.0.2:3306 has 9000"
+            + " transactions to apply, about 12 s left [failover-in-progress]",
+        with(snapshot, "localView", catchingUp));
   }
 
   private static NodeSnapshot withWitnessProblem(

@@ -1,0 +1,145 @@
+package dev.mpp.node.snapshot;
+
+import dev.mpp.core.model.ApplyBacklog;
+import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceKind;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.text.ElapsedTime;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * How long writes would stop if the ACTIVE server crashed now and the given server took over.
+ * Immutable. See docs/concepts/failover-timing.md.
+ */
+public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
+  /** An allowance for all phases except the catch-up. */
+  private static final long OTHER_PHASES_MILLIS = 1_000;
+
+  private static final Comparator<ApplyBacklog> FASTEST_FIRST =
+      Comparator.comparing(ApplyBacklog::isSlow)
+          .thenComparing(backlog -> !backlog.isEstimated())
+          .thenComparingLong(ApplyBacklog::catchUpMillis)
+          .thenComparingLong(ApplyBacklog::transactions);
+
+  /**
+   * Returns the prediction for the slowest possible successor, because that server may be the only
+   * one to receive the last transaction. Empty if there is no successor.
+   */
+  public static Optional<FailoverPrediction> of(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    return ofEachSuccessor(snapshot, service, nowNanos).stream()
+        .max(Comparator.comparing(FailoverPrediction::backlog, FASTEST_FIRST));
+  }
+
+  /**
+   * Returns predictions for the standbys of the ACTIVE site and the candidate of each eligible
+   * site. Empty for a Galera cluster, in observe mode, during a pause, and while no server is
+   * ACTIVE.
+   */
+  public static List<FailoverPrediction> ofEachSuccessor(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    Optional<SiteId> active = service.activeSite(nowNanos);
+    if (active.isEmpty()
+        || !usesRelayLog(snapshot.kindOf(service))
+        || snapshot.isObserveOnly(service)
+        || service.entry().paused().isPresent()
+        || snapshot.activeServer(service.name(), nowNanos).isEmpty()) {
+      return List.of();
+    }
+    Stream<ServerView> local =
+        snapshot
+            .freshServers(active.get(), service.name(), nowNanos)
+            .filter(ServerView::isReadyStandby);
+    Stream<ServerView> remote =
+        snapshot.eligibleStandbySites(service, active, nowNanos).stream()
+            .flatMap(site -> snapshot.freshPool(site, service.name(), nowNanos).stream())
+            .flatMap(pool -> pool.findCandidate().stream());
+    return Stream.concat(local, remote)
+        .map(view -> new FailoverPrediction(view.address(), view.backlog()))
+        .toList();
+  }
+
+  private static boolean usesRelayLog(ServiceKind kind) {
+    return switch (kind) {
+      case FAILOVER -> true;
+      case CLUSTER -> false;
+    };
+  }
+
+  /**
+   * Describes the remaining work at the site that is taking over, or returns an empty string unless
+   * a failover or switchover is in its catch-up phase.
+   */
+  static String describeCatchUp(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    return service.activeSite(nowNanos).stream()
+        .filter(
+            site ->
+                snapshot
+                    .freshPool(site, service.name(), nowNanos)
+                    .flatMap(pool -> pool.failoverPhase())
+                    .equals(Optional.of(FailoverPhase.CATCH_UP)))
+        .map(site -> service.entry().switchover().map(move -> move.target()).orElse(site))
+        .flatMap(site -> snapshot.freshServers(site, service.name(), nowNanos))
+        .filter(
+            view -> view.isInService() && view.isPromotable() && view.backlog().transactions() > 0)
+        .map(FailoverPrediction::describeRemainingWork)
+        .collect(Collectors.joining("; "));
+  }
+
+  private static String describeRemainingWork(ServerView view) {
+    ApplyBacklog backlog = view.backlog();
+    return backlog.describe(view.address())
+        + (backlog.isEstimated() ? ", " + formatEstimate(backlog.catchUpMillis()) + " left" : "");
+  }
+
+  /** Returns the predicted time, or empty if it is unknown. */
+  public OptionalLong millis() {
+    return backlog.isEstimated()
+        ? OptionalLong.of(OTHER_PHASES_MILLIS + backlog.catchUpMillis())
+        : OptionalLong.empty();
+  }
+
+  /** Describes the prediction as one clause, with the cause if the time is long or unknown. */
+  public String describe() {
+    boolean needsCause = !backlog.isEstimated() || backlog.isSlow() || backlog.persistent();
+    return "predicted failover time: "
+        + (backlog.isEstimated() ? formatEstimate(millis().orElseThrow()) : "unknown")
+        + (needsCause ? " (" + backlog.describe(server) + ")" : "");
+  }
+
+  /** Returns why the takeover cannot simply be called ready; empty if no delay is in sight. */
+  Optional<String> describeDelay() {
+    return switch (backlog.state()) {
+      case UNREPORTED -> Optional.empty();
+      case ESTIMATED ->
+          backlog.isSlow()
+              ? Optional.of("a failover may take " + formatEstimate(millis().orElseThrow()))
+              : Optional.empty();
+      case MEASURING, STALLED, STOPPED -> Optional.of("the failover time is unknown");
+    };
+  }
+
+  /** Returns what an operator can do to shorten the catch-up. */
+  public String remedy() {
+    return switch (backlog.state()) {
+      case STOPPED -> "check SHOW REPLICA STATUS on that server for an error";
+      case STALLED -> "check SHOW PROCESSLIST on that server for a lock or a large transaction";
+      case UNREPORTED, ESTIMATED, MEASURING ->
+          "enable parallel apply with mpp mysql prepare "
+              + server
+              + ", or check that server's applier threads, disk and load";
+    };
+  }
+
+  private static String formatEstimate(long millis) {
+    return "about " + ElapsedTime.formatWholeUnits(Math.max(1_000, millis + 500));
+  }
+}

@@ -329,7 +329,7 @@ is_only_holder() { holds_virtual_ip "$1" && ! holds_virtual_ip "$(other_server "
 # Follows docs/how-to/virtual-ip.md.
 set_up_virtual_ip() {
   local host
-  check "mpp integrations writes the files" on db1 mpp integrations --out /root/integrations --overwrite
+  check "mpp config integrations writes the files" on db1 mpp config integrations --out /root/integrations --overwrite
   query "$(find_active)" "CREATE USER IF NOT EXISTS mpp_vip@'10.1.0.%' IDENTIFIED BY 'vip'"
   for host in db1 db2; do
     install -m 755 "$work/db1/root/integrations/mpp-vip-check" "$work/$host/usr/local/sbin"

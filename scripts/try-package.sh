@@ -87,7 +87,7 @@ test_adoption() {
   check "the nodes start" inside systemctl start mpp mpp-site2 mpp-witness
   check "--bootstrap applies to only one start" inside test ! -e /run/mpp.once
   check "the node runs as mpp" prints mpp inside stat -c %U "/proc/$(node_pid)"
-  check "observe mode ends" until_true 60 inside mpp observe end --reason adopted
+  check "observe mode ends" until_true 60 inside mpp service manage --reason adopted
   check "site2 becomes ready" until_true 120 prints "site2 ready to take over" inside mpp status
 
   # With only loopback addresses configured, getaddrinfo sends no address queries (AI_ADDRCONFIG).

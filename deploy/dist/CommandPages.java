@@ -57,7 +57,7 @@ class CommandPages {
     Files.writeString(Path.of(args[0]), ASK + completion);
     Path folder = Path.of(args[1]);
     CommandTree.hideInheritedOptions(mpp);
-    write(folder, "mpp", "keeps MySQL alive", CommandTree.overview() + mpp.getUsageMessage(Ansi.OFF));
+    write(folder, "mpp", "keeps MySQL alive", mpp.getUsageMessage(Ansi.OFF));
     for (CommandLine command : mpp.getSubcommands().values()) {
       if (!command.getCommandSpec().usageMessage().hidden()) {
         String does = command.getCommandSpec().usageMessage().description()[0];

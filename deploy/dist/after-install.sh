@@ -54,7 +54,7 @@ activate_new_snapshot
 systemctl daemon-reload
 if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp.service; then
   # The site keeps its lease only if the new process starts, so validate the configuration first.
-  if run_as_node /usr/bin/mpp node --config /etc/mpp/mpp.yml --check >/dev/null; then
+  if run_as_node /usr/bin/mpp config check --config /etc/mpp/mpp.yml >/dev/null; then
     systemctl restart mpp.service
   else
     echo "mpp: the new version rejects /etc/mpp/mpp.yml, so the old process keeps running." \

@@ -1,6 +1,6 @@
 # Example configuration for two sites and a witness. Copy it to /etc/mpp/mpp.yml and edit the names
 # and addresses. Only the `site:` line differs between hosts. To validate the file, run:
-#   mpp node --config /etc/mpp/mpp.yml --check
+#   mpp config check --config /etc/mpp/mpp.yml
 # To generate a configuration from running servers instead, run `mpp init --from HOST:3306`.
 # All keys are described in docs/reference/configuration.md.
 deployment: shop

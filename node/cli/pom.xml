@@ -25,7 +25,7 @@
   <build>
     <resources>
       <resource>
-        <!-- The example files in the distribution are also the templates of `mpp integrations`. -->
+        <!-- The example files in the distribution are also the templates of `mpp config integrations`. -->
         <directory>../../deploy/integrations</directory>
         <targetPath>integrations</targetPath>
         <includes>

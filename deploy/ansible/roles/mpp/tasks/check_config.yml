@@ -3,7 +3,7 @@
 - name: Validate mpp.yml
   ansible.builtin.command: >-
     systemd-run --quiet --wait --pipe --collect -p User=mpp -p Group=mpp -p EnvironmentFile=-/etc/default/mpp
-    mpp node --config {{ mpp_checked_dir }}/mpp.yml --check
+    mpp config check --config {{ mpp_checked_dir }}/mpp.yml
   register: mpp_validation
   changed_when: false
   failed_when: false

@@ -36,7 +36,7 @@ import java.util.Set;
  * @param steps the steps until the next site serves, in order; empty if there is no failover
  * @param voters the number of voters in the deployment
  * @param quorumSize how many voters must agree
- * @param remainingVoters how many connected voters would remain
+ * @param remainingVoters how many connected nodes would remain
  * @param sites every site and witness, in configured order
  * @param dataLoss one sentence on which acknowledged commits could be lost; empty if there is no
  *     failover
@@ -479,7 +479,7 @@ public record FailoverPlan(
         blockers.add(
             new PromotionBlocker(
                 PromotionBlocker.Kind.NO_QUORUM,
-                "the site cannot reach a quorum of the remaining voters",
+                "the site cannot reach a quorum of the remaining nodes",
                 remedy));
       }
       return blockers;
@@ -610,7 +610,7 @@ public record FailoverPlan(
                                     ? " stays writable in failsafe mode while its in-sync replica is connected. "
                                     : " fences itself when its lease expires. "))
                     .orElse("")
-                + ("No site can acquire the lease: %d of %d voters remain connected, and quorum"
+                + ("No site can acquire the lease: %d of %d nodes remain connected, and quorum"
                         + " requires %d.")
                     .formatted(connectedVoters.size(), settings.members().size(), quorumSize);
       };
@@ -717,7 +717,7 @@ public record FailoverPlan(
           && connectedVoters.size() == quorumSize
           && settings.peerDownProofNanos().isEmpty()) {
         notes.add(
-            "%d of %d voters would remain: one more failure would lose quorum and stop writes%s."
+            "%d of %d nodes would remain: one more failure would lose quorum and stop writes%s."
                 .formatted(
                     connectedVoters.size(),
                     settings.members().size(),

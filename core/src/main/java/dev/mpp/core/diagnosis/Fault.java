@@ -30,7 +30,7 @@ import java.util.Set;
 
 /**
  * A problem with a site or server, with its description and remedy. The status line, {@code mpp
- * why-not}, notifications, the dashboard and the journal all take their wording from here.
+ * ready --blockers}, notifications, the dashboard and the journal all take their wording from here.
  *
  * @param server empty if the fault concerns the whole site
  * @param displayName the subject of the description
@@ -349,7 +349,7 @@ public record Fault(
   private static Fault ofBlocker(SiteId site, PoolView pool, PromotionBlocker blocker) {
     return switch (blocker.kind()) {
       case NOT_IN_SYNC -> {
-        String remedy = "if this persists, run mpp why-not " + pool.service() + " " + site;
+        String remedy = "if this persists, run mpp ready --blockers " + pool.service() + " " + site;
         yield pool.servers().stream()
                 .flatMap(view -> view.facts().stream())
                 .anyMatch(ServerFacts::isReplicating)
@@ -710,7 +710,7 @@ public record Fault(
             faultNeedingLocalCommand(
                 FaultType.ERRANT_TRANSACTIONS,
                 detail,
-                "review the transactions: mpp errant {} --admin root; re-apply those you"
+                "review the transactions: mpp server errant {} --admin root; re-apply those you"
                     + " need on the ACTIVE server, then discard them: mpp rejoin {}"
                     + " --discard-errant --out discarded.sql --admin root");
         case REPLICATION_LAG ->

@@ -35,8 +35,8 @@ public enum WarningCode {
   LEASE_STORE_QUORUM_LOST("lease-store-quorum-lost"),
   LOSS_NOT_REVIEWED("loss-not-reviewed"),
   MAINTENANCE_BLOCKS_FAILOVER("maintenance-blocks-failover"),
-  MEMBER_NOT_VOTING("member-not-voting"),
-  MEMBER_OUTDATED("member-outdated"),
+  NODE_NOT_VOTING("node-not-voting"),
+  NODE_OUTDATED("node-outdated"),
   NO_DEAD_MAN_SWITCH("no-dead-man-switch"),
   NOTIFICATION_FAILING("notification-failing"),
   RELOAD_REJECTED("reload-rejected"),
@@ -45,7 +45,7 @@ public enum WarningCode {
   SLOW_FAILOVER("slow-failover"),
   TARGET_CANNOT_HOLD("target-cannot-hold"),
   TARGET_OUT_OF_DATE("target-out-of-date"),
-  VOTERS_DIFFER("voters-differ");
+  VOTING_NODES_DIFFER("voting-nodes-differ");
 
   private final String externalName;
 

@@ -268,8 +268,9 @@ public sealed interface LeaseCommand {
       implements ServiceCommand {}
 
   /**
-   * Completes {@code mpp release} after the last ACTIVE site has disarmed its servers and left them
-   * unchanged. The entry is reset to that of an observed service that never had an ACTIVE server.
+   * Completes {@code mpp service release} after the last ACTIVE site has disarmed its servers and
+   * left them unchanged. The entry is reset to that of an observed service that never had an ACTIVE
+   * server.
    *
    * @param epoch the epoch in which the origin holds or last held the lease
    * @param forced whether an operator has given up on that site, in which case any site may propose

@@ -598,7 +598,7 @@ public record LeaseStoreState(
     return switch (next.mode()) {
       case OBSERVED ->
           hasOrHadActive
-              ? entry.service() + " has an ACTIVE server: release it first (mpp release)"
+              ? entry.service() + " has an ACTIVE server: release it first (mpp service release)"
               : "";
       case RELEASING ->
           !hasOrHadActive

@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 
 /**
  * The reason why a poll failed. The {@linkplain #description description} starts the message that
- * operators see in the status, the journal and {@code mpp why-not}. The {@linkplain #code code} is
- * for scripts.
+ * operators see in the status, the journal and {@code mpp ready --blockers}. The {@linkplain #code
+ * code} is for scripts.
  */
 public enum PollFailure {
   REFUSED("connection refused", ": nothing is listening on the port", Liveness.UNKNOWN),

@@ -469,7 +469,7 @@ public final class ObservedService implements RunningService {
             () ->
                 OperatorResult.refused(
                     service.name() + " is in observe mode",
-                    "to let MPP manage it: mpp observe end " + service.name())));
+                    "to let MPP manage it: mpp service manage " + service.name())));
   }
 
   /**
@@ -966,7 +966,7 @@ public final class ObservedService implements RunningService {
         new PromotionBlocker(
             PromotionBlocker.Kind.OBSERVED,
             service.name() + " is in observe mode, so MPP promotes no server",
-            "mpp observe end " + service.name() + ", once all prerequisites are met"));
+            "mpp service manage " + service.name() + ", once all prerequisites are met"));
     managementBlockers.forEach(blockers::add);
     return new PoolView(
         service.name(),

@@ -717,8 +717,8 @@ final class PoolRules {
   }
 
   /**
-   * Handles {@code mpp switchover --to HOST:PORT} or, without an address, {@code mpp
-   * activate-primary}.
+   * Handles {@code mpp switchover --to HOST:PORT} or, without an address, {@code mpp switchover
+   * --to-primary}.
    */
   private void activate(Optional<ServerAddress> address) {
     runOperatorCommand(address.orElse(serversByPriority.getFirst().address), this::activate);

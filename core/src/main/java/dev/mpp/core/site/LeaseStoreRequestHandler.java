@@ -340,7 +340,7 @@ final class LeaseStoreRequestHandler {
                 new LeaseCommand.CompleteUnmanage(origin, command.service(), entry.epoch(), true));
       } // Otherwise a release in progress continues by itself.
       step.emit(
-          journalEntry(command, entry, command.manage() ? "observe end" : "release", results));
+          journalEntry(command, entry, command.manage() ? "service manage" : "release", results));
     }
     step.emit(new SiteCommand.ReplyToOperator(results));
   }

@@ -210,7 +210,7 @@ final class ProcessLifecycle {
     if (result.isAccepted() && election != null) {
       election.beginHandover(step.nowNanos());
     }
-    LeaseStoreRequestHandler.replyForSite(request, localSite(), "instance handover", result, step);
+    LeaseStoreRequestHandler.replyForSite(request, localSite(), "node handover", result, step);
   }
 
   /** Hands over to the site's other instance if it is ready, and otherwise steps down. */
@@ -323,8 +323,7 @@ final class ProcessLifecycle {
   private String describeRestartObstacles(long nowNanos) {
     List<String> obstacles = new ArrayList<>();
     if (election != null && services.isActing()) {
-      obstacles.add(
-          "the standby instance takes over when this instance exits (mpp instance handover)");
+      obstacles.add("the standby instance takes over when this instance exits (mpp node handover)");
     }
     for (ServiceController controller : servicesToKeep(nowNanos)) {
       controller

@@ -136,7 +136,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
   private static SwitchoverPrecondition checkActiveSite(LeaseEntry entry) {
     String text =
         entry.holder().isEmpty()
-            ? "no site holds the lease for %s (epoch %d): run mpp why-not for the reasons"
+            ? "no site holds the lease for %s (epoch %d): run mpp ready --blockers for the reasons"
                 .formatted(entry.service(), entry.epoch())
             : entry.serving()
                 ? "%s is ACTIVE in epoch %d".formatted(entry.holder().get(), entry.epoch())
@@ -192,7 +192,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
     boolean ok = unreachable.isEmpty() || (ignoreUnreachable && !participantUnreachable);
     String text =
         unreachable.isEmpty()
-            ? "all members are reachable"
+            ? "all nodes are reachable"
             : unreachable
                 + (unreachable.size() == 1 ? " is" : " are")
                 + " unreachable"

@@ -212,7 +212,7 @@ final class FailoverPlanTest {
     assertEquals(Optional.of(A), plan(B, W).nextActiveSite());
     assertEquals(List.of(), plan(B).steps());
     assertTrue(
-        plan(B, W).notes().toString().contains("3 of 5 voters would remain: one more failure"),
+        plan(B, W).notes().toString().contains("3 of 5 nodes would remain: one more failure"),
         plan(B, W).notes().toString());
     FailoverPlan minority = plan(B, C, V);
     assertEquals(Outcome.NO_QUORUM, minority.outcome());

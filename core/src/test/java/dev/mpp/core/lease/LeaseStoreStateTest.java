@@ -169,7 +169,7 @@ class LeaseStoreStateTest {
     assertRefused(manage(FROM_B, ManagementState.Mode.RELEASING), "a failover or switchover of");
     assertAccepted(new ConfirmActive(FROM_A, SERVICE, 1), SERVICE);
     assertAccepted(new SetInSyncSites(FROM_A, SERVICE, 1, Set.of(A, B)), SERVICE);
-    assertRefused(manage(FROM_B, ManagementState.Mode.OBSERVED), "mpp release");
+    assertRefused(manage(FROM_B, ManagementState.Mode.OBSERVED), "mpp service release");
     assertRefused(
         new LeaseCommand.CompleteUnmanage(FROM_A, SERVICE, 1, false), "not being released");
     assertAccepted(manage(FROM_B, ManagementState.Mode.RELEASING), SERVICE);

@@ -100,7 +100,7 @@ class PoolSearchTest {
     String violation = generator.run(logic, checker);
     if (violation != null) {
       fail(
-          "seed %d: %s%nShrunken, for mpp simulate pool:%n%s"
+          "seed %d: %s%nShrunken, for mpp service simulate:%n%s"
               .formatted(
                   seed, violation, Shrinker.report(generator.toTestCase(), logic, checkerFactory)));
     }

@@ -4,6 +4,7 @@ import dev.mpp.access.OperatorCommand;
 import dev.mpp.cli.certs.CertsCommands;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.config.ConfigCheckCommand;
 import dev.mpp.cli.config.ConfigCommands;
 import dev.mpp.cli.dns.DnsCommand;
 import dev.mpp.cli.dns.DnsQueryCommands;
@@ -12,11 +13,11 @@ import dev.mpp.cli.drill.DrillCommand;
 import dev.mpp.cli.journal.JournalCommand;
 import dev.mpp.cli.mysql.ErrantCommand;
 import dev.mpp.cli.mysql.InitCommand;
-import dev.mpp.cli.mysql.MemberCommand;
 import dev.mpp.cli.mysql.MySqlCheckCommand;
 import dev.mpp.cli.mysql.MySqlPrepareCommand;
 import dev.mpp.cli.mysql.MySqlRotatePasswordCommand;
 import dev.mpp.cli.mysql.MySqlTrustCommand;
+import dev.mpp.cli.mysql.NodeChangeCommand;
 import dev.mpp.cli.mysql.RejoinCommand;
 import dev.mpp.cli.mysql.ReleaseCommand;
 import dev.mpp.cli.mysql.ServerAddCommand;
@@ -25,7 +26,6 @@ import dev.mpp.cli.operator.CustomOperatorCommands;
 import dev.mpp.cli.operator.GeneratedOperatorCommand;
 import dev.mpp.cli.plan.IntegrationsCommand;
 import dev.mpp.cli.plan.JournalVerifyCommand;
-import dev.mpp.cli.plan.PlanTimingCommand;
 import dev.mpp.cli.plan.SimulatePoolCommand;
 import dev.mpp.cli.show.CompletionNamesCommand;
 import dev.mpp.cli.show.ReadinessCommands;
@@ -62,72 +62,53 @@ public final class CommandTree {
   /** Help width for simulations, whose per-server lines are wider than other help text. */
   private static final int SIMULATION_COLUMNS = 160;
 
-  /** Commands grouped by task. {@code mpp --help} shows only the part above the separator. */
+  /** The top-level commands, grouped by task. */
   private static final String OVERVIEW =
       """
       Incident response:
-        status            Show the health of each service and any action needed
-        watch             Show the status continuously
-        why-not           Explain why a site is not ACTIVE and how to fix it
-        journal           Show MPP's decisions and their reasons
-        recover           Clear a server's FAILED state and re-run its health checks
-        failover          Leave a failed or stalled server without data loss
-        takeover          Force a failover, accepting possible data loss
+        status      Show the health of each service and any action needed
+        watch       Show the status continuously
+        ready       Check whether a failover would succeed, and what blocks a site
+        journal     Show MPP's decisions and their reasons
+        recover     Clear a server's FAILED state and re-run its health checks
+        rejoin      Rejoin a former ACTIVE server as a replica
+        failover    Leave a failed or stalled server without data loss
+        takeover    Force a failover, accepting possible data loss
 
       Planned work:
-        ready             Check whether a failover would succeed now
-        switchover        Move the ACTIVE role to another site without data loss
-        pause             Pause automatic failover
-
-      Getting started:
-        init              Generate each host's configuration from running servers
-        mysql             Prepare and check servers, and rotate passwords
-        node              Run, restart or stop an MPP node
-      ----
-      Inspection:
-        list              List sites, pools, servers and checkpoints
-        plan              Predict the effect and duration of a failure
-        is-active         Exit with status 0 if a server is ACTIVE
-        checkpoint        Probe a checkpoint
-
-      Failover control:
-        resume            Resume automatic failover
-        prefer            Set the preferred site of a service
-        site              Drain a site, block its promotion, or return it to service
-        activate-primary  Make a pool's PRIMARY server ACTIVE
-        allow-async       Resume writes that strict mode has suspended
-        drill             Run a failover drill on a live service
-
-      Server repair:
-        rejoin            Rejoin a former ACTIVE server as a replica
-        errant            List a server's errant transactions
-        server            Add or remove a server, or override its state
+        switchover  Move the ACTIVE role to another site or server without data loss
+        pause       Pause automatic failover
+        resume      Resume automatic failover
+        reload      Reload mpp.yml without a restart
+        drill       Run a failover drill on a live service
 
       Administration:
-        certs             Create and check TLS certificates
-        reload            Reload mpp.yml without a restart
-        config            Explain configuration keys, or compare them between sites
-        observe           Switch a service from observe mode to managed mode
-        release           Stop managing a service's servers
-        member            List, add, remove or replace Raft voters
-        forget            Delete the state of a pool that was removed from mpp.yml
-        instance          Hand over to a site's standby MPP instance
-        notify            Send a test notification
-        token             Manage access tokens for the dashboard and HTTP API
-        context           List or select saved connection settings
-        integrations      Generate HAProxy, ProxySQL, LVS or resolver configuration
-        dns               Check name servers, manage DNSSEC keys, or serve a zone
-        simulate          Run what-if scenarios offline
+        list        List sites, pools, servers and checkpoints
+        service     Start or stop managing a service, or override its policies
+        site        Drain a site, return it to service, or probe a checkpoint
+        server      Add, remove or inspect a database server, or override its state
+        node        Run, restart, stop, add, remove or replace an MPP node
+
+      Setup:
+        init        Generate each host's configuration from running servers
+        mysql       Prepare and check servers, and rotate passwords
+        config      Check, explain or compare the configuration, and set up integrations
+        certs       Create and check TLS certificates
+        token       Manage access tokens for the dashboard and HTTP API
+        dns         Check name servers, manage DNSSEC keys, or serve a zone
       """;
 
   private static final Predicate<String> IS_HELP_ARGUMENT = word -> word.matches("--?h(elp)?|help");
-  private static final String[] OVERVIEW_SECTIONS = OVERVIEW.split("----\n");
 
   private static final List<String> COMMAND_NAMES =
       Stream.concat(
               OVERVIEW.lines().filter(l -> l.startsWith("  ")).map(l -> l.strip().split(" ")[0]),
               Stream.of("help", "names"))
           .toList();
+
+  /** The launcher {@code bin/mpp} has the same list, to select the JVM options. */
+  static final List<String> NODE_SUBCOMMANDS =
+      List.of("handover", "stop", "restart", "list", "add", "remove", "replace");
 
   private CommandTree() {}
 
@@ -140,7 +121,6 @@ public final class CommandTree {
     return switch (name) {
       case "status" -> new StatusCommand();
       case "watch" -> new WatchCommand();
-      case "why-not" -> new ReadinessCommands.WhyNot();
       case "journal" -> withSubcommands(new JournalCommand(), new JournalVerifyCommand());
       case "takeover" -> new CustomOperatorCommands.Takeover();
       case "ready" -> new ReadinessCommands.Ready();
@@ -155,31 +135,36 @@ public final class CommandTree {
               new MySqlRotatePasswordCommand(),
               new MySqlCheckCommand());
       case "node" ->
-          withSubcommands(
-              withSubcommands(daemon.get(), new CustomOperatorCommands.RestartNode()),
-              generatedOperatorCommands(name, cli));
+          withSubcommands(daemon.get(), generatedOperatorCommands(name, cli))
+              .addSubcommand(new CustomOperatorCommands.RestartNode())
+              .addSubcommand(new ShowCommands.ListNodes())
+              .addSubcommand(new NodeChangeCommand.Add())
+              .addSubcommand(new NodeChangeCommand.Remove())
+              .addSubcommand(new NodeChangeCommand.Replace());
       case "list" -> new ShowCommands.ListRows();
-      case "plan" ->
+      case "service" ->
           group(
-              "Predict the effect and duration of a failure.",
-              new PlanTimingCommand(),
-              new ReadinessCommands.PlanFailover());
-      case "is-active" -> new ShowCommands.IsActive();
-      case "checkpoint" -> new ShowCommands.Checkpoint();
+                  "Start or stop managing a service, override its policies, or simulate a pool.",
+                  generatedOperatorCommands(name, cli))
+              .addSubcommand(new ReleaseCommand())
+              .addSubcommand(
+                  new CommandLine(new SimulatePoolCommand()).setUsageHelpWidth(SIMULATION_COLUMNS));
       case "site" ->
           group(
-              "Drain a site, block its promotion, or return it to service.",
-              generatedOperatorCommands(name, cli));
+                  "Drain a site, return it to service, or probe a checkpoint.",
+                  generatedOperatorCommands(name, cli))
+              .addSubcommand(new ShowCommands.Checkpoint());
       case "drill" -> new DrillCommand();
       case "rejoin" -> new RejoinCommand();
-      case "errant" -> new ErrantCommand();
       case "server" ->
           group(
-                  "Add or remove a server, or set and clear its manual overrides.",
+                  "Add, remove or inspect a server, or set and clear its manual overrides.",
                   generatedOperatorCommands(name, cli))
               .addSubcommand(new CustomOperatorCommands.SetServer())
               .addSubcommand(new ServerAddCommand())
-              .addSubcommand(new ServerRemoveCommand());
+              .addSubcommand(new ServerRemoveCommand())
+              .addSubcommand(new ErrantCommand())
+              .addSubcommand(new ShowCommands.IsActive());
       case "certs" ->
           group(
               "Create and check TLS certificates without an existing PKI. Works offline.",
@@ -188,27 +173,14 @@ public final class CommandTree {
               new CertsCommands.Check());
       case "reload" -> new ConfigCommands.Reload();
       case "config" ->
-          group(
-              "Explain configuration keys, or compare the configuration between sites.",
-              new ConfigCommands.Explain(),
-              new ConfigCommands.Diff());
-      case "observe" ->
-          group("Control services that are in observe mode.", generatedOperatorCommands(name, cli));
-      case "release" -> new ReleaseCommand();
-      case "member" ->
-          group(
-              "List, add, remove or replace the nodes of a deployment.",
-              new MemberCommand.Add(),
-              new MemberCommand.Remove(),
-              new MemberCommand.Replace(),
-              new ShowCommands.Members());
-      case "instance" ->
-          group(
-              "Control the active and standby MPP instances of a site.",
-              generatedOperatorCommands(name, cli));
-      case "notify" ->
-          group(
-              "Test the notification targets in the notify section of mpp.yml.",
+          withSubcommands(
+              group(
+                  "Check, explain or compare the configuration, and set up integrations.",
+                  new ConfigCheckCommand(),
+                  new ConfigCommands.Explain(),
+                  new ConfigCommands.Diff(),
+                  new IntegrationsCommand(),
+                  new ShowCommands.ListContexts()),
               generatedOperatorCommands(name, cli));
       case "token" ->
           group(
@@ -216,8 +188,6 @@ public final class CommandTree {
               new TokenCommands.Add(),
               new TokenCommands.Show(),
               new TokenCommands.Remove());
-      case "context" -> new ShowCommands.ListContexts();
-      case "integrations" -> new IntegrationsCommand();
       case "help" -> new HelpCommand();
       case "names" -> new CompletionNamesCommand(cli);
       case "dns" ->
@@ -229,9 +199,6 @@ public final class CommandTree {
               new DnssecKeyCommands.Show(),
               new DnssecKeyCommands.PrintDs(),
               new DnssecKeyCommands.Retire());
-      case "simulate" ->
-          group("Run what-if scenarios offline.", new SimulatePoolCommand())
-              .setUsageHelpWidth(SIMULATION_COLUMNS);
       default -> generatedOperatorCommands(name, cli)[0];
     };
   }
@@ -278,10 +245,14 @@ public final class CommandTree {
     Cli cli = new Cli(terminal);
 
     CommandLine commandLine = new CommandLine(cli);
-    Set<String> commandsToLoad = commandsToLoad(List.of(args));
-    COMMAND_NAMES.stream()
-        .filter(name -> commandsToLoad.isEmpty() || commandsToLoad.contains(name))
-        .forEach(name -> commandLine.addSubcommand(name, createCommand(name, cli, daemon)));
+    if (isDaemonStart(List.of(args))) {
+      commandLine.addSubcommand("node", daemon.get());
+    } else {
+      Set<String> commandsToLoad = commandsToLoad(List.of(args));
+      COMMAND_NAMES.stream()
+          .filter(name -> commandsToLoad.isEmpty() || commandsToLoad.contains(name))
+          .forEach(name -> commandLine.addSubcommand(name, createCommand(name, cli, daemon)));
+    }
     applyMinimumHelpWidth(commandLine);
     UsageMessageSpec help = commandLine.getCommandSpec().usageMessage();
     help.abbreviateSynopsis(true);
@@ -293,9 +264,7 @@ public final class CommandTree {
         sectionOrder.indexOf(UsageMessageSpec.SECTION_KEY_PARAMETER_LIST_HEADING),
         UsageMessageSpec.SECTION_KEY_COMMAND_LIST);
     help.sectionKeys(sectionOrder);
-    String count = "\nAll " + (COMMAND_NAMES.size() - 2) + " commands: mpp help all\n";
-    help.sectionMap()
-        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, h -> "\n" + OVERVIEW_SECTIONS[0] + count);
+    help.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, h -> "\n" + OVERVIEW);
     if (Stream.of(args).anyMatch(IS_HELP_ARGUMENT)) {
       hideInheritedOptions(commandLine);
     }
@@ -310,15 +279,7 @@ public final class CommandTree {
         .setExecutionExceptionHandler((e, command, parsed) -> CliFailure.report(e, terminal.err()));
   }
 
-  /** Returns a summary of all commands. */
-  public static String overview() {
-    return String.join("\n", OVERVIEW_SECTIONS);
-  }
-
-  @Command(
-      name = "help",
-      description =
-          "Show help for a command (mpp help site drain) or list all commands (mpp help all).")
+  @Command(name = "help", description = "Show help for a command, as in mpp help site drain.")
   private static final class HelpCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -328,11 +289,6 @@ public final class CommandTree {
     @Override
     public void run() {
       CommandLine target = spec.commandLine().getParent();
-      if (args.equals(List.of("all"))) {
-        target.getOut().print(overview());
-        target.getOut().flush();
-        return;
-      }
       for (String word : args) {
         CommandLine next = target.getSubcommands().get(word);
         if (next == null) {
@@ -370,6 +326,16 @@ public final class CommandTree {
     var usage = command.getCommandSpec().usageMessage();
     usage.width(Math.max(TextPage.COLUMNS, usage.width()));
     command.getSubcommands().values().forEach(CommandTree::applyMinimumHelpWidth);
+  }
+
+  /**
+   * Returns whether the arguments run a node. The subcommands of {@code mpp node} are then not
+   * built, because a restart must fit into {@code lease.restart-grace}.
+   */
+  private static boolean isDaemonStart(List<String> args) {
+    return args.size() > 1
+        && args.subList(0, 2).equals(List.of("node", "--config"))
+        && args.stream().noneMatch(IS_HELP_ARGUMENT.or(NODE_SUBCOMMANDS::contains));
   }
 
   /**

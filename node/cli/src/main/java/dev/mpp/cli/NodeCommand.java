@@ -2,7 +2,6 @@ package dev.mpp.cli;
 
 import dev.mpp.node.Daemon;
 import dev.mpp.node.ObserveModeTracker;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.server.MySqlServers;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -22,7 +21,7 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "[COMMAND]",
     description = {
       "Run an MPP node or witness in the foreground.",
-      "Use a subcommand to restart or stop a running node.",
+      "Use a subcommand to control a running node, or to list or change the nodes of a deployment.",
     },
     footer = {
       "",
@@ -35,7 +34,6 @@ import picocli.CommandLine.Spec;
       "3 out of memory, 10 mpp node restart (start it again), 11 mpp node stop.",
       "",
       "Examples:",
-      "  mpp node --config /etc/mpp/mpp.yml --check    # validate the file",
       "  mpp node --config /etc/mpp/mpp.yml --site site1",
       "  mpp node --config /etc/mpp/mpp.yml --observe  # monitor only",
       "  mpp --at site1 node restart --reason \"upgrade\"",
@@ -46,8 +44,8 @@ final class NodeCommand implements Callable<Integer> {
       names = "--config",
       paramLabel = "FILE",
       description =
-          "Path to mpp.yml. Required except with --check, which defaults to"
-              + " MPP_CONFIG, then /etc/mpp/mpp.yml. See docs/reference/configuration.md.")
+          "Path to mpp.yml, required to run a node. Validate the file with mpp config check."
+              + " See docs/reference/configuration.md.")
   private @Nullable Path file;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -87,7 +85,7 @@ final class NodeCommand implements Callable<Integer> {
       names = "--join",
       description =
           "Join an existing deployment with an empty data directory. The node votes"
-              + " only after mpp member add or mpp member replace.")
+              + " only after mpp node add or mpp node replace.")
   private boolean join;
 
   @Option(
@@ -95,7 +93,7 @@ final class NodeCommand implements Callable<Integer> {
       description =
           "Monitor servers without changing them, and journal what MPP would have"
               + " done. A read-only account is sufficient. To start managing, run mpp"
-              + " observe end. See docs/getting-started/install.md.")
+              + " service manage. See docs/getting-started/install.md.")
   private boolean observe;
 
   @Option(
@@ -105,9 +103,6 @@ final class NodeCommand implements Callable<Integer> {
               + " See docs/runbooks/permanent-quorum-loss.md.")
   private boolean manage;
 
-  @Option(names = "--check", description = "Validate the configuration, print a summary and exit.")
-  private boolean check;
-
   private final MySqlServers.Factory servers;
 
   NodeCommand(MySqlServers.Factory servers) {
@@ -116,11 +111,10 @@ final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Path configFile = file == null && check ? ConfigFile.defaultPath() : file;
-    if (configFile == null) {
+    if (file == null) {
       throw new ParameterException(
           spec.commandLine(),
-          "Missing required option: '--config=FILE' (or a command: restart, stop)");
+          "Missing required option: '--config=FILE' (or a subcommand, such as restart)");
     }
     if (bootstrap && join) {
       throw new ParameterException(
@@ -130,11 +124,11 @@ final class NodeCommand implements Callable<Integer> {
     if (manage && (observe || !bootstrap)) {
       throw new ParameterException(
           spec.commandLine(),
-          "--manage requires --bootstrap and excludes --observe; in a running deployment, use mpp observe end");
+          "--manage requires --bootstrap and excludes --observe; in a running deployment, use mpp service manage");
     }
     Daemon daemon =
         new Daemon(
-            configFile,
+            file,
             site,
             instance,
             listenPeerAddress,
@@ -144,6 +138,6 @@ final class NodeCommand implements Callable<Integer> {
                 : observe
                     ? ObserveModeTracker.Request.OBSERVE
                     : ObserveModeTracker.Request.AS_CONFIGURED);
-    return check ? daemon.checkConfig() : daemon.run(servers);
+    return daemon.run(servers);
   }
 }

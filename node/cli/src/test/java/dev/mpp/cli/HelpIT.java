@@ -24,19 +24,29 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Tests the help of {@code mpp}, and that {@code mpp simulate pool} behaves as its help describes.
+ * Tests the help of {@code mpp}, and that {@code mpp service simulate} behaves as its help
+ * describes.
  */
 class HelpIT {
+  /** The text before a command, as opposed to the account, group or schema named mpp. */
+  private static final Pattern COMMAND_INTRODUCTION =
+      Pattern.compile("(?i)([`\"(]|\n *|(:|@code|run|see|use|with|until|after) )\\z");
+
+  /** The commands that the launchers pass to the test tools. */
+  private static final List<String> TEST_TOOLS =
+      List.of("demo", "compatibility", "chaos", "bench", "simulate", "test");
+
   @TempDir Path dir;
 
   @Test
   void helpExampleProducesDocumentedOutput() throws Exception {
-    String help = mpp("simulate pool --help").out();
+    String help = mpp("service simulate --help").out();
     String[] parts =
-        help.split("A COMPLETE EXAMPLE, failover.txt:\n|mpp simulate pool failover.txt prints:\n");
+        help.split(
+            "A COMPLETE EXAMPLE, failover.txt:\n|mpp service simulate failover.txt prints:\n");
     assertEquals(3, parts.length, help);
     Path script = Files.writeString(dir.resolve("failover.txt"), parts[1].stripIndent());
-    CliResult result = mpp("simulate pool %s", script).assertExit(0);
+    CliResult result = mpp("service simulate %s", script).assertExit(0);
     String documented =
         parts[2].substring(0, parts[2].indexOf("For connection options")); // the footer
     assertEquals(documented.stripTrailing().stripIndent().strip(), result.out().strip());
@@ -44,22 +54,19 @@ class HelpIT {
 
   @Test
   void helpListsEveryCommand() {
-    String shortHelp = mpp("--help").out();
-    String help = mpp("help all").out();
+    String help = mpp("--help").out();
     for (CommandLine command : Main.commandLine(Terminal.system()).getSubcommands().values()) {
       String name = command.getCommandName();
       boolean unlisted = command.getCommandSpec().usageMessage().hidden() || name.equals("help");
       assertEquals(!unlisted, help.lines().anyMatch(l -> l.startsWith("  " + name + "  ")), name);
     }
-    assertEquals(
-        13, help.lines().filter(l -> l.startsWith("  ")).filter(shortHelp::contains).count());
     assertEquals(mpp("site drain --help").out(), mpp("help site drain").out());
     mpp("help drian").assertErrContains("unknown command drian");
   }
 
   /** On-call operators copy commands verbatim from error messages, help and documentation. */
   @Test
-  void suggestedCommandsUseOnlyExistingOptions() throws Exception {
+  void suggestedCommandsAndOptionsExist() throws Exception {
     Pattern commandPattern =
         Pattern.compile("(?<![\\w/.@:-])mpp((?: +(?:[\\w%<{/…'$-][^\\s`),;|\"]*))+)");
     CommandLine mpp = Main.commandLine(Terminal.system());
@@ -85,7 +92,10 @@ class HelpIT {
           for (Matcher m = commandPattern.matcher(text); m.find(); matchCount++) {
             // A quoted value may contain the options of another program.
             String arguments = m.group(1).replaceAll(" '[^']*'", " VALUE");
-            if (!hasOnlyKnownOptions(mpp, arguments.strip().split(" +"))) {
+            String[] words = arguments.strip().split(" +");
+            String before = text.substring(Math.max(0, m.start() - 10), m.start());
+            boolean isCommand = COMMAND_INTRODUCTION.matcher(before).find();
+            if (!hasOnlyKnownOptions(mpp, words) || (isCommand && !commandExists(mpp, words))) {
               wrong.add(file.getFileName() + ": " + m.group());
             }
           }
@@ -102,6 +112,29 @@ class HelpIT {
         TestProcesses.javaProcess("-Xshare:auto", Main.class, "rejoin", "10.1.0.1:3306");
     rejoin.environment().put("MPP_CONFIG", dir.resolve("other.yml").toString());
     assertContains(TestProcesses.runForOutput(2, rejoin), "other.yml", "there is no such file");
+  }
+
+  private static boolean commandExists(CommandLine mpp, String[] words) {
+    if (TEST_TOOLS.contains(words[0].replaceFirst("[.:}]+$", ""))) {
+      return true;
+    }
+    CommandLine command = mpp;
+    for (String written : words) {
+      String word = written.replaceFirst("[.:}]+$", "");
+      if (command.getSubcommands().isEmpty() || !word.matches("[a-z][a-z-]*")) {
+        break;
+      }
+      CommandLine subcommand = command.getSubcommands().get(word);
+      if (subcommand == null) {
+        // A sentence may continue after mpp journal, which needs no subcommand.
+        return command.getCommandName().equals("journal");
+      }
+      if (!word.equals(written)) {
+        break;
+      }
+      command = subcommand;
+    }
+    return true;
   }
 
   /**
@@ -136,9 +169,9 @@ class HelpIT {
   /** Users can discover script steps and settings only through the help. */
   @Test
   void helpDocumentsWholeScriptGrammar() throws Exception {
-    String help = mpp("simulate pool --help").out();
+    String help = mpp("service simulate --help").out();
     Path script = Files.writeString(dir.resolve("x"), "pool name:p;primary:1.1.1.1\n?\n");
-    String steps = mpp("simulate pool %s", script).err();
+    String steps = mpp("service simulate %s", script).err();
     String known = steps.substring(steps.lastIndexOf('(') + 1, steps.lastIndexOf(')'));
     assertTrue(known.split(", ").length > 15, steps);
     for (String step : known.split(", ")) {
@@ -146,7 +179,7 @@ class HelpIT {
           help.lines().anyMatch(l -> l.strip().startsWith(step) || l.contains(", " + step)), step);
     }
     Files.writeString(script, "pool name:p;primary:1.1.1.1\nset ? 1\n");
-    String settings = mpp("simulate pool %s", script).err();
+    String settings = mpp("service simulate %s", script).err();
     known = settings.substring(settings.lastIndexOf('(') + 1, settings.lastIndexOf(')'));
     for (String setting : known.split(", ")) {
       assertContains(help, "set " + setting + " ");
@@ -156,23 +189,22 @@ class HelpIT {
   @Test
   void reportsErrorsWithFileAndLine() throws Exception {
     Path script = Files.writeString(dir.resolve("bad.txt"), "pool name:p;primary:1.1.1.1\npol\n");
-    CliResult bad = mpp("simulate pool %s", script).assertExit(2);
+    CliResult bad = mpp("service simulate %s", script).assertExit(2);
     assertEquals(script + ":2: unknown step \"pol\"; did you mean poll?\n", bad.err());
     assertTrue(bad.out().contains("1.1.1.1:3306"), "the lines before it stand");
-    CliResult none = mpp("simulate pool %s", dir.resolve("none.txt")).assertExit(2);
+    CliResult none = mpp("service simulate %s", dir.resolve("none.txt")).assertExit(2);
     assertEquals("mpp: " + dir.resolve("none.txt") + ": there is no such file\n", none.err());
     Path empty = Files.writeString(dir.resolve("empty.txt"), "# nothing\n");
-    assertStartsWith(mpp("simulate pool %s", empty).err(), empty + ": the script has");
-    mpp("simulate").assertExit(2);
+    assertStartsWith(mpp("service simulate %s", empty).err(), empty + ": the script has");
   }
 
   @Test
   void acceptsBomAndCrlfButRejectsInvalidUtf8() throws Exception {
     Path windows =
         Files.writeString(dir.resolve("w.txt"), "\uFEFFpool name:p;primary:1.1.1.1\r\npoll");
-    mpp("simulate pool %s", windows).assertExit(0);
+    mpp("service simulate %s", windows).assertExit(0);
     Path binary = Files.write(dir.resolve("b.txt"), new byte[] {(byte) 0xC3, 0x28, '\n'});
-    CliResult refused = mpp("simulate pool %s", binary).assertExit(2);
+    CliResult refused = mpp("service simulate %s", binary).assertExit(2);
     assertEquals("mpp: " + binary + " cannot be read: it is not UTF-8 text\n", refused.err());
   }
 
@@ -182,9 +214,9 @@ class HelpIT {
         Files.writeString(
             dir.resolve("p.txt"),
             "pool name:p;primary:1.1.1.1\npoll 1.1.1.1=connect:\"a\u001b[31mb\"\n");
-    mpp("simulate pool %s", scriptWithEscapes).assertExit(0).assertOutOmits("\u001b");
+    mpp("service simulate %s", scriptWithEscapes).assertExit(0).assertOutOmits("\u001b");
     Path wide = Files.writeString(dir.resolve("l.txt"), "# ok\n" + "x".repeat(1_000_000));
-    CliResult refused = mpp("simulate pool %s", wide).assertExit(2);
+    CliResult refused = mpp("service simulate %s", wide).assertExit(2);
     assertTrue(refused.err().length() < 3_000, refused.err());
   }
 
@@ -195,7 +227,7 @@ class HelpIT {
         new ByteArrayInputStream(
             "pool name:p;primary:1.1.1.1\npoll\n".getBytes(StandardCharsets.UTF_8)));
     try {
-      CliResult result = mpp("simulate pool -").assertExit(0);
+      CliResult result = mpp("service simulate -").assertExit(0);
       assertEquals(3, result.out().lines().count());
     } finally {
       System.setIn(before);

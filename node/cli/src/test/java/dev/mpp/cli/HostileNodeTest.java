@@ -45,18 +45,18 @@ final class HostileNodeTest {
         "list",
         "list --wide",
         "list --all",
-        "why-not mysql.example.com site1",
+        "ready --blockers mysql.example.com site1",
         "ready",
         "journal",
         "journal --json",
         "recover 10.0.0.1:3306 --reason r",
         "pause --reason r",
-        "prefer mysql.example.com site1",
+        "service prefer mysql.example.com site1",
         "switchover mysql.example.com --to site1 --reason r",
         "site drain site1 --reason r",
-        "is-active mysql.example.com",
-        "member list",
-        "checkpoint simple:10.0.0.1:80",
+        "server is-active mysql.example.com",
+        "node list",
+        "site checkpoint simple:10.0.0.1:80",
       })
   void stripsTerminalControlSequences(String command) {
     CliRunner plain = CliRunner.forNodes("127.0.0.1:" + node.getPort());

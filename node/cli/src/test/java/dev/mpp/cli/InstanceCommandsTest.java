@@ -52,25 +52,25 @@ final class InstanceCommandsTest extends CliTestBase {
 
   @Test
   void forwardsHandoverRequest() {
-    mpp("instance handover b").assertExit(2);
+    mpp("node handover b").assertExit(2);
     assertEquals(List.of(), control.submittedEvents);
 
     control.nextResults = FakeNodeControl.done("b takes over from a");
-    mpp("instance handover --user ann --reason %s", "kernel\nof lvs1")
+    mpp("node handover --user ann --reason %s", "kernel\nof lvs1")
         .assertExactly(0, "OK: b takes over from a\n", "");
     assertEquals(
         List.<SiteEvent>of(new SiteEvent.OperatorInstanceHandover("ann", "kernel of lvs1")),
         control.submittedEvents);
 
     control.nextResults = FakeNodeControl.refused("b is passive: ask a, which acts", "");
-    CliResult refused = mpp("instance handover --user ann --reason x").assertExit(1);
+    CliResult refused = mpp("node handover --user ann --reason x").assertExit(1);
     assertContains(refused.combinedOutput(), "ask a, which acts");
   }
 
   @Test
   void printsHelp() {
-    mpp("instance --help").assertOutContains("handover");
-    mpp("instance handover --help").unwrapped().assertOutContains("3 node unreachable");
+    mpp("node --help").assertOutContains("handover");
+    mpp("node handover --help").unwrapped().assertOutContains("3 node unreachable");
   }
 
   @Test

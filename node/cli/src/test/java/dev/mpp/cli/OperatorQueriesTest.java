@@ -40,12 +40,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests why-not, plan failover, peer listing and journal commands against an operator server on
- * loopback.
+ * Tests promotion blockers, site loss forecasts, peer listing and journal commands against an
+ * operator server on loopback.
  */
 public final class OperatorQueriesTest extends CliTestBase {
 
-  // ---- why-not ------------------------------------------------------------------------------
+  // ---- ready --blockers ---------------------------------------------------------------------
 
   /** Returns a snapshot in which site2 reports the given promotion blockers. */
   private static NodeSnapshot withSite2Blockers(
@@ -85,7 +85,7 @@ public final class OperatorQueriesTest extends CliTestBase {
   @Test
   void printsEveryBlockerWithRemedyAndViewAge() throws Exception {
     control.snapshot = withSite2Blockers(control.snapshot, LEASE_HELD_BLOCKER, SERVER_DOWN_BLOCKER);
-    CliResult result = mpp("why-not %s site2", SERVICE);
+    CliResult result = mpp("ready --blockers %s site2", SERVICE);
     result
         .assertExit(1)
         .assertOutContains(
@@ -96,7 +96,7 @@ public final class OperatorQueriesTest extends CliTestBase {
         .assertOutOmits("\u001b")
         .assertMaxWidth(100);
     result.unwrapped().assertOutContains("x x end");
-    var json = mpp("why-not %s SITE2 --json", SERVICE).json();
+    var json = mpp("ready --blockers %s SITE2 --json", SERVICE).json();
     assertEquals("PROMOTION_BLOCKER_KIND_SERVER_INELIGIBLE", json.at("/blockers/1/kind").asText());
     assertEquals(200, json.path("ageMillis").asInt());
     assertFalse(json.path("stale").asBoolean(true));
@@ -150,7 +150,7 @@ public final class OperatorQueriesTest extends CliTestBase {
         new PromotionBlocker(
             PromotionBlocker.Kind.NOT_IN_SYNC, "writes may be missing", "let it catch up");
     control.snapshot = withSite2Blockers(snapshot, LEASE_HELD_BLOCKER, behind);
-    String out = collapseWhitespace(mpp("why-not %s site2", SERVICE).out());
+    String out = collapseWhitespace(mpp("ready --blockers %s site2", SERVICE).out());
     assertNotContains(out, "let it catch up");
     assertContains(
         out,
@@ -161,13 +161,13 @@ public final class OperatorQueriesTest extends CliTestBase {
 
   @Test
   void reportsNoBlockersForActiveOrEligibleSite() {
-    mpp("why-not %s site1", SERVICE)
+    mpp("ready --blockers %s site1", SERVICE)
         .assertExit(0)
         .assertOutContains(": ACTIVE in epoch 7, serving");
     control.snapshot =
         SnapshotFixtures.withLeaseEnd(
             control.snapshot, SnapshotFixtures.NOW_NANOS - 1_000_000_000L);
-    mpp("why-not %s site2", SERVICE)
+    mpp("ready --blockers %s site2", SERVICE)
         .assertExit(0)
         .assertOutContains("eligible for promotion; no site is ACTIVE");
   }
@@ -183,7 +183,7 @@ public final class OperatorQueriesTest extends CliTestBase {
             "facts",
             server.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(stalledCommits))));
     control.snapshot = SnapshotFixtures.snapshot(List.of(server), true);
-    mpp("why-not")
+    mpp("ready --blockers")
         .assertExit(1)
         .unwrapped()
         .assertOutContains(
@@ -195,40 +195,41 @@ public final class OperatorQueriesTest extends CliTestBase {
 
   @Test
   void identifiesUnreachableWitnessAndUnknownSites() {
-    CliResult witness = mpp("why-not %s site3", SERVICE).assertExit(1);
+    CliResult witness = mpp("ready --blockers %s site3", SERVICE).assertExit(1);
     witness
         .unwrapped()
         .assertOutContains("UNREACHABLE site3 has been unreachable since site1 started");
     witness.assertOutContains("NO_POOL  site3 is a witness");
     control.snapshot = SnapshotFixtures.withUnreachableSite2(control.snapshot);
     control.snapshot = withSite2Blockers(control.snapshot, LEASE_HELD_BLOCKER);
-    CliResult unreachable = mpp("why-not %s site2", SERVICE);
+    CliResult unreachable = mpp("ready --blockers %s site2", SERVICE);
     unreachable.assertOutContains(
         "UNREACHABLE  site2 has been unreachable from site1 for 13.0 s", "(reported 13 s ago)");
     assertEquals(
         4, unreachable.out().lines().filter(l -> !l.startsWith("!")).count(), unreachable.out());
     control.snapshot = SnapshotFixtures.standard();
-    CliResult unknown = mpp("why-not %s site9", SERVICE).assertExit(1);
+    CliResult unknown = mpp("ready --blockers %s site9", SERVICE).assertExit(1);
     assertEquals(
         "mpp: refused: there is no site site9; available sites: site1, site2, site3\n",
         unknown.err());
-    mpp("why-not no.such.service site1").assertExit(1);
-    for (CliResult localResult : List.of(mpp("why-not"), mpp("why-not %s", SERVICE))) {
+    mpp("ready --blockers no.such.service site1").assertExit(1);
+    for (CliResult localResult :
+        List.of(mpp("ready --blockers"), mpp("ready --blockers %s", SERVICE))) {
       localResult.assertOutContains("site1 for " + SERVICE + ": ACTIVE");
     }
     fixture.close();
-    mpp("why-not %s site1", SERVICE).assertExit(3);
+    mpp("ready --blockers %s site1", SERVICE).assertExit(3);
   }
 
-  // ---- plan failover ------------------------------------------------------------------------
+  // ---- ready --site-lost --------------------------------------------------------------------
 
   @Test
   void forecastReportsTargetDurationAndDataLoss() throws Exception {
-    CliResult noQuorum = mpp("plan failover --site-lost site1");
+    CliResult noQuorum = mpp("ready --site-lost site1");
     assertEquals(1, noQuorum.exitCode(), "the witness is silent: no majority");
-    noQuorum.assertOutContains("1 of 3 voters would remain");
+    noQuorum.assertOutContains("1 of 3 nodes would remain");
     control.snapshot = fullyConnected(control.snapshot);
-    mpp("plan failover %s --site-lost site1", SERVICE)
+    mpp("ready %s --site-lost site1", SERVICE)
         .assertExit(0)
         .assertOutContains(
             "  site2 takes over in epoch 8, within 9.5 s at worst",
@@ -236,17 +237,17 @@ public final class OperatorQueriesTest extends CliTestBase {
             "  site1        LOST\n",
             "  site2        NEXT         0 transactions behind",
             "no acknowledged commit would be lost",
-            "! 2 of 3 voters would remain")
+            "! 2 of 3 nodes would remain")
         .assertMaxWidth(100);
-    var json = mpp("plan failover --site-lost site1 --json").json();
+    var json = mpp("ready --site-lost site1 --json").json();
     assertEquals("FAILOVER_OUTCOME_FAILS_OVER", json.path("outcome").asText());
     assertEquals(9_506, json.path("worstCaseMillis").asInt());
-    mpp("plan failover --site-lost site1 --site-lost site3")
+    mpp("ready --site-lost site1 --site-lost site3")
         .assertExit(1)
         .assertOutContains("No site can acquire the lease");
-    mpp("plan failover --site-lost site2").assertExit(0);
-    mpp("plan failover --site-lost nowhere").assertExit(1);
-    mpp("plan failover").assertExit(2);
+    mpp("ready --site-lost site2").assertExit(0);
+    mpp("ready --site-lost nowhere").assertExit(1);
+    mpp("ready --site-lost").assertExit(2);
   }
 
   /** Returns a snapshot in which all sites reach each other and site2 is an eligible standby. */

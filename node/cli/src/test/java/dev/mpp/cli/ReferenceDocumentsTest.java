@@ -37,7 +37,6 @@ class ReferenceDocumentsTest {
     CommandLine mpp = Main.commandLine(Terminal.system());
     CommandTree.hideInheritedOptions(mpp);
     StringBuilder page = new StringBuilder();
-    appendSection(page, "## Command overview", "text", CommandTree.overview());
     appendHelp(page, mpp);
     assertGenerated("cli.md", page.toString());
   }

@@ -19,8 +19,8 @@ import java.util.TreeMap;
  */
 record DivergenceOracle(ServerProcess former, ServerProcess active) {
   /**
-   * Returns the GTIDs that only the former ACTIVE server has, formatted as by {@code mpp errant},
-   * or an empty string.
+   * Returns the GTIDs that only the former ACTIVE server has, formatted as by {@code mpp server
+   * errant}, or an empty string.
    */
   String errantGtids() throws SQLException {
     String formerGtids = readGtidState(former);

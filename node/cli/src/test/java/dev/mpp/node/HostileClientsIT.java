@@ -322,8 +322,7 @@ class HostileClientsIT extends LoopbackSitesTestBase {
   }
 
   private static boolean isOperatorApiResponsive(int port) {
-    CliResult members =
-        CliRunner.forNodes(NODE_ADDRESS + ":" + port).run("--timeout 3 member list");
+    CliResult members = CliRunner.forNodes(NODE_ADDRESS + ":" + port).run("--timeout 3 node list");
     return members.exitCode() == 0 || members.combinedOutput().contains("site");
   }
 

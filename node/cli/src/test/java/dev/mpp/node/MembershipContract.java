@@ -87,7 +87,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
         .assertExit(0)
         .assertOutContains("drop MPP's account for 127.0.2.1");
     assertAccountHosts("mpp", "127.0.0.1,127.0.2.1");
-    cliAt("a").run("member list").assertOutOmits("127.0.2.2");
+    cliAt("a").run("node list").assertOutOmits("127.0.2.2");
 
     member("replace b --wait 1").assertExit(1).assertErrContains("with --join");
     Files.move(dir.resolve("data-b"), dir.resolve("lost-disk"));
@@ -103,7 +103,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     sites.put("c", siteYaml("c", "127.0.4.1", ""));
     distributeConfig();
     startNode("c", NodeProcess.StartMode.JOIN);
-    member("add c --wait 40").assertExit(0).assertOutContains("voters: a, b, c, w");
+    member("add c --wait 40").assertExit(0).assertOutContains("voting nodes: a, b, c, w");
     member("add c --wait 40").assertExit(0).assertOutContains("already votes");
   }
 
@@ -124,10 +124,10 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     nodes.get("c").close();
     assertFalse(isWritable(removed));
     awaitCondition(TIMEOUT, "c can be removed", () -> member("remove c --dry-run").exitCode() == 0);
-    member("remove c --wait 40").assertExit(0).assertOutContains("voters: a, b, w");
-    member("remove c").assertExit(0).assertOutContains("is not a voter");
+    member("remove c --wait 40").assertExit(0).assertOutContains("voting nodes: a, b, w");
+    member("remove c").assertExit(0).assertOutContains("is not a voting node");
     cliAt("a").run("config diff").assertExit(0);
-    cliAt("a").run("status --all").assertOutOmits("restart pending", "lists the voters");
+    cliAt("a").run("status --all").assertOutOmits("restart pending", "lists the voting nodes");
     switchOver("b");
   }
 
@@ -168,7 +168,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
   private CliResult member(String arguments) {
     return cliAt("a")
         .run(
-            "member " + arguments + " --reason test --config %s --admin-password-file %s",
+            "node " + arguments + " --reason test --config %s --admin-password-file %s",
             dir.resolve("a.yml"),
             dir.resolve("root"));
   }

@@ -114,7 +114,8 @@ class NotifySitesIT extends LoopbackSitesTestBase {
         () -> received.stream().anyMatch(h -> h.hasKind("failover")));
     // Any duplicate notification would have been sent before these test notifications arrive.
     for (String site : List.of("b", "w")) {
-      assertContains(cliAt(site).run("notify test").combinedOutput(), "OK: delivered to hook: 204");
+      assertContains(
+          cliAt(site).run("config test-notify").combinedOutput(), "OK: delivered to hook: 204");
     }
     List<ReceivedEvent> notifications = received.stream().filter(h -> !h.hasKind("test")).toList();
     assertEquals(1, notifications.size(), notifications::toString);

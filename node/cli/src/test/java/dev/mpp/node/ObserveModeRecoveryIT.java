@@ -44,7 +44,7 @@ class ObserveModeRecoveryIT extends LoopbackSitesTestBase {
     awaitCondition(
         TIMEOUT,
         "observe mode ends",
-        () -> cliAt("a").run("observe end --reason test").exitCode() == 0);
+        () -> cliAt("a").run("service manage --reason test").exitCode() == 0);
     awaitManaged(server);
 
     node.destroy(); // SIGTERM is a planned restart, in which the next process inherits the lease.

@@ -103,14 +103,14 @@ class ObservedSitesIT extends LoopbackSitesTestBase {
                 .contains(primary.address() + " of a is the primary"));
     String status = mpp("status --all").combinedOutput();
     assertContains(status, ", OBSERVING");
-    CliResult refused = mpp("observe end --dry-run").assertExit(1);
+    CliResult refused = mpp("service manage --dry-run").assertExit(1);
     assertContains(refused.combinedOutput(), replica.address().toString());
     awaitWrites();
 
     replica.execute("SET GLOBAL event_scheduler = ON");
     awaitCondition(
-        TIMEOUT, "nothing is missing", () -> mpp("observe end --dry-run").exitCode() == 0);
-    mpp("observe end %s --reason test", SERVICE).assertExit(0);
+        TIMEOUT, "nothing is missing", () -> mpp("service manage --dry-run").exitCode() == 0);
+    mpp("service manage %s --reason test", SERVICE).assertExit(0);
     awaitCondition(
         TIMEOUT,
         "a serves",
@@ -119,7 +119,7 @@ class ObservedSitesIT extends LoopbackSitesTestBase {
 
     Path siteAConfig =
         Files.writeString(dir.resolve("a.yml"), "site: a\n" + Files.readString(file));
-    String release = "release --config %s --admin-password-file /dev/null --reason x";
+    String release = "service release --config %s --admin-password-file /dev/null --reason x";
     mpp(release + " --keep-accounts", siteAConfig).assertExit(0);
     // A primary whose node is down stays armed, and stays writable in failsafe mode.
     primary.execute(

@@ -129,7 +129,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
         () ->
             collapseWhitespace(
                     pair.standbyCli
-                        .run("plan failover --site-lost %s", pair.firstIsA ? "a" : "b")
+                        .run("ready --site-lost %s", pair.firstIsA ? "a" : "b")
                         .combinedOutput())
                 .matches(".*takes over once [ab] is proven down.*"));
     pair.initialActiveNode().destroyForcibly().waitFor();
@@ -177,7 +177,7 @@ class PairNodesIT extends LoopbackSitesTestBase {
         START_TIMEOUT,
         "the other site says what would be lost",
         () ->
-            collapseWhitespace(pair.standbyCli.run("why-not").combinedOutput())
+            collapseWhitespace(pair.standbyCli.run("ready --blockers").combinedOutput())
                 .contains("mpp takeover mysql.eraser.test --force"));
     assertTrue(!isWritable(pair.initialStandby()));
     // The standby server has no replication source, which is a separate failure.

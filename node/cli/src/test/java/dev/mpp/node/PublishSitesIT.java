@@ -54,7 +54,7 @@ class PublishSitesIT extends LoopbackSitesTestBase {
     awaitCondition(
         TIMEOUT,
         "observe mode can end",
-        () -> cliAt("a").run("observe end --dry-run").exitCode() == 0);
+        () -> cliAt("a").run("service manage --dry-run").exitCode() == 0);
     // The warning takes 5 seconds, in which the other publishers check their targets repeatedly.
     reload(config + entryYaml("dead", "kind: etcd, address: 127.0.0.1:" + FreePorts.next()));
     awaitStatus("target-out-of-date");
@@ -70,7 +70,7 @@ class PublishSitesIT extends LoopbackSitesTestBase {
                 "hanging",
                 "kind: haproxy, deadline: 1m, address: 127.0.0.1:" + hanging.getLocalPort()));
     assertFalse(readMetrics().contains("target=\"dead\""));
-    cliAt("a").run("--timeout 60 observe end db.example.com --reason test").assertExit(0);
+    cliAt("a").run("--timeout 60 service manage db.example.com --reason test").assertExit(0);
     awaitPublished(primary);
     awaitStatus(primary.address() + ", confirmed");
 

@@ -239,7 +239,7 @@ final class ReloadIT {
         .assertExit(1)
         .assertErrContains("the node would not start again", "no such directory");
     mpp("node restart --force --dry-run").assertExit(0);
-    mpp("node --config %s --check", dir.resolve("mpp.yml")).assertExit(2);
+    mpp("config check --config %s", dir.resolve("mpp.yml")).assertExit(2);
     editConfig("dnssec:", "dnsec:");
     mpp("node restart").assertExit(1).assertErrContains("the node would not start again", "dnsec");
   }

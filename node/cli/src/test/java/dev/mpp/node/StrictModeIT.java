@@ -44,7 +44,7 @@ final class StrictModeIT extends LoopbackSitesTestBase {
 
     replica.kill();
     assertWritesAreSuspended(active);
-    cliAt("a").run("allow-async --reason test").assertExit(0);
+    cliAt("a").run("service allow-async --reason test").assertExit(0);
     awaitCondition(TIMEOUT, "the override resumes writes", () -> isWritable(active));
     insert(active);
   }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * the API description are derived from these properties of each constant:
  *
  * <ul>
- *   <li>The {@code mpp} subcommand. It is absent if a dedicated class implements the subcommand.
+ *   <li>The {@code mpp} subcommand. It is absent if a dedicated class or an option of another
+ *       subcommand sends the command.
  *   <li>The role required over HTTP. Without a role, only the CLI can send the command, with an
  *       operator certificate if the sites use certificates.
  *   <li>Whether a reason is required. A dry run never requires one.
@@ -109,24 +110,14 @@ public enum OperatorCommand {
               + " skipped transactions and ends the SEEDING state of a copy. MPP cannot verify this: rows missing from the copy"
               + " are lost if the server is promoted. Prompts for confirmation on a terminal.")),
   ACTIVATE_PRIMARY(
-      "activate-primary",
+      "",
       AccessRole.OPERATOR,
       false,
-      """
-      Make a pool's PRIMARY server ACTIVE. The server must be STANDBY.
-      The current ACTIVE server is fenced first. Use this command with server-failback: manual, \
-      or to fail back without waiting.
-
-      This command works only within the ACTIVE site. To change sites, use mpp switchover.
-
-      Examples:
-        mpp activate-primary --reason "disk replaced"        # the site's only pool
-        mpp activate-primary db_site1 --reason "disk replaced"
-      """,
+      "Make a pool's PRIMARY server ACTIVE. The server must be STANDBY.",
       Argument.positional(
           "pool", "POOL", false, "Pool or service name. Optional if the site has only one pool.")),
   PREFER(
-      "prefer",
+      "service prefer",
       AccessRole.OPERATOR,
       false,
       """
@@ -135,8 +126,8 @@ public enum OperatorCommand {
       site-failback is configured; otherwise use mpp switchover.
 
       Examples:
-        mpp prefer db.example.com site2 --reason "new hardware"
-        mpp prefer db.example.com --none
+        mpp service prefer db.example.com site2 --reason "new hardware"
+        mpp service prefer db.example.com --none
       """,
       Argument.positional("service", "SERVICE", true, "Name of the service."),
       Argument.positional("site", "SITE", false, "Preferred site. Omit with --none."),
@@ -151,30 +142,32 @@ public enum OperatorCommand {
 
       The command waits a few seconds and warns about services that have not moved yet.
       The site stays drained until mpp site return SITE. You can contact any node.
-      Example: mpp site drain site1 --reason "power works"
+
+      Examples:
+        mpp site drain site1 --reason "power works"
+        mpp site drain site2 --keep-active --reason "new switches"
       """,
       Argument.SITE,
       Argument.flag(
-          "force", "--force", "Proceed even if mpp ready reports a finding of severity ERROR.")),
+          "force", "--force", "Proceed even if mpp ready reports a finding of severity ERROR."),
+      Argument.flag(
+          "",
+          "--keep-active",
+          "Put the site into maintenance without moving its ACTIVE services. The site is never"
+              + " promoted, even if no other site is left, and is excluded from the read-only DNS"
+              + " name and /check/ro.")),
   MAINTENANCE(
-      "site maintenance",
+      "",
       AccessRole.OPERATOR,
       true,
-      """
-      Put a site into maintenance, so that it is never promoted.
-      This applies even if no other site is left. The site is also excluded from the read-only DNS \
-      name and /check/ro. Its ACTIVE services stay; use mpp site drain to move them.
-
-      Maintenance lasts until mpp site return SITE. You can contact any node.
-      Example: mpp site maintenance site2 --reason "new switches"
-      """,
+      "Put a site into maintenance, so that it is never promoted.",
       Argument.SITE),
   RETURN(
       "site return",
       AccessRole.OPERATOR,
       false,
       """
-      Return a site to service after mpp site drain or mpp site maintenance.
+      Return a site to service after mpp site drain.
       Services move back automatically only if site-failback is configured.
 
       Example: mpp site return site1
@@ -213,7 +206,7 @@ public enum OperatorCommand {
       Argument.positional("server", "HOST:PORT", true, "The MySQL server, as mpp list prints it."),
       Argument.option("pool", "--pool", "Needed when the server is in several pools.")),
   MANAGE(
-      "observe end",
+      "service manage",
       null,
       true,
       """
@@ -222,16 +215,16 @@ public enum OperatorCommand {
       privileges, a site is unreachable, or more than one server is writable.
 
       The writable server becomes ACTIVE without interrupting writes. Its dead-man switch is \
-      armed, and automatic failover is enabled. To undo this, run mpp release.
+      armed, and automatic failover is enabled. To undo this, run mpp service release.
 
       Examples:
-        mpp observe end --dry-run                    # what is missing
-        mpp observe end db.example.com --reason "after three weeks"
+        mpp service manage --dry-run                    # what is missing
+        mpp service manage db.example.com --reason "after three weeks"
       """,
       Argument.SERVICE),
   RELEASE(null, true, "Stop managing a service and only observe its servers."),
   HAND_OVER(
-      "instance handover",
+      "node handover",
       null,
       false,
       """
@@ -243,7 +236,7 @@ public enum OperatorCommand {
       is in progress at the site. Stopping the acting instance (systemctl stop) also hands over.
 
       Example:
-        mpp instance handover --reason "kernel update of lvs1"
+        mpp node handover --reason "kernel update of lvs1"
       """),
   RESTART_NODE(null, false, "Restart the contacted node through its supervisor."),
   STOP_NODE(
@@ -261,11 +254,11 @@ public enum OperatorCommand {
       Example:
         mpp --at site1 node stop --reason "rack maintenance"
       """),
-  ADD_MEMBER(null, true, "Add a site or witness as a Raft voter."),
-  REMOVE_MEMBER(null, true, "Remove a site or witness from the Raft voters."),
-  REPLACE_MEMBER(null, true, "Replace a Raft voter with its site's new node."),
+  ADD_MEMBER(null, true, "Add the node of a site or witness."),
+  REMOVE_MEMBER(null, true, "Remove the node of a site or witness."),
+  REPLACE_MEMBER(null, true, "Replace a site's node with a new node."),
   DELETE_POOL(
-      "forget",
+      "service forget",
       null,
       false,
       """
@@ -277,13 +270,13 @@ public enum OperatorCommand {
       Transactions that exist only on that server are lost.
 
       Example:
-        mpp forget db_old --reason "site closed"
+        mpp service forget db_old --reason "site closed"
       """,
       Argument.positional(
           "pool", "POOL", true, "Pool name as shown by mpp list, or a server's HOST:PORT.")),
   ANNOUNCE_DRILL(null, false, "Announce a failover drill."),
   TEST_NOTIFY(
-      "notify test",
+      "config test-notify",
       null,
       false,
       """
@@ -292,12 +285,12 @@ public enum OperatorCommand {
       report an outage.
 
       Examples:
-        mpp notify test                            # all targets
-        mpp --at site2 notify test oncall          # one target, sent from site2
+        mpp config test-notify                            # all targets
+        mpp --at site2 config test-notify oncall          # one target, sent from site2
       """,
       Argument.positional("target", "TARGET", false, "Notification target (default: all).")),
   ALLOW_ASYNC(
-      "allow-async",
+      "service allow-async",
       null,
       true,
       """
@@ -308,7 +301,7 @@ public enum OperatorCommand {
       again, when the site loses the role, or when its MPP node restarts.
 
       Example:
-        mpp allow-async db.example.com --reason "site2 is down until Monday"
+        mpp service allow-async db.example.com --reason "site2 is down until Monday"
       """,
       Argument.SERVICE),
   ANNOUNCE_REJOIN(null, true, "Record the deletion of binary logs by mpp rejoin.");
@@ -316,7 +309,7 @@ public enum OperatorCommand {
   /**
    * A command-line argument and the request field that it sets.
    *
-   * @param field the protobuf field name; empty for a flag that only states that no value is given
+   * @param field the protobuf field name; empty for a flag that only the CLI interprets
    * @param option the option name with its dashes; empty for a positional argument
    * @param label the placeholder for the value in help; empty for a flag
    * @param required whether the argument is mandatory on the command line
@@ -398,7 +391,7 @@ public enum OperatorCommand {
         .orElseThrow();
   }
 
-  /** Returns the words after {@code mpp}, or an empty list if the subcommand has its own class. */
+  /** Returns the words after {@code mpp}, or an empty list if no subcommand is generated. */
   public List<String> cliWords() {
     return cliCommand.isEmpty() ? List.of() : Arrays.asList(cliCommand.split(" "));
   }

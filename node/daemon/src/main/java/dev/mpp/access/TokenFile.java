@@ -82,7 +82,11 @@ public record TokenFile(Path path) {
       return new AccessToken(fields[0], AccessRole.parse(fields[1]), expiresAt, fields[3]);
     } catch (IllegalArgumentException | DateTimeException e) {
       throw new IOException(
-          location + ": " + e.getMessage() + "; use mpp token to manage this file", e);
+          location
+              + ": "
+              + e.getMessage()
+              + "; use mpp token add and mpp token remove to manage this file",
+          e);
     }
   }
 

@@ -232,7 +232,7 @@ public record Daemon(
   }
 
   private static void printError(String message) {
-    System.err.println("mpp node: " + LogSanitizer.sanitize(message));
+    System.err.println("mpp: " + LogSanitizer.sanitize(message));
   }
 
   /**

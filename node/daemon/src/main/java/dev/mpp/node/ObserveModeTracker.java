@@ -102,7 +102,7 @@ public final class ObserveModeTracker {
       }
     }
     LOG.warn(
-        "{} starts in observe mode: there is no automatic failover until you run mpp observe end",
+        "{} starts in observe mode: there is no automatic failover until you run mpp service manage",
         service.name());
   }
 
@@ -136,7 +136,7 @@ public final class ObserveModeTracker {
         if (managed.remove(service.name().name())) {
           changed = true;
           LOG.warn(
-              "{} has returned to observe mode: there is no automatic failover until you run mpp observe end",
+              "{} has returned to observe mode: there is no automatic failover until you run mpp service manage",
               service.name());
         }
       } else if (entry.settings().hasMode(ManagementState.Mode.MANAGED)

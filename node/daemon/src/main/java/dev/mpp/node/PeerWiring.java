@@ -218,7 +218,7 @@ record PeerWiring(
     public void onMembersChanged(
         List<LeaseStore.Member> before, List<LeaseStore.Member> after, String leader) {
       String text =
-          "the Raft voters changed; the leader is " + (leader.isEmpty() ? "unknown" : leader);
+          "the voting nodes changed; the leader is " + (leader.isEmpty() ? "unknown" : leader);
       node.journal(
           new AppendJournal(
               "", JournalKind.MEMBER, "lease-store", ids(before), ids(after), 0, text));

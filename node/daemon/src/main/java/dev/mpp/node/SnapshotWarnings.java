@@ -68,12 +68,12 @@ public final class SnapshotWarnings {
               problem ->
                   warnings.add(
                       new NodeWarning(
-                          WarningCode.MEMBER_NOT_VOTING,
+                          WarningCode.NODE_NOT_VOTING,
                           view.site().name(),
                           view.site()
                               + " "
                               + problem
-                              + ": writes may stop if another member fails")));
+                              + ": writes may stop if another node fails")));
       if (snapshot.connectivity(nowNanos).isStaleDespiteLinks(view.site())
           && view.pools().stream().noneMatch(SiteView.PoolView::hasLostQuorum)) {
         warnings.add(

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the output of {@code mpp node --check}. */
+/** Tests the output of {@code mpp config check}. */
 final class DaemonTest {
   /** One run reports both warnings about the configuration and errors in the files it refers to. */
   @Test
@@ -52,6 +52,6 @@ final class DaemonTest {
       System.setErr(err);
     }
     String output = captured.toString(StandardCharsets.UTF_8);
-    assertTrue(output.matches("(?s).*warning.* lists only one site.*mpp node: tls: .*"), output);
+    assertTrue(output.matches("(?s).*warning.* lists only one site.*mpp: tls: .*"), output);
   }
 }

@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
       "Inject faults while real applications write through common connection"
           + " pools, and measure how long each application takes to recover.",
       "The applications find the service through a temporary DNS resolver, or"
-          + " through a load balancer configured by mpp integrations. Applications run in"
+          + " through a load balancer configured by mpp config integrations. Applications run in"
           + " batches of two per CPU, and each fault is repeated for every batch. Requires"
           + " root."
     })

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Runs the resolvers and load balancers of a test with the configuration that {@code mpp
+ * Runs the resolvers and load balancers of a test with the configuration that {@code mpp config
  * integrations} generates. They stop with the lab.
  *
  * @param notes receives a message when a missing feature is emulated
@@ -74,7 +74,8 @@ record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
   void start(Collection<Route> routes) {
     LabDirectory.deleteRecursively(folder);
     LabNode node = demo.node(demo.dataSites().getFirst());
-    node.runCliWithInput("", "integrations", "--config", "mpp.yml", "--out", folder.toString());
+    node.runCliWithInput(
+        "", "config", "integrations", "--config", "mpp.yml", "--out", folder.toString());
     for (Route route : routes) {
       List<String> command = List.of("/bin/sh", "-c", prepareStartCommand(route));
       demo.startAuxiliaryServer(

@@ -697,7 +697,7 @@ public final class ChaosCases {
   private static InjectedFault partitionAckerThenIsolateActive(RunContext s) {
     if (s.lab().dataSites().size() < 4) {
       throw new LabException(
-          "this case needs five members", "run it with --data-sites 4 --servers 1");
+          "this case needs five nodes", "run it with --data-sites 4 --servers 1");
     }
     DatabaseServer server = s.localLab().semiSyncReplica();
     LabSite alone =

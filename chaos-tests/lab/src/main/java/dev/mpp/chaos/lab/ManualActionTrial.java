@@ -259,14 +259,14 @@ final class ManualActionTrial extends Trial {
         .orElse("no server is running");
   }
 
-  /** Returns the most important blocker and its remedy from {@code mpp why-not}. */
+  /** Returns the most important blocker and its remedy from {@code mpp ready --blockers}. */
   private String firstBlocker(LabSite site) {
     LabSite queriedSite = lab.running(ProcessKind.NODE, site).isPresent() ? site : scene.witness(0);
     String service = lab.topology().service();
     JsonNode answer =
-        lab.node(queriedSite).runCli("why-not", service, site.label(), "--json").json();
+        lab.node(queriedSite).runCli("ready", "--blockers", service, site.label(), "--json").json();
     if (answer.isTextual()) {
-      return "mpp why-not answers: " + answer.asText().strip();
+      return "mpp ready --blockers answers: " + answer.asText().strip();
     }
     JsonNode first = answer.path("blockers").path(0);
     return first.isMissingNode()

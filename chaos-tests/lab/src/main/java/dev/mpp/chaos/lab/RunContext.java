@@ -98,7 +98,7 @@ public record RunContext(
       }
       next = awaitReady(lab, load, runIndex, seed);
     }
-    throw new LabException("could not transfer Raft leadership to another member", lab.describe());
+    throw new LabException("could not transfer Raft leadership to another node", lab.describe());
   }
 
   private Optional<LabSite> forceElection() {

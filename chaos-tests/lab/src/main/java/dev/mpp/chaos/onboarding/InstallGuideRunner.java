@@ -95,7 +95,10 @@ record InstallGuideRunner(OnboardingFixture fixture) {
               fixture
                       .node(Host.SITE1)
                       .runCli(
-                          "observe", "end", "--dry-run", "--tls=" + bundles().resolve("operator"))
+                          "service",
+                          "manage",
+                          "--dry-run",
+                          "--tls=" + bundles().resolve("operator"))
                       .exitCode()
                   == 0);
     }

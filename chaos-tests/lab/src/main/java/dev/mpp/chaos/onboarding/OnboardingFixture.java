@@ -477,8 +477,8 @@ final class OnboardingFixture implements AutoCloseable {
   }
 
   /**
-   * Expects {@code mpp status} or {@code why-not} on the host to show a message that contains all
-   * keywords.
+   * Expects {@code mpp status} or {@code mpp ready --blockers} on the host to show a message that
+   * contains all keywords.
    */
   void expectExplanation(Host queriedHost, String... keywords) {
     List<String> found = new ArrayList<>();
@@ -487,7 +487,9 @@ final class OnboardingFixture implements AutoCloseable {
             collectMatchingText(
                     node(queriedHost).runCli("status", "--json").json(), keywords, found)
                 || collectMatchingText(
-                    node(queriedHost).runCli("why-not", SERVICE, "site1", "--json").json(),
+                    node(queriedHost)
+                        .runCli("ready", "--blockers", SERVICE, "site1", "--json")
+                        .json(),
                     keywords,
                     found);
     boolean explained = Waits.await(Duration.ofSeconds(90), Duration.ofSeconds(1), hasExplanation);

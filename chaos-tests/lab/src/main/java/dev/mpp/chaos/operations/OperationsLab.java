@@ -207,7 +207,7 @@ final class OperationsLab implements AutoCloseable {
             .replace(" /etc/mpp/", " \"$HOME\"/");
     // Temporary files go to the host's directory, where the scenario looks for leftovers.
     LabNode.Program program =
-        command.startsWith("mpp node")
+        command.startsWith("mpp node --")
             ? LabNode.Program.small().withHighPriority()
             : LabNode.Program.installed(List.of("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=."));
     List<String> shell =

@@ -118,7 +118,7 @@ final class OperationsScenario implements AutoCloseable {
       nodes.put(host, lab.start(host, readCommand(INSTALL_GUIDE, "mpp node")).process());
     }
     awaitStatus(STATUS_OK);
-    runCommand(readCommand(INSTALL_GUIDE, "mpp observe end"), 0);
+    runCommand(readCommand(INSTALL_GUIDE, "mpp service manage"), 0);
     installFragments(Host.SITE1, Host.SITE1);
     installFragments(Host.SITE2_NODE, Host.SITE2_SERVER);
     await("semi-sync is active", () -> load.areReplicasInSync(lab.databaseHost(Host.SITE1)));
@@ -231,8 +231,7 @@ final class OperationsScenario implements AutoCloseable {
     LabDirectory.write(lab.file(Host.NEW_NODE, "mpp.yml"), config);
     Invocation replace =
         lab.start(
-            Host.SITE1,
-            readCommand("how-to/replace-node.md", "mpp member replace") + ADMIN_PASSWORD);
+            Host.SITE1, readCommand("how-to/replace-node.md", "mpp node replace") + ADMIN_PASSWORD);
     await(
         "site1 announces the new name server",
         () -> !replace.process().isAlive() || announcesNewNode(Host.SITE1));

@@ -113,8 +113,15 @@ class DashboardPictures {
           new Situation(
               "observed",
               p ->
-                  p.runCli("release", "--keep-accounts", "--config", "mpp.yml", "--reason", "test"),
-              p -> p.runCli("observe", "end", "--reason", "done")));
+                  p.runCli(
+                      "service",
+                      "release",
+                      "--keep-accounts",
+                      "--config",
+                      "mpp.yml",
+                      "--reason",
+                      "test"),
+              p -> p.runCli("service", "manage", "--reason", "done")));
 
   @Test
   void firstPaint() throws Exception {

@@ -118,9 +118,9 @@ class SingleSiteDeploymentIT extends LoopbackDeploymentTestBase {
     node.kill();
 
     ChildProcess unused = startNode("mpp", singleServerConfig.replace("127.0.1.1", "127.0.2.1"));
-    String forget = "forget 127.0.1.1:" + ports.mysql();
+    String forget = "service forget 127.0.1.1:" + ports.mysql();
     await("it says what to do", TIMEOUT_SECONDS, () -> readNodeLog().contains("mpp " + forget));
-    assertCliOutputContains("is not waiting for", "forget 127.0.9.9:3306");
+    assertCliOutputContains("is not waiting for", "service forget 127.0.9.9:3306");
     assertCliOutputContains("causes split brain", forget + " --dry-run");
     // Longer than MPP waits for a server that fences itself.
     awaitSecondsSince(System.nanoTime(), 25);

@@ -369,7 +369,7 @@ class InstancePartitionIT {
   }
 
   private String requestHandover(String host) {
-    return runCli(host, "instance", "handover", "--user", "ann", "--reason", "test");
+    return runCli(host, "node", "handover", "--user", "ann", "--reason", "test");
   }
 
   /** Runs {@code mpp} with the operator's certificate and returns its output. */

@@ -18,7 +18,7 @@ class GuidePageTest {
             ```sh
             mpp init --from 10.1.0.1:3306 \\
               --out mpp.yml
-            mpp node --check
+            mpp config check
             ```
             ```yaml
             observe: true

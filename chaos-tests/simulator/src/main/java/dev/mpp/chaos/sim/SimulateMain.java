@@ -2,14 +2,20 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.cli.Main;
 import dev.mpp.cli.terminal.Terminal;
-import java.util.Objects;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 
 /**
  * The entry point of {@code ./mpp simulate}. Adds the simulations that are not shipped with the
  * node.
  */
 public final class SimulateMain {
+  @Command(
+      name = "simulate",
+      mixinStandardHelpOptions = true,
+      description = "Run the deterministic simulator.")
+  private static final class Simulate {}
+
   private SimulateMain() {}
 
   public static void main(String[] args) {
@@ -21,10 +27,10 @@ public final class SimulateMain {
    * added.
    */
   static CommandLine commandLine(Terminal terminal) {
-    CommandLine root = Main.commandLine(terminal);
-    Objects.requireNonNull(root.getSubcommands().get("simulate"))
-        .addSubcommand(new SimulateLease())
-        .addSubcommand(new KnownSeeds());
-    return root;
+    CommandLine simulate =
+        new CommandLine(new Simulate())
+            .addSubcommand(new SimulateLease())
+            .addSubcommand(new KnownSeeds());
+    return Main.commandLine(terminal).addSubcommand(simulate);
   }
 }

@@ -29,8 +29,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the predictions of {@code mpp plan failover} by querying the production controllers and
- * then simulating the failure.
+ * Checks the predictions of {@code mpp ready --site-lost} by querying the production controllers
+ * and then simulating the failure.
  */
 final class FailoverForecastTest {
   private static final long MS = SimWorld.MS;
@@ -82,7 +82,7 @@ final class FailoverForecastTest {
     if (!localLeaseEntry(world, queriedSite)
         .inSyncSites()
         .equals(world.leaseStore.latestLease(service(world).name).inSyncSites())) {
-      // The site's lease store replica is stale. "plan failover" reports that first and then
+      // The site's lease store replica is stale. The forecast reports that first and then
       // guarantees nothing.
       long freshAtNanos =
           Objects.requireNonNull(queriedSite.controller()).leaseStoreFreshSinceNanos();

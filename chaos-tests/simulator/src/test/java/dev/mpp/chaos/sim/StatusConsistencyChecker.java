@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks that the status line, the promotion blockers of {@code mpp why-not} and the reasons of
- * commands agree with the controller's decisions. Not thread-safe.
+ * Checks that the status line, the promotion blockers of {@code mpp ready --blockers} and the
+ * reasons of commands agree with the controller's decisions. Not thread-safe.
  */
 final class StatusConsistencyChecker implements DecisionListener {
   private static final int MAX_MISMATCHES = 20;
 
-  /** In pair mode, {@code mpp why-not} appends the risk of a manual takeover. */
+  /** In pair mode, {@code mpp ready --blockers} appends the risk of a manual takeover. */
   private static final String RISK_SUFFIX_PATTERN = "; a takeover would put at risk: .*";
 
   /** An ACTIVE site reports suspended writes and, if it is the only site, a missing successor. */
@@ -70,7 +70,8 @@ final class StatusConsistencyChecker implements DecisionListener {
             || role instanceof ServiceRole.Failsafe
             || role instanceof ServiceRole.Standby && view.eligible();
     if (!active && !awaitingLease && blockers.isEmpty()) {
-      recordMismatch(step, service, role, statusLine, blockers, "mpp why-not names nothing");
+      recordMismatch(
+          step, service, role, statusLine, blockers, "mpp ready --blockers names nothing");
     }
     if (role instanceof ServiceRole.Standby
         && !view.eligible()

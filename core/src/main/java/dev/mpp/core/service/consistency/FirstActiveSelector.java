@@ -476,7 +476,7 @@ public final class FirstActiveSelector {
             blocker(
                 "%s is writable but is missing transactions that %s has: %s"
                     .formatted(writer, other, lacking.missing().gtids()),
-                "inspect them with mpp errant %s; to continue with the data of %s%s%s"
+                "inspect them with mpp server errant %s; to continue with the data of %s%s%s"
                     .formatted(other.address(), writer.address(), firstStep, chooseDataHint())));
       }
     }

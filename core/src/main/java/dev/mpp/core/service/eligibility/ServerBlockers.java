@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Explains for each local server why it cannot be promoted. The status line, {@code mpp why-not}
- * and the journal use these texts.
+ * Explains for each local server why it cannot be promoted. The status line, {@code mpp ready
+ * --blockers} and the journal use these texts.
  */
 public final class ServerBlockers {
   private ServerBlockers() {}

@@ -80,7 +80,7 @@ public final class StallFailoverController {
     String takeover =
         "if data loss is acceptable, stop the server and, unless MPP then fails over, run mpp takeover %s --force at a standby site"
             .formatted(topology.name());
-    String whyNot = "see mpp why-not " + topology.name() + "; " + takeover;
+    String whyNot = "see mpp ready --blockers " + topology.name() + "; " + takeover;
     LocalServerState active = localPool.activeServer();
     if (active == null && ownership.isHeldByOtherSite()) {
       return OperatorResult.refused(
@@ -113,7 +113,7 @@ public final class StallFailoverController {
         active.address
             + " is marked as failed, and a server with every acknowledged commit takes over"
             + (situation.successor() == Successor.READ_ONLY
-                ? "; semi-sync-strict keeps that server read-only until it has a replica or you run mpp allow-async"
+                ? "; semi-sync-strict keeps that server read-only until it has a replica or you run mpp service allow-async"
                 : ""));
   }
 

@@ -128,7 +128,7 @@ public final class PoolReloadValidator {
       return List.of(
           OperatorResult.refused(
               topology.localSite() + " holds the lease for " + topology.name(),
-              "move the service (mpp switchover) or release it (mpp release), then reload again"));
+              "move the service (mpp switchover) or release it (mpp service release), then reload again"));
     }
     if (continuity.isDiscovering()) {
       return List.of(

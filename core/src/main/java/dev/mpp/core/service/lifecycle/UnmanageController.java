@@ -20,8 +20,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs {@code mpp release}: disarms each server's dead-man switch, the writable server first,
- * leaves the servers unchanged and then records the completion in the lease store.
+ * Performs {@code mpp service release}: disarms each server's dead-man switch, the writable server
+ * first, leaves the servers unchanged and then records the completion in the lease store.
  *
  * <ul>
  *   <li>If a local server is writable, it is disarmed and nothing is fenced from then on. This also

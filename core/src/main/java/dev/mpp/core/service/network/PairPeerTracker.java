@@ -121,7 +121,7 @@ public final class PairPeerTracker {
         ("split brain: the other site took over while this site held the role (%s),"
                 + " so both may have been writable %s. Writes made here in that period,"
                 + " including acknowledged commits, are missing at the other site; list them"
-                + " with mpp errant")
+                + " with mpp server errant")
             .formatted(cause, event.window());
     journal.append(
         step,

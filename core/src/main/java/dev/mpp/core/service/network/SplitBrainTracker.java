@@ -72,7 +72,7 @@ public final class SplitBrainTracker {
                 NetworkAlert.Kind.SPLIT_BRAIN,
                 "both sites held the ACTIVE role %s; commits that %s acknowledged may be missing on the ACTIVE server"
                     .formatted(period.get(), server.address()),
-                "list them with mpp errant %1$s --admin root, re-apply what you need, then run mpp rejoin %1$s --discard-errant --out discarded.sql --admin root"
+                "list them with mpp server errant %1$s --admin root, re-apply what you need, then run mpp rejoin %1$s --discard-errant --out discarded.sql --admin root"
                     .formatted(server.address())));
       }
     }

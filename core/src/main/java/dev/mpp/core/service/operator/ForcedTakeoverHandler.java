@@ -188,7 +188,7 @@ public final class ForcedTakeoverHandler {
           anyFailed
               ? "to continue with the data of a failed server, run mpp recover for it, then"
                   + " repeat this command"
-              : "run mpp why-not for the next steps");
+              : "run mpp ready --blockers for the next steps");
     }
     LocalServerState candidate = candidates.bestCandidate();
     String risk =
@@ -341,7 +341,7 @@ public final class ForcedTakeoverHandler {
       return OperatorResult.refused(
           completeServer
               + " is reachable and has every acknowledged commit, so no data needs to be lost",
-          ("mpp why-not %s %s; if the problem cannot be fixed, stop that server and"
+          ("mpp ready --blockers %s %s; if the problem cannot be fixed, stop that server and"
                   + " repeat this command")
               .formatted(topology.name(), completeServer.site()));
     }
@@ -349,7 +349,7 @@ public final class ForcedTakeoverHandler {
         ? null
         : OperatorResult.refused(
             "with rpo: availability, data loss never blocks a failover: there is nothing to force",
-            "to see what blocks this site: mpp why-not " + topology.name());
+            "to see what blocks this site: mpp ready --blockers " + topology.name());
   }
 
   /**

@@ -247,7 +247,7 @@ public final class ServiceViewBuilder {
     return alerts;
   }
 
-  // Promotion blockers (mpp why-not)
+  // Promotion blockers (mpp ready --blockers)
 
   /**
    * Returns everything that prevents this site from being ACTIVE, using the same {@link
@@ -354,7 +354,7 @@ public final class ServiceViewBuilder {
           blockers.add(
               PromotionBlocker.Kind.OBSERVED,
               activity,
-              waitRemedy + "; afterwards, mpp observe end resumes management");
+              waitRemedy + "; afterwards, mpp service manage resumes management");
       case ServiceRole.Active _,
           ServiceRole.Failsafe _,
           ServiceRole.Claiming _,
@@ -414,7 +414,7 @@ public final class ServiceViewBuilder {
         + (peerUnreachable
             ? "remove it from mpp.yml and bootstrap a new lease store"
                 + " (docs/runbooks/permanent-quorum-loss.md)"
-            : "mpp release " + entry.service() + " --force --keep-accounts");
+            : "mpp service release " + entry.service() + " --force --keep-accounts");
   }
 
   private void addLeaseHeldBlocker(LeaseEntry entry, SiteId holder, BlockerCollector blockers) {

@@ -157,7 +157,7 @@ public final class PromotionCoordinator {
           .filter(verdict -> !verdict.promotable().contains(server.address))
           .isPresent()) {
         current.abort(
-            "the first ACTIVE server must be known to have every transaction; see mpp why-not");
+            "the first ACTIVE server must be known to have every transaction; see mpp ready --blockers");
       }
       // Check again: the site claimed the lease for its best server and with older polls.
       String risks = ConsistencyRisk.describe(lossPolicy.blockingRisks(server));

@@ -159,7 +159,7 @@ public final class StrictSemiSync {
           JournalKind.STRICT,
           topology.name(),
           "ENFORCED",
-          "mpp allow-async has ended: "
+          "mpp service allow-async has ended: "
               + (inSync ? "a replica is in sync" : "the site lost the role"));
     }
     fenceIfOnlyUnknownReplicaAcks(inSync, step);
@@ -313,7 +313,7 @@ public final class StrictSemiSync {
             : "writes resume without strict mode");
   }
 
-  /** Handles {@code mpp allow-async}; a dry run changes nothing. */
+  /** Handles {@code mpp service allow-async}; a dry run changes nothing. */
   public OperatorResult allowAsync(boolean dryRun) {
     if (suspended == null) {
       return OperatorResult.refused(
@@ -335,7 +335,7 @@ public final class StrictSemiSync {
                     PromotionBlocker.Kind.WRITES_SUSPENDED,
                     "semi-sync-strict keeps %s read-only until a replica is in sync"
                         .formatted(server.address),
-                    "to accept writes on one server only, at %s: mpp allow-async %s --reason TEXT"
+                    "to accept writes on one server only, at %s: mpp service allow-async %s --reason TEXT"
                         .formatted(topology.localSite(), topology.name())));
   }
 }

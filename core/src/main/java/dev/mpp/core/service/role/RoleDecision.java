@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 
 /**
  * The decision for one service: its role at this site, any request to the lease store, and the
- * explanation used by the status line, {@code mpp why-not} and the journal. Every event produces a
- * new decision, so the texts are built lazily.
+ * explanation used by the status line, {@code mpp ready --blockers} and the journal. Every event
+ * produces a new decision, so the texts are built lazily.
  *
  * @param activity what the site is doing, without a subject; empty if it is idle
  * @param reason the rest of the sentence

@@ -7,8 +7,8 @@ import java.util.Set;
 
 /**
  * What a service is doing at this site. After every event it has exactly one role, which the status
- * line, {@code mpp why-not} and the state chart in docs/architecture.md reflect. The first matching
- * row applies:
+ * line, {@code mpp ready --blockers} and the state chart in docs/architecture.md reflect. The first
+ * matching row applies:
  *
  * <pre>
  * lease                  local servers                       role

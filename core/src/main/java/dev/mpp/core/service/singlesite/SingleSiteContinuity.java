@@ -458,9 +458,9 @@ public final class SingleSiteContinuity {
         .findFirst()
         .map(
             permit ->
-                ("it was left writable when the pool had different members (%s), so it must"
+                ("it was left writable when the pool had different servers (%s), so it must"
                         + " be in mpp.yml and reachable. Only if it is permanently shut down, run: mpp"
-                        + " forget %s")
+                        + " service forget %s")
                     .formatted(
                         permit.replicas().isEmpty() ? "only this server" : permit.replicas(),
                         possibleWriter))

@@ -166,7 +166,7 @@ public final class ServiceOwnership {
   }
 
   /**
-   * Records whether {@code mpp release} is disarming the servers, which suspends all other
+   * Records whether {@code mpp service release} is disarming the servers, which suspends all other
    * decisions.
    */
   public void recordUnmanaging(boolean inProgress) {

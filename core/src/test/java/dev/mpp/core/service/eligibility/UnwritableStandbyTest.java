@@ -107,7 +107,7 @@ final class UnwritableStandbyTest extends ControllerFixture {
     Fault fault = Fault.ofPool(B, outOfSync, false).getLast();
     assertEquals(
         replicating, fault.describe(OptionalLong.empty()).contains("catching up"), fault::toString);
-    assertContains(fault.remedy(), "mpp why-not " + SERVICE);
+    assertContains(fault.remedy(), "mpp ready --blockers " + SERVICE);
   }
 
   /**

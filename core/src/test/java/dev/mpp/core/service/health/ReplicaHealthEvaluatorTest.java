@@ -108,7 +108,7 @@ final class ReplicaHealthEvaluatorTest {
     assertHealthyAt(100, replica("0-1-105"));
     PollResult errant = evaluateAt(110, replica("0-1-105"));
     assertEquals(HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-1-100..105"), errant.cause());
-    assertStartsWith(remedy(errant), "review the transactions: mpp errant " + FIRST_SERVER);
+    assertStartsWith(remedy(errant), "review the transactions: mpp server errant " + FIRST_SERVER);
   }
 
   @Test

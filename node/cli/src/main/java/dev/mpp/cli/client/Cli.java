@@ -31,12 +31,12 @@ import picocli.CommandLine.Spec;
         """
 
         A command contacts the node on this host, or the node of the site that it concerns.
-        To save node addresses and certificates, see mpp context.
+        To save node addresses and certificates, see mpp config context.
         Exit status: 0 success, 1 refused, 2 usage error, 3 no node reachable or no reply.
 
         Examples:
           mpp status
-          mpp why-not db.example.com site2
+          mpp ready --blockers db.example.com site2
           mpp --node 10.1.0.10:7402 --node 10.2.0.10:7402 list
           mpp recover 10.1.0.2:3306 --reason "disk replaced"
           mpp server set 10.1.0.2:3306 --weight 0 --for 2h --reason "slow disk"

@@ -559,7 +559,7 @@ public final class DrillCommand extends Subcommand.WithAudit {
       // The passive instance would accept the restart.
       if (activeNode.status().hasPeerInstance()) {
         throw CliFailure.refused(
-            originalSite + " has two instances: rehearse mpp instance handover instead");
+            originalSite + " has two instances: rehearse mpp node handover instead");
       }
       execute(activeNode, restart);
       recordEvent(

@@ -353,7 +353,7 @@ public final class InitialConfigWriter {
   }
 
   private void writeFailoverPolicy(SurveyedTopology topology) {
-    writeLine("    observe: true  # only until mpp observe end; this line can stay afterwards");
+    writeLine("    observe: true  # only until mpp service manage; this line can stay afterwards");
     String role =
         topology.primary().isWritable() ? " is the current primary" : " is the presumed primary";
     String others =

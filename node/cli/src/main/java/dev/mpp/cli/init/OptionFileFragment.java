@@ -23,7 +23,7 @@ enum OptionFileFragment {
   AFTER_ADOPTION(
       "zz-mpp-after-adoption.cnf",
       """
-      # Install this file ONLY AFTER mpp observe end. It makes the server start read-only and without
+      # Install this file ONLY AFTER mpp service manage. It makes the server start read-only and without
       # replication, until MPP has decided its role. Keep these settings together.
       """);
 

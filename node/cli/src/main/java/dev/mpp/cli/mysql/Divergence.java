@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The comparison of a server with the ACTIVE server, which is the first step of {@code mpp errant}
- * and {@code mpp rejoin}.
+ * The comparison of a server with the ACTIVE server, which is the first step of {@code mpp server
+ * errant} and {@code mpp rejoin}.
  */
 record Divergence(
     Server server,
@@ -87,7 +87,7 @@ record Divergence(
    * account cannot.
    */
   String exportCommandLine(@Nullable Path file) {
-    return "mpp errant %s --out %s --admin root"
+    return "mpp server errant %s --out %s --admin root"
         .formatted(address(), file == null ? "errant.sql" : file);
   }
 

@@ -86,7 +86,8 @@ final class DonorSelector {
     if (candidates.isEmpty()) {
       lines.add("NO FAILOVER is possible during the copy, because no other standby is ready");
       if (strict) {
-        lines.add("WRITES ARE SUSPENDED meanwhile by strict mode, unless you run mpp allow-async");
+        lines.add(
+            "WRITES ARE SUSPENDED meanwhile by strict mode, unless you run mpp service allow-async");
       }
     } else {
       lines.add(

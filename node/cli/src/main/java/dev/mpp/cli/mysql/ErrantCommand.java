@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code mpp errant}, which lists the transactions that a server has and the ACTIVE
- * server lacks.
+ * Implements {@code mpp server errant}, which lists the transactions that a server has and the
+ * ACTIVE server lacks.
  */
 @Command(
     name = "errant",
@@ -37,9 +37,9 @@ import picocli.CommandLine.Parameters;
           + " never overwritten. FILE.binlog contains the raw events for mysqlbinlog.",
       "",
       "Examples:",
-      "  mpp errant 10.1.0.1:3306",
-      "  mpp errant 10.1.0.1:3306 --out errant.sql --admin root",
-      "  mpp errant 10.1.0.1:3306 --out errant.sql --admin root --admin-password-file /root/.root",
+      "  mpp server errant 10.1.0.1:3306",
+      "  mpp server errant 10.1.0.1:3306 --out errant.sql --admin root",
+      "  mpp server errant 10.1.0.1:3306 --out errant.sql --admin root --admin-password-file /root/.root",
       "",
       "Exit status: 0 no errant transactions, 1 errant transactions found or"
           + " unreadable, 2 usage error, 3 server unreachable.",

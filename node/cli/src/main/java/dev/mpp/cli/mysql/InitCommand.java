@@ -389,7 +389,7 @@ public final class InitCommand extends Subcommand {
       3. On every host, start MPP in observe mode:
            echo MPP_ONCE=--bootstrap > /run/mpp.once; systemctl start mpp
       4. Enable automatic failover:
-           mpp observe end --reason adopted
+           mpp service manage --reason adopted
       5. Only then, copy each server's files from /etc/mpp/mysql into its my.cnf directory.
       """;
           case CLUSTER ->

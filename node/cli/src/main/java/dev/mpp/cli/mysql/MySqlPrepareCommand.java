@@ -296,7 +296,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
           printLine(
               "  my.cnf, %s: %s",
               when == Urgency.ONCE_MANAGED
-                  ? "only after mpp observe end"
+                  ? "only after mpp service manage"
                   : "before the next restart",
               String.join(" ", lines.stream().map(OptionFileLine::text).toList()));
         }

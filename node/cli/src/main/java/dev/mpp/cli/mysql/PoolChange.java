@@ -148,7 +148,8 @@ final class PoolChange {
                         service.name()
                             + " is a new service: run mpp mysql prepare and mpp reload instead"));
     if (status.getObserved()) {
-      throw CliFailure.refused(service.name() + " is in observe mode: first run mpp observe end");
+      throw CliFailure.refused(
+          service.name() + " is in observe mode: first run mpp service manage");
     }
     if (status.hasPaused()) {
       throw CliFailure.refused(service.name() + " is paused: first run mpp resume");

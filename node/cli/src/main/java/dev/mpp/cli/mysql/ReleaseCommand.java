@@ -23,7 +23,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code mpp release}, which returns a managed service to plain replication without MPP.
+ * Implements {@code mpp service release}, which returns a managed service to plain replication
+ * without MPP.
  */
 @Command(
     name = "release",
@@ -42,11 +43,11 @@ import picocli.CommandLine.Parameters;
           + " is interrupted, run it again. MPP nodes may keep running, but can monitor"
           + " the servers only with --keep-accounts; otherwise mpp status shows the last"
           + " known primary. To manage the service again, run mpp mysql prepare --all,"
-          + " then mpp observe end.",
+          + " then mpp service manage.",
       "",
       "Examples:",
-      "  mpp release --dry-run --admin root --admin-password-file /root/.mysql-root",
-      "  mpp release db.example.com --reason \"moving to another datacentre\" --admin root",
+      "  mpp service release --dry-run --admin root --admin-password-file /root/.mysql-root",
+      "  mpp service release db.example.com --reason \"moving to another datacentre\" --admin root",
       "",
       "Exit status: 0 done, 1 refused or cleanup incomplete, 2 usage error, 3 node"
           + " or server unreachable.",
@@ -80,7 +81,8 @@ public final class ReleaseCommand extends DirectSqlCommand {
 
   @Override
   int run() throws InvalidSelectionException, IOException {
-    String reason = dryRun ? audit.reason() : audit.requireReason("mpp release", terminal());
+    String reason =
+        dryRun ? audit.reason() : audit.requireReason("mpp service release", terminal());
     Map<ServerAddress, ServerSession> sessions = new LinkedHashMap<>();
     try {
       List<Server> serviceServers = selectServiceServers();

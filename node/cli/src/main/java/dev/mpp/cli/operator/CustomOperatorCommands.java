@@ -78,6 +78,7 @@ public final class CustomOperatorCommands {
             mpp switchover db.example.com --to site2 --dry-run   # check the preconditions only
             mpp switchover db.example.com --to site2 --reason "rack maintenance"
             mpp switchover --to 10.1.0.2:3306 --reason "new disks"   # a server of the same site
+            mpp switchover --to-primary --reason "disk replaced"
             mpp switchover db.example.com --cancel --reason "wrong site"
 
           Exit status: 0 done (or nothing to do, or a successful dry run), 1 refused, rolled \
@@ -95,6 +96,14 @@ public final class CustomOperatorCommands {
         paramLabel = "SITE|HOST:PORT",
         description = "Site or server to make ACTIVE.")
     private String target = "";
+
+    @Option(
+        names = "--to-primary",
+        description =
+            "Within the ACTIVE site, make the pool's PRIMARY server ACTIVE. The server must be"
+                + " STANDBY. Use this option with server-failback: manual, or to fail back without"
+                + " waiting. SERVICE may also be a pool name. The phases are not shown.")
+    private boolean toPrimary;
 
     @Option(names = "--dry-run", description = "Check the preconditions without changing anything.")
     private boolean dryRun;
@@ -119,6 +128,16 @@ public final class CustomOperatorCommands {
 
     @Override
     public Integer call() {
+      if (toPrimary) {
+        if (!target.isEmpty() || cancel || force || ignoreUnreachable || json) {
+          throw usageError(
+              "--to-primary excludes --to, --cancel, --force, --ignore-unreachable and --json");
+        }
+        OperatorRequest.Builder operatorRequest = OperatorRequest.newBuilder();
+        operatorRequest.getActivatePrimaryBuilder().setPool(service);
+        executeAndPrint(client(), operatorRequest, "mpp switchover --to-primary", dryRun);
+        return 0;
+      }
       if (cancel) {
         OperatorRequest.Builder operatorRequest = OperatorRequest.newBuilder();
         operatorRequest.getCancelSwitchoverBuilder().setService(service);
@@ -126,7 +145,7 @@ public final class CustomOperatorCommands {
         return 0;
       }
       if (target.isEmpty()) {
-        throw CliFailure.usage("mpp switchover needs --to SITE or --to HOST:PORT");
+        throw CliFailure.usage("mpp switchover needs --to SITE, --to HOST:PORT or --to-primary");
       }
       int seconds =
           spec().commandLine().getParseResult().matchedOptionValue("--timeout", CATCH_UP_SECONDS);
@@ -211,7 +230,7 @@ public final class CustomOperatorCommands {
             + " still serving, a takeover causes split brain. First make sure that it is"
             + " down, for example by powering it off or disconnecting it.",
         "- With rpo: zero or rpo: bounded, no site is eligible because the possible"
-            + " data loss exceeds the policy (mpp why-not SERVICE SITE).",
+            + " data loss exceeds the policy (mpp ready --blockers SERVICE SITE).",
         "- Before the first promotion, a server at another site has not been"
             + " reached, or has transactions that this site lacks.",
       },

@@ -110,6 +110,10 @@ public final class GeneratedOperatorCommand implements Runnable {
     }
     request.setField(kind.requestField(), arguments.build());
     validateArguments(request);
+    if (isGiven("--keep-active")) {
+      String site = request.getDrain().getSite();
+      request.getMaintenanceBuilder().setSite(site); // Replaces the drain command.
+    }
     // Normally any node may answer. A command that acts on the node itself requires exactly one
     // address.
     boolean targetsContactedNode =
@@ -131,13 +135,18 @@ public final class GeneratedOperatorCommand implements Runnable {
     if (request.hasRecover() && recover.getServer().isEmpty() && recover.getPool().isEmpty()) {
       throw CliFailure.usage(name + " needs HOST:PORT, or --pool NAME for a whole pool");
     }
-    boolean none =
-        argumentSpecs.entrySet().stream()
-            .filter(e -> e.getKey().field().isEmpty())
-            .anyMatch(e -> Boolean.TRUE.equals(e.getValue().getValue()));
-    if (request.hasPrefer() && none != request.getPrefer().getSite().isEmpty()) {
+    if (isGiven("--keep-active") && request.getDrain().getForce()) {
+      throw CliFailure.usage("--force applies to the switchovers, which --keep-active omits");
+    }
+    if (request.hasPrefer() && isGiven("--none") != request.getPrefer().getSite().isEmpty()) {
       throw CliFailure.usage(name + " SERVICE needs a SITE, or --none");
     }
+  }
+
+  private boolean isGiven(String flag) {
+    return argumentSpecs.entrySet().stream()
+        .filter(e -> e.getKey().option().equals(flag))
+        .anyMatch(e -> Boolean.TRUE.equals(e.getValue().getValue()));
   }
 
   private void confirmIfDestructive(OperatorClient client, OperatorRequest request) {

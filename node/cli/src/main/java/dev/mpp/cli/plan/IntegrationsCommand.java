@@ -33,9 +33,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code mpp integrations}. The files in {@code deploy/integrations} are both the output
- * for {@code deploy/dist/mpp.example.yml} and the templates, in which the example's addresses are
- * replaced:
+ * Implements {@code mpp config integrations}. The files in {@code deploy/integrations} are both the
+ * output for {@code deploy/dist/mpp.example.yml} and the templates, in which the example's
+ * addresses are replaced:
  *
  * <ul>
  *   <li>A paragraph containing the service name is repeated per service; 3306 and 3307 stand for
@@ -58,9 +58,9 @@ import picocli.CommandLine.Option;
         """
 
         Examples:
-          mpp integrations
-          mpp integrations --out /etc/mpp/integrations
-          mpp integrations --config mpp.yml --service db.example.com --out . --overwrite
+          mpp config integrations
+          mpp config integrations --out /etc/mpp/integrations
+          mpp config integrations --config mpp.yml --service db.example.com --out . --overwrite
 
         Exit status: 0 done, 1 nothing was written, 2 usage error or invalid configuration.""")
 public final class IntegrationsCommand extends Subcommand {
@@ -119,7 +119,7 @@ public final class IntegrationsCommand extends Subcommand {
 
     if (outputDirectory.isEmpty()) {
       FILE_DESCRIPTIONS.forEach((name, description) -> printLine("%-21s %s", name, description));
-      printLine("To generate these files from %s, run: mpp integrations --out DIR", config);
+      printLine("To generate these files from %s, run: mpp config integrations --out DIR", config);
       return 0;
     }
     MppConfig loadedConfig;

@@ -18,9 +18,11 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code mpp simulate pool}, which runs a script against the production pool logic. */
+/**
+ * Implements {@code mpp service simulate}, which runs a script against the production pool logic.
+ */
 @Command(
-    name = "pool",
+    name = "simulate",
     description = {
       "Run a scripted scenario through the pool state machine and print each"
           + " server's state after every step. The simulation is deterministic and works offline.",
@@ -53,7 +55,7 @@ public final class SimulatePoolCommand extends Subcommand {
         poll 10.0.0.1=unanswered:"refused"   that server has not answered since MPP started
         poll-only 10.0.0.1                   only the servers listed are polled
         recover 10.0.0.1                     mpp recover; use --pool for all FAILED servers
-        activate-primary                     the operator's mpp activate-primary
+        activate-primary                     the operator's mpp switchover --to-primary
         activate 10.0.0.2                    the operator's mpp switchover --to 10.0.0.2
         proven 10.0.0.1 "GTIDs contained"    the server passes the checks for automatic recovery
         server set 10.0.0.2 state=STANDBY    override: state=, status=, type=, weight=; any of them
@@ -90,7 +92,7 @@ public final class SimulatePoolCommand extends Subcommand {
         poll
         server set 10.0.0.1 weight=0
         recover 10.0.0.1
-      mpp simulate pool failover.txt prints:
+      mpp service simulate failover.txt prints:
         step  host                   type  req  status   state           message
            0  10.0.0.1:3306          P       -  OK       UNKNOWN
            0  10.0.0.2:3306          S       -  OK       UNKNOWN

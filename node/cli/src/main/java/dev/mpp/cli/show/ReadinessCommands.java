@@ -3,6 +3,7 @@ package dev.mpp.cli.show;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.plan.TimingReport;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.cli.terminal.TextPage;
@@ -25,62 +26,27 @@ import dev.mpp.proto.v1.ServiceReadiness;
 import dev.mpp.proto.v1.Severity;
 import dev.mpp.proto.v1.SiteForecast;
 import dev.mpp.proto.v1.SiteReadiness;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Commands that explain which sites can become ACTIVE and what blocks them: {@code why-not}, {@code
- * ready} and {@code plan failover}.
+ * Implements {@code mpp ready}, whose reports explain which sites can become ACTIVE, what blocks
+ * them, and what a failure would cause.
  */
 public final class ReadinessCommands {
   private ReadinessCommands() {}
 
-  @Command(
-      name = "why-not",
-      description = {
-        "Explain why a site is not ACTIVE for a service. Lists each promotion"
-            + " blocker and its remedy.",
-        "You can contact any node. The output shows the site's latest report and the"
-            + " age of that report.",
-      },
-      footer =
-          """
-
-          The most important blocker comes first. Each has a code for use in scripts. A healthy \
-          standby site has only LEASE_HELD.
-
-          Examples:
-            mpp why-not db.example.com site2
-            mpp why-not db.example.com site2 --json | jq -r '.blockers[].kind'
-
-          Exit status: 0 the site is serving or has no blockers; 1 blockers found, or \
-          refused; 2 usage error; 3 no node can be reached.""")
-  public static final class WhyNot extends Subcommand.WithOutput {
-
-    @Parameters(index = "0", paramLabel = "SERVICE", arity = "0..1", description = SERVICE_HELP)
-    private String service = "";
-
-    @Parameters(
-        index = "1",
-        paramLabel = "SITE",
-        arity = "0..1",
-        description = "Site name (default: the contacted node's site).")
-    private String site = "";
-
-    @Override
-    public Integer call() {
-      PromotionBlockersRequest request =
-          PromotionBlockersRequest.newBuilder().setService(service).setSite(site).build();
-      PromotionBlockersReply reply =
-          client().anyNode().query(stub -> stub.listPromotionBlockers(request));
-      show(reply, page -> print(page, reply));
-      return reply.getBlockersCount() == 0 ? 0 : CliFailure.REFUSED;
-    }
+  /** The output of {@code --blockers}. */
+  private static final class BlockerReport {
+    private BlockerReport() {}
 
     private static void print(TextPage page, PromotionBlockersReply reply) {
       warnIfInsecure(page, reply.getInsecure());
@@ -120,6 +86,7 @@ public final class ReadinessCommands {
             + " from the ACTIVE server.",
         "Any node can report on all sites. Servers are compared every 10 s. The"
             + " command is read-only.",
+        "--blockers, --site-lost and --timing each select a different report.",
       },
       footer =
           """
@@ -135,18 +102,123 @@ public final class ReadinessCommands {
           Exit status: 0 ready, even if partly checked; 4 a failover would work, but the status is not OK, a server differs or was not \
           compared, or one of the sites could not take over; 1 a failover would not work, or \
           refused; 2 usage error; 3 \
-          no node can be reached.""")
+          no node can be reached.
+
+          --blockers shows the site's latest report and its age. The most important blocker comes \
+          first, and each has a code for use in scripts. A healthy standby site has only LEASE_HELD.
+          Exit status: 0 the site is serving or has no blockers, 1 blockers found.
+
+          --site-lost treats a site as completely down or unreachable. The forecast uses the \
+          current state, so a real failover may choose another site. Times are the configured \
+          worst case, excluding round trips between sites and the time to apply the relay log.
+          Exit status: 0 the service would have an ACTIVE site, 1 it would have none.
+
+          --timing needs only mpp.yml and its password files. A reachable node adds the stages \
+          that it has measured since it started: detection (first failed poll to FAILED), takeover \
+          (FAILED to a new ACTIVE server at the same site), release (FAILED to lease released), \
+          claim (lease free to acquired) and promotion (lease acquired to serving). The node does \
+          not measure the time before the first failed poll, or how long clients cache an address.
+          Exit status: 0 printed, 2 invalid configuration.
+
+          Examples:
+            mpp ready
+            mpp ready --blockers db.example.com site2
+            mpp ready --blockers db.example.com site2 --json | jq -r '.blockers[].kind'
+            mpp ready db.example.com --site-lost site1 --site-lost witness
+            mpp ready --timing --config /etc/mpp/mpp.yml --site site2""")
   public static final class Ready extends Subcommand.WithOutput {
     private static final int EXIT_HAS_FINDINGS = 4;
 
     @Parameters(
+        index = "0",
         paramLabel = "SERVICE",
         arity = "0..1",
-        description = "Service name (default: all services).")
+        description =
+            "Service name (default: all services). Required with --blockers and --site-lost if"
+                + " there are several services.")
     private String service = "";
+
+    @Parameters(
+        index = "1",
+        paramLabel = "SITE",
+        arity = "0..1",
+        description = "With --blockers: the site to explain (default: the contacted node's site).")
+    private String blockedSite = "";
+
+    @Option(
+        names = "--blockers",
+        description =
+            "Explain why a site is not ACTIVE: list each promotion blocker and its remedy.")
+    private boolean blockers;
+
+    @Option(
+        names = "--site-lost",
+        paramLabel = "SITE",
+        description =
+            "Predict the effect of losing this site or witness now: the site that would take over,"
+                + " the outage duration and possible data loss. May be repeated.")
+    private List<String> lostSites = new ArrayList<>();
+
+    @Option(
+        names = "--timing",
+        description = "Calculate the worst-case outage for each kind of failure from mpp.yml.")
+    private boolean timing;
+
+    @Option(
+        names = "--config",
+        paramLabel = "FILE",
+        description =
+            "With --timing: path to mpp.yml (default: MPP_CONFIG, then /etc/mpp/mpp.yml).")
+    private Optional<Path> configFile = Optional.empty();
+
+    @Option(
+        names = "--site",
+        paramLabel = "NAME",
+        description =
+            "With --timing: the site to calculate for (default: the site key in mpp.yml).")
+    private Optional<String> timingSite = Optional.empty();
 
     @Override
     public Integer call() {
+      if (Stream.of(blockers, !lostSites.isEmpty(), timing).filter(given -> given).count() > 1) {
+        throw usageError("use only one of --blockers, --site-lost and --timing");
+      }
+      if ((!blockedSite.isEmpty() && !blockers) || (timingSite.isPresent() && !timing)) {
+        throw usageError("to select a site, use --blockers SERVICE SITE or --timing --site NAME");
+      }
+      if (blockers) {
+        return showBlockers();
+      }
+      if (timing) {
+        return showTiming();
+      }
+      return lostSites.isEmpty() ? showReadiness() : showSiteLoss();
+    }
+
+    private int showBlockers() {
+      var request =
+          PromotionBlockersRequest.newBuilder().setService(service).setSite(blockedSite).build();
+      PromotionBlockersReply reply =
+          client().anyNode().query(stub -> stub.listPromotionBlockers(request));
+      show(reply, page -> BlockerReport.print(page, reply));
+      return reply.getBlockersCount() == 0 ? 0 : CliFailure.REFUSED;
+    }
+
+    private int showSiteLoss() {
+      var request =
+          PlanFailoverRequest.newBuilder().setService(service).addAllLostSites(lostSites).build();
+      PlanFailoverReply reply = client().anyNode().query(stub -> stub.planFailover(request));
+      show(reply, page -> SiteLossReport.print(page, reply, lostSites));
+      return reply.getNextActiveSite().isEmpty() ? CliFailure.REFUSED : 0;
+    }
+
+    private int showTiming() {
+      Optional<TimingReport> timings = TimingReport.load(cli(), configFile, timingSite, service);
+      timings.ifPresent(report -> show(report::toJson, report::print));
+      return timings.isPresent() ? 0 : CliFailure.USAGE;
+    }
+
+    private int showReadiness() {
       ReadinessRequest request = ReadinessRequest.newBuilder().setService(service).build();
       ReadinessReply reply = client().anyNode().query(stub -> stub.checkReadiness(request));
       show(reply, page -> print(page, reply));
@@ -282,48 +354,11 @@ public final class ReadinessCommands {
     }
   }
 
-  @Command(
-      name = "failover",
-      description = {
-        "Predict the effect of losing sites now: the site that would take over, the"
-            + " outage duration, possible data loss, and why other sites are ineligible.",
-        "The command is read-only.",
-      },
-      footer =
-          """
+  /** The output of {@code --site-lost}. */
+  private static final class SiteLossReport {
+    private SiteLossReport() {}
 
-          A lost site is completely down or unreachable. The forecast uses the current state, so \
-          a real failover may choose another site. Times are the configured worst case, excluding \
-          round trips between sites and the time to apply the relay log.
-
-          Example:
-            mpp plan failover db.example.com --site-lost site1
-            mpp plan failover db.example.com --site-lost site1 --site-lost witness
-
-          Exit status: 0 the service would have an ACTIVE site, 1 it would have none, or refused, \
-          2 usage error, 3 no node can be reached.""")
-  public static final class PlanFailover extends Subcommand.WithOutput {
-
-    @Parameters(paramLabel = "SERVICE", arity = "0..1", description = SERVICE_HELP)
-    private String service = "";
-
-    @Option(
-        names = "--site-lost",
-        paramLabel = "SITE",
-        required = true,
-        description = "Site or witness to treat as lost; may be repeated.")
-    private List<String> lostSites = new ArrayList<>();
-
-    @Override
-    public Integer call() {
-      var request =
-          PlanFailoverRequest.newBuilder().setService(service).addAllLostSites(lostSites).build();
-      PlanFailoverReply reply = client().anyNode().query(stub -> stub.planFailover(request));
-      show(reply, page -> print(page, reply));
-      return reply.getNextActiveSite().isEmpty() ? CliFailure.REFUSED : 0;
-    }
-
-    private void print(TextPage page, PlanFailoverReply reply) {
+    private static void print(TextPage page, PlanFailoverReply reply, List<String> lostSites) {
       warnIfInsecure(page, reply.getInsecure());
       page.paragraph(
           0, "If " + String.join(", ", lostSites) + " were lost now, " + reply.getService() + ":");
@@ -342,11 +377,8 @@ public final class ReadinessCommands {
       page.title("SITES");
       reply.getSitesList().forEach(s -> printSite(page, s));
       String remainingVoters =
-          reply.getRemainingVoters()
-              + " of "
-              + reply.getVoters()
-              + " voters would remain connected";
-      page.title("VOTERS").paragraph(2, remainingVoters + "; quorum requires " + reply.getQuorum());
+          reply.getRemainingVoters() + " of " + reply.getVoters() + " nodes would remain connected";
+      page.title("QUORUM").paragraph(2, remainingVoters + "; quorum requires " + reply.getQuorum());
       if (!reply.getDataLoss().isEmpty()) {
         page.title("DATA").paragraph(2, reply.getDataLoss());
       }

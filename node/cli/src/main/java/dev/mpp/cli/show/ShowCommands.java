@@ -48,7 +48,7 @@ public final class ShowCommands {
 
           Site rows show connectivity to other sites. A ? marks stale data. REQ is the number of \
           consecutive failed polls. The kind "former" is a server that was removed from mpp.yml; \
-          delete its state with mpp forget POOL.
+          delete its state with mpp service forget POOL.
 
           Exit status: 0 rows found, 1 no match, 2 usage error, 3 no node can be \
           reached.
@@ -132,7 +132,7 @@ public final class ShowCommands {
           """
 
           Example, in a cron job on the database's host:
-            mpp is-active 10.1.0.1:3306 --quiet && run-the-backup
+            mpp server is-active 10.1.0.1:3306 --quiet && run-the-backup
 
           Exit status: 0 yes, 1 no, 2 usage error, 3 no node can be reached.""")
   public static final class IsActive extends Subcommand {
@@ -219,7 +219,7 @@ public final class ShowCommands {
           The probe takes at most the checkpoint's timeout plus one second; --timeout is ignored.
 
           Example:
-            mpp checkpoint external:http:www.example.com:default
+            mpp site checkpoint external:http:www.example.com:default
 
           Exit status: 0 OK, 1 FAIL or refused, 2 usage error, 3 no node can be reached.""")
   public static final class Checkpoint extends Subcommand.WithOutput {
@@ -251,11 +251,11 @@ public final class ShowCommands {
   @Command(
       name = "list",
       description = {
-        "List the Raft voters of the lease store and any mismatch with the contacted"
+        "List the nodes that vote in the lease store, and any mismatch with the contacted"
             + " node's mpp.yml.",
-        "The voter ID belongs to a site's data directory. A new data directory gets a new ID.",
+        "The node ID belongs to a site's data directory. A new data directory gets a new ID.",
       })
-  public static final class Members extends Subcommand.WithOutput {
+  public static final class ListNodes extends Subcommand.WithOutput {
 
     @Override
     public Integer call() {
@@ -291,7 +291,7 @@ public final class ShowCommands {
       name.ifPresent(cli().contexts()::setCurrent);
       CliContexts contexts = cli().contexts();
       if (contexts.all().isEmpty()) {
-        err().println("mpp: no contexts in " + contexts.file() + " (mpp context --help)");
+        err().println("mpp: no contexts in " + contexts.file() + " (mpp config context --help)");
       }
       ArrayNode rows = Json.array();
       for (Context c : contexts.all()) {

@@ -192,7 +192,7 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
   }
 
   private ObjectNode removedServerRow(StoredServer s) {
-    String message = "not in mpp.yml any more: mpp forget " + s.getPool();
+    String message = "not in mpp.yml any more: mpp service forget " + s.getPool();
     String state = CliText.enumName(s.getState());
     String status = CliText.enumName(s.getStatus());
     return row(ReportedSiteView.local(reply), "former", s.getServer(), state, status, message, s)

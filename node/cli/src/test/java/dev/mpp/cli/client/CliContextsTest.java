@@ -39,7 +39,7 @@ final class CliContextsTest {
       mpp("--context shop list")
           .assertExit(0)
           .assertErrContains("; using " + fixture.address() + " instead");
-      mpp("context shop").assertOutContains("shop  *        127.0.0.1:1,");
+      mpp("config context shop").assertOutContains("shop  *        127.0.0.1:1,");
       mpp("list").assertExit(0);
       assertStartsWith(Files.readString(file), "# mine\ncurrent: shop\n");
       mpp("--context shp list")
@@ -51,13 +51,13 @@ final class CliContextsTest {
   @Test
   void reportsInvalidContextsFile() throws Exception {
     Path file = dir.resolve("contexts.yml");
-    mpp("context").assertExit(0);
+    mpp("config context").assertExit(0);
     Files.writeString(file, "contexts: {shop: {node: [a]}}");
-    mpp("context")
+    mpp("config context")
         .assertExit(2)
         .assertErrContains("shop: unknown key node; valid keys: nodes, tls");
     Files.writeString(file, "contexts: {shop: [}");
-    mpp("context").assertExit(2);
+    mpp("config context").assertExit(2);
   }
 
   @Test

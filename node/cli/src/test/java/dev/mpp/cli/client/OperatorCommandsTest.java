@@ -124,8 +124,22 @@ final class OperatorCommandsTest extends CliTestBase {
   @Test
   void nodeCommandKeepsDaemonOptions() {
     mpp("node").assertExit(2).assertErrContains("Missing required option: '--config=FILE'");
-    mpp("node --config /nonexistent/mpp.yml --check").assertExit(2);
     mpp("node --help").assertOutContains("--bootstrap", "restart", "stop", "SIGTERM");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ready --blockers --timing, use only one of",
+    "ready --blockers --site-lost site1, use only one of",
+    "ready mysql.eraser.com site2, --blockers SERVICE SITE",
+    "ready --blockers --site site2, --blockers SERVICE SITE",
+    "switchover --to-primary --to site2, --to-primary excludes",
+    "switchover --to-primary --cancel, --to-primary excludes",
+    "site drain site1 --keep-active --force --reason x, which --keep-active omits",
+  })
+  void rejectsConflictingOptions(String command, String message) {
+    mpp(command).assertExit(2).assertErrContains(message);
+    assertEquals(List.of(), control.submittedEvents);
   }
 
   @Test
@@ -136,17 +150,18 @@ final class OperatorCommandsTest extends CliTestBase {
             "server unset",
             "pause",
             "resume",
-            "activate-primary",
+            "switchover",
             "recover",
-            "forget",
-            "is-active",
-            "checkpoint",
-            "plan timing")) {
+            "service forget",
+            "server is-active",
+            "site checkpoint",
+            "config check",
+            "ready")) {
       CliResult help = mpp(command + " --help");
       assertEquals(0, help.exitCode(), command);
       help.assertOutContains("Exit status").assertMaxWidth(100);
     }
-    for (String group : List.of("server", "site", "simulate", "plan")) {
+    for (String group : List.of("server", "site", "service", "config")) {
       mpp(group).assertExit(2);
       mpp(group, "--help").assertExit(0);
     }
@@ -189,17 +204,17 @@ final class OperatorCommandsTest extends CliTestBase {
 
   @Test
   void isActiveSucceedsOnlyAtLeaseHolder() {
-    mpp("is-active 10.1.0.1").assertExactly(0, "10.1.0.1:3306 is ACTIVE\n", "");
-    mpp("is-active 10.1.0.1 --quiet").assertExactly(0, "", "");
-    mpp("is-active 10.1.0.2")
+    mpp("server is-active 10.1.0.1").assertExactly(0, "10.1.0.1:3306 is ACTIVE\n", "");
+    mpp("server is-active 10.1.0.1 --quiet").assertExactly(0, "", "");
+    mpp("server is-active 10.1.0.2")
         .assertExactly(1, "10.1.0.2:3306 is not ACTIVE: it is FAILED_OFFLINE\n", "");
-    mpp("is-active 10.2.0.1").assertExit(1).assertErrContains("ask a node of its own site");
+    mpp("server is-active 10.2.0.1").assertExit(1).assertErrContains("ask a node of its own site");
     control.snapshot =
         SnapshotFixtures.withLeaseEnd(
             SnapshotFixtures.standard(), SnapshotFixtures.NOW_NANOS + 1_000_000_000L);
     assertEquals(
         "10.1.0.1:3306 is not ACTIVE: site1 does not hold the lease\n",
-        mpp("is-active 10.1.0.1").out());
+        mpp("server is-active 10.1.0.1").out());
     control.snapshot =
         SnapshotFixtures.snapshot(
             List.of(
@@ -207,20 +222,21 @@ final class OperatorCommandsTest extends CliTestBase {
             true,
             HealthLevel.OK,
             SnapshotFixtures.NOW_NANOS - 3_500_000_000L);
-    mpp("is-active 10.1.0.1")
+    mpp("server is-active 10.1.0.1")
         .assertExactly(
             1, "10.1.0.1:3306 is not ACTIVE: the contacted node has been stalled for 3.5 s\n", "");
-    mpp("is-active 10.1.0.1 -q").assertExit(1);
-    mpp("is-active 2001:db8::1").assertExit(2);
+    mpp("server is-active 10.1.0.1 -q").assertExit(1);
+    mpp("server is-active 2001:db8::1").assertExit(2);
   }
 
   @Test
   void probesCheckpoint() {
-    mpp("checkpoint external:http:www.google.com:default")
+    mpp("site checkpoint external:http:www.google.com:default")
         .assertExactly(0, "OK external:http:www.google.com:default after 12.3 ms: HTTP 200\n", "");
-    CliResult fail = mpp("checkpoint edge:simple:router.site1.eraser.com:default").assertExit(1);
+    CliResult fail =
+        mpp("site checkpoint edge:simple:router.site1.eraser.com:default").assertExit(1);
     assertStartsWith(fail.out(), "FAIL edge:simple:router");
-    mpp("checkpoint nonsense")
+    mpp("site checkpoint nonsense")
         .assertExactly(1, "", "mpp: refused: \"nonsense\" is not class:method:target:profile\n");
   }
 
@@ -261,14 +277,14 @@ final class OperatorCommandsTest extends CliTestBase {
 
   @Test
   void refusalIncludesReasonAndRemedy() {
-    assertFalse(mpp("activate-primary mysql.eraser.com --user ann").out().isEmpty());
+    assertFalse(mpp("switchover --to-primary mysql.eraser.com --user ann").out().isEmpty());
     assertEquals(
         new SiteEvent.OperatorActivate(SnapshotFixtures.SERVICE, Optional.empty(), "ann", ""),
         control.submittedEvents.getFirst());
     control.nextResults =
         FakeNodeControl.refused(
             "the PRIMARY is not STANDBY but FAILED_OFFLINE", "recover it first: mpp recover H");
-    mpp("activate-primary")
+    mpp("switchover --to-primary")
         .assertExactly(
             1,
             "",

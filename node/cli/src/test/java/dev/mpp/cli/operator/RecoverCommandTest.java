@@ -40,8 +40,8 @@ final class RecoverCommandTest {
   @CsvSource({
     "recover 10.1.0.2:3306 --force, true",
     "recover 10.1.0.2:3306 --data-complete, true",
-    "allow-async, true",
-    "forget 10.1.0.9:3306, true",
+    "service allow-async, true",
+    "service forget 10.1.0.9:3306, true",
     "recover 10.1.0.2:3306, false"
   })
   void showsConsequencesBeforeAskingOnlyIfDestructive(String command, boolean destructive)

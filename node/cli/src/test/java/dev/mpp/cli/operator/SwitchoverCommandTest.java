@@ -37,7 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests {@code mpp switchover}, {@code mpp site} and {@code mpp prefer} against an operator server.
+ * Tests {@code mpp switchover}, {@code mpp site} and {@code mpp service prefer} against an operator
+ * server.
  */
 final class SwitchoverCommandTest extends CliTestBase {
   private static final SiteId SITE1 = new SiteId("site1");
@@ -335,7 +336,7 @@ final class SwitchoverCommandTest extends CliTestBase {
     mpp("switchover --to nowhere --reason x")
         .assertExit(1)
         .assertErrContains("there is no site nowhere; available sites: site1, site2, site3");
-    mpp("prefer mysql.eraser.com").assertErrContains("needs a SITE, or --none");
+    mpp("service prefer mysql.eraser.com").assertErrContains("needs a SITE, or --none");
     mpp("site drain site1").assertErrContains("needs --reason");
   }
 
@@ -375,9 +376,19 @@ final class SwitchoverCommandTest extends CliTestBase {
   }
 
   @Test
+  void drainWithKeepActiveRequestsMaintenance() {
+    control.nextResults = FakeNodeControl.refused("not now", "wait");
+    mpp("site drain site1 --keep-active --user ann --reason x").assertErrContains("not now");
+    assertEquals(
+        new SiteEvent.OperatorSiteMaintenance(
+            SITE1, Optional.of(SiteMaintenance.Mode.MAINTENANCE), "ann", "x"),
+        control.submittedEvents.getLast());
+  }
+
+  @Test
   void hookCanVetoLocalSwitchover() {
     control.veto = Optional.of("a batch runs");
-    mpp("activate-primary")
+    mpp("switchover --to-primary")
         .assertExit(1)
         .assertErrContains("a hook vetoed the switchover: a batch runs");
     assertEquals(List.of(), control.submittedEvents);
@@ -443,10 +454,10 @@ final class SwitchoverCommandTest extends CliTestBase {
             "resume",
             "site drain site1",
             "site return site1",
-            "prefer mysql.eraser.com --none",
+            "service prefer mysql.eraser.com --none",
             "recover --pool mysql.eraser.com",
-            "activate-primary",
-            "instance handover",
+            "switchover --to-primary",
+            "node handover",
             "takeover mysql.eraser.com --force")) {
       CliResult result = mpp(command + " --dry-run");
       assertEquals(0, result.exitCode(), () -> command + ": " + result.err());
@@ -456,7 +467,8 @@ final class SwitchoverCommandTest extends CliTestBase {
     assertTrue(control.submittedEvents.stream().allMatch(SiteEvent.DryRun.class::isInstance));
     control.nextResults = FakeNodeControl.refused("not now", "wait");
     mpp("pause --dry-run").assertExactly(1, "", "mpp: refused: not now\n  -> wait\n");
-    mpp("notify test --dry-run")
-        .assertExactly(2, "", "mpp notify test: --dry-run is not supported; nothing was done\n");
+    mpp("config test-notify --dry-run")
+        .assertExactly(
+            2, "", "mpp config test-notify: --dry-run is not supported; nothing was done\n");
   }
 }

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the files that {@code mpp integrations} generates and validates them with the programs that
- * read them.
+ * Tests the files that {@code mpp config integrations} generates and validates them with the
+ * programs that read them.
  */
 final class IntegrationsCommandIT {
   private static final Path EXAMPLE = Path.of("../../deploy/dist/mpp.example.yml");
@@ -103,7 +103,7 @@ final class IntegrationsCommandIT {
   @Test
   void includesEverySiteServerAndService() throws IOException {
     Path out = folder.resolve("out");
-    mpp("integrations --config %s --out %s", large, out).assertExit(0);
+    mpp("config integrations --config %s --out %s", large, out).assertExit(0);
     String proxy = Files.readString(out.resolve("haproxy.cfg"));
     for (String line :
         List.of(
@@ -134,7 +134,7 @@ final class IntegrationsCommandIT {
         LARGE_CONFIG
             .replace("paris, addresses: servers", "paris, addresses: [10.7.0.100]")
             .replace("rome, addresses: servers", "rome, addresses: [\"2001:db8::100\"]"));
-    mpp("integrations --config %s --out %s", large, folder).assertExit(0);
+    mpp("config integrations --config %s --out %s", large, folder).assertExit(0);
     assertEquals(
         List.of(
             "virtual_server 10.7.0.100 3306 {",
@@ -157,7 +157,7 @@ final class IntegrationsCommandIT {
 
   @Test
   void givesEachServiceItsOwnVirtualRouterAndAddress() throws IOException {
-    mpp("integrations --config %s --out %s", large, folder).assertExit(0);
+    mpp("config integrations --config %s --out %s", large, folder).assertExit(0);
     assertEquals(
         List.of(
             "vrrp_instance orders.sql.shop.test {",
@@ -193,7 +193,8 @@ final class IntegrationsCommandIT {
   @Test
   void requiresOverwriteForModifiedFiles() throws IOException {
     CliRunner shell =
-        CliRunner.of("integrations", "--config", large.toString(), "--out", folder.toString());
+        CliRunner.of(
+            "config", "integrations", "--config", large.toString(), "--out", folder.toString());
     shell.run("").assertExit(0);
     assertEquals(0, shell.run("").exitCode(), "they are as they would be written");
     Path changed = folder.resolve("unbound.conf");
@@ -239,7 +240,7 @@ final class IntegrationsCommandIT {
     }
     for (Path config : List.of(example, large)) {
       Path out = folder.resolve(config.getFileName() + ".out");
-      mpp("integrations --config %s --out %s", config, out).assertExit(0);
+      mpp("config integrations --config %s --out %s", config, out).assertExit(0);
       args.set(args.size() - 1, out.resolve(command.substring(command.lastIndexOf(' ') + 1)) + "");
       Path outputFile = folder.resolve("said");
       Process process =

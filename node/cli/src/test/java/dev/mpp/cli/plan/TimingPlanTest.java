@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the worst-case failover times calculated by {@code mpp plan timing}. */
+/** Tests the worst-case failover times calculated by {@code mpp ready --timing}. */
 class TimingPlanTest {
   @TempDir Path dir;
 
@@ -114,15 +114,19 @@ class TimingPlanTest {
     Path file = writeConfig("    poll: {interval: 1s}", "name:one;primary:127.0.1.1:13306");
     CliRunner offlineCli = CliRunner.forNodes("127.0.0.1:1");
     assertContains(
-        offlineCli.run("plan timing --config %s", file).assertExit(0).combinedOutput(),
+        offlineCli.run("ready --timing --config %s", file).assertExit(0).combinedOutput(),
         "poll.interval + 3 x poll.retry-interval = 1s + 3 x 250ms",
         "measured: not measured yet",
         "no node is reachable");
 
     var root =
         new ObjectMapper()
-            .readTree(offlineCli.run("plan timing --json --config %s", file).combinedOutput());
+            .readTree(offlineCli.run("ready --timing --json --config %s", file).combinedOutput());
     assertEquals(1_750, root.at("/plans/0/terms/0/worst_ms").asInt());
     assertTrue(root.at("/plans/0/terms/0/measured_ms").isNull());
+    offlineCli
+        .run("ready --timing other.example.com --config %s", file)
+        .assertExit(2)
+        .assertErrContains("has no pool of");
   }
 }

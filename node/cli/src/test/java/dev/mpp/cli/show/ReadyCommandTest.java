@@ -92,7 +92,7 @@ final class ReadyCommandTest extends CliTestBase {
     mpp("status")
         .unwrapped()
         .assertOutContains("! 10.2.0.1:3306 differs from the ACTIVE server: sql_mode is");
-    mpp("why-not %s site2", SERVICE)
+    mpp("ready --blockers %s site2", SERVICE)
         .unwrapped()
         .assertOutContains("After a takeover: 10.2.0.1:3306 differs");
   }
@@ -151,7 +151,7 @@ final class ReadyCommandTest extends CliTestBase {
     result.assertOutContains("site2     would take over");
     assertEquals(4, result.exitCode(), "a server of site1 is down");
 
-    CliResult plan = mpp("plan failover --site-lost site1").assertExit(0);
+    CliResult plan = mpp("ready --site-lost site1").assertExit(0);
     String text = collapseWhitespace(plan.out());
     assertContains(
         text,

@@ -63,12 +63,12 @@ class GaleraIT {
     mpp.runAsAdmin("mysql rotate-password" + config).assertExit(0);
     mpp.runAsAdmin("mysql rotate-password --finish --ignore-unreachable" + config).assertExit(0);
     CliRunner.mpp("mysql check" + config).assertExit(0);
-    for (String command : List.of("rejoin", "errant", "server add")) {
+    for (String command : List.of("rejoin", "server errant", "server add")) {
       mpp.runAsAdmin(command + " " + cluster.address(third) + config)
           .assertExit(2)
           .assertErrContains("is a Galera cluster");
     }
-    mpp.runAsAdmin("release --dry-run" + config)
+    mpp.runAsAdmin("service release --dry-run" + config)
         .assertExit(2)
         .assertErrContains("is a Galera cluster");
 
@@ -102,7 +102,7 @@ class GaleraIT {
     mpp.run(1, "switchover --reason test --to " + cluster.address(cluster.host(3))).assertExit(0);
     mpp.restartNode(1);
     assertEquals(cluster.host(3), mpp.awaitWriterOtherThan());
-    mpp.run(1, "observe end --reason test").assertExit(0).assertOutContains("no observe mode");
+    mpp.run(1, "service manage --reason test").assertExit(0).assertOutContains("no observe mode");
     String writer = partitionWriter(desyncWriter());
 
     cluster.kill(writer);

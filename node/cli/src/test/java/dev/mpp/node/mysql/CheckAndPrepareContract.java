@@ -289,7 +289,7 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     }
     mpp.check(unprepared).assertExit(0);
     mpp.runAsRoot("mysql", "prepare", "--all")
-        .assertOutContains("nothing to do", "my.cnf, only after mpp observe end: ")
+        .assertOutContains("nothing to do", "my.cnf, only after mpp service manage: ")
         .assertNeverPrints("before and after");
 
     // A server in use stays writable while its event is recreated, as after an MPP upgrade.

@@ -172,7 +172,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     fenceFirst();
     secondManaged.promote(2);
     assertEquals("", errantGtids());
-    mpp.run("errant", first.name()).assertExit(0);
+    mpp.run("server", "errant", first.name()).assertExit(0);
     rejoinWithSnapshot(SnapshotFixtures::paused, "1")
         .assertExit(1)
         .assertOutContains("while the service is paused: mpp resume");
@@ -197,7 +197,9 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     third.executeInDialect("STOP SLAVE SQL_THREAD");
     diverge();
     thirdManaged.awaitReceived(firstManaged.executedGtids());
-    mpp.runAsRoot("errant", third.name()).assertExit(1).assertOutContains("save the relay log");
+    mpp.runAsRoot("server", "errant", third.name())
+        .assertExit(1)
+        .assertOutContains("save the relay log");
     mpp.runAsRoot("rejoin", third.name()).assertExit(1).assertErrContains("--discard-errant");
     mpp.runAsRoot("rejoin", third.name(), "--reseed", "--yes")
         .assertExit(1)
@@ -275,7 +277,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     assertFalse(
         HarmlessErrantTransactions.isHarmless(
             "/* web */ INSERT INTO t VALUES ('/* do */ flush it')"));
-    mpp.runAsRoot("errant", serverName).assertExit(0);
+    mpp.runAsRoot("server", "errant", serverName).assertExit(0);
     rejoinWithSnapshot(s -> ServiceVerdictTest.observed("", s), "30")
         .assertExit(0)
         .assertOutContains("MPP is in observe mode");
@@ -301,7 +303,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     assertFalse(
         HarmlessErrantTransactions.areAllHarmless(
             closeLater(first.connectAsRoot()), List.of(forged)));
-    mpp.runAsRoot("errant", first.name()).assertExit(0);
+    mpp.runAsRoot("server", "errant", first.name()).assertExit(0);
   }
 
   /** Simulates an ACTIVE server restored from a backup, which has the row but not its GTID. */
@@ -355,12 +357,13 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     diverge();
     String serverName = first.name();
     Path file = mpp.file("errant.sql");
-    mpp.run("errant", serverName, "--out", file.toString())
+    mpp.run("server", "errant", serverName, "--out", file.toString())
         .assertExit(1)
         .assertOutContains(expectedErrantGtids)
         .assertErrContains("--out " + file + " --admin root");
     assertFalse(Files.exists(file), "a file without them is worse than none");
-    CliResult listed = mpp.runAsRoot("errant", serverName, "--out", file.toString()).assertExit(1);
+    CliResult listed =
+        mpp.runAsRoot("server", "errant", serverName, "--out", file.toString()).assertExit(1);
     assertEquals("", listed.err());
     listed.assertOutContains("2 written to");
     String text = Files.readString(file);
@@ -370,7 +373,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
         text.matches("(?s).*UPDATE `app`.`locks` \\(id=1, v=\\d+\\) -> \\(v=101\\)\n.*"), text);
     assertFalse(text.contains("VALUES (1);"), "only the errant ones\n" + text);
     assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-    mpp.runAsRoot("errant", serverName, "--out", file.toString())
+    mpp.runAsRoot("server", "errant", serverName, "--out", file.toString())
         .assertExit(1)
         .assertErrContains("exists");
     assertEquals(text, Files.readString(file));
@@ -387,7 +390,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
         "INSERT INTO app.only_here VALUES (1, REPEAT('x', 9000000))",
         "SET binlog_row_image = MINIMAL; UPDATE app.locks SET v = 0x61626364 WHERE id = 1");
     Path file = mpp.file("errant.sql");
-    mpp.runAsRoot("errant", first.name(), "--out", file.toString())
+    mpp.runAsRoot("server", "errant", first.name(), "--out", file.toString())
         .assertOutContains(file + ".binlog");
     assertContains(
         Files.readString(file), "CREATE TABLE app.only_here", "Some rows may be missing");

@@ -45,7 +45,7 @@ class MySqlDivergenceIT extends DivergenceContract {
     assertActiveHasNoErrantRows();
     // Transactions applied since then prevent reverting the errant ones, but not listing them.
     Path file = mpp.file("errant.sql");
-    mpp.runAsRoot("errant", first.name(), "--out", file.toString())
+    mpp.runAsRoot("server", "errant", first.name(), "--out", file.toString())
         .assertOutContains("2 written to");
     assertFalse(
         Files.readString(file).contains("Some rows may be missing"), Files.readString(file));
@@ -67,7 +67,7 @@ class MySqlDivergenceIT extends DivergenceContract {
   void listsTaggedTransaction() throws Exception {
     assumeFalse(firstManaged.facts().version().startsWith("8.0."), "tags came with 8.3");
     diverge("SET gtid_next = 'AUTOMATIC:fix'; INSERT INTO app.t (v) VALUES (102)");
-    mpp.runAsRoot("errant", first.name(), "--out", mpp.file("errant.sql").toString())
+    mpp.runAsRoot("server", "errant", first.name(), "--out", mpp.file("errant.sql").toString())
         .assertOutContains(":fix:1", "3 written to");
   }
 
@@ -82,7 +82,7 @@ class MySqlDivergenceIT extends DivergenceContract {
     first.execute("SET GLOBAL binlog_transaction_compression = ON");
     diverge(largeTransaction, "INSERT INTO app.t (v) VALUES (102)");
     Path file = mpp.file("errant.sql");
-    mpp.runAsRoot("errant", first.name(), "--out", file.toString())
+    mpp.runAsRoot("server", "errant", first.name(), "--out", file.toString())
         .assertOutContains("4 written to");
     assertEquals(1_500, Files.readAllLines(file).stream().filter(l -> l.endsWith("(7);")).count());
   }

@@ -70,8 +70,8 @@ class LocalNodeControlTest {
       assertStartsWith(set.out(), "OK: " + SECONDARY + " state=ACTIVE");
       site.awaitServer(ServerState.ACTIVE, SECONDARY);
       assertTrue(site.servers.get(PRIMARY).readOnly, "the former ACTIVE is fenced");
-      site.mpp("is-active %s", SECONDARY).assertExit(0);
-      site.mpp("is-active %s", PRIMARY).assertExit(1);
+      site.mpp("server is-active %s", SECONDARY).assertExit(0);
+      site.mpp("server is-active %s", PRIMARY).assertExit(1);
       site.mpp("server set %s --state ACTIVE --reason both", PRIMARY)
           .assertExit(1)
           .assertErrContains(SECONDARY + " is ACTIVE by an override");
@@ -110,8 +110,8 @@ class LocalNodeControlTest {
     site.awaitServer(ServerState.ACTIVE, PRIMARY);
     site.awaitServer(ServerState.STANDBY, SECONDARY);
     String service = "mysql.eraser.test";
-    runSuccessfully("why-not %s site1", service).assertOutContains(": ACTIVE in epoch ");
-    site.mpp("why-not %s witness", service).assertExit(1);
+    runSuccessfully("ready --blockers %s site1", service).assertOutContains(": ACTIVE in epoch ");
+    site.mpp("ready --blockers %s witness", service).assertExit(1);
     CliResult verified = runSuccessfully("journal verify");
     assertStartsWith(verified.out(), "site1: the journal is intact, ");
     String head =
@@ -125,9 +125,9 @@ class LocalNodeControlTest {
     String states = runSuccessfully("journal --since 1 --kind state --json").out();
     assertTrue(states.lines().allMatch(l -> l.contains("\"service\":\"" + service)), states);
     assertContains(states, "STANDBY -> ACTIVE");
-    CliResult plan = site.mpp("plan failover --site-lost witness").assertExit(1);
+    CliResult plan = site.mpp("ready --site-lost witness").assertExit(1);
     assertTrue(
-        plan.out().contains("1 of 3 voters would remain"), "no other voter is up: " + plan.out());
+        plan.out().contains("1 of 3 nodes would remain"), "no other voter is up: " + plan.out());
     runSuccessfully("list site").assertOutContains("no contact since");
   }
 
@@ -150,7 +150,7 @@ class LocalNodeControlTest {
     assertEquals("OK: mysql.eraser.test is resumed\n", runSuccessfully("resume --all").out());
     site.awaitServer(ServerState.ACTIVE, SECONDARY);
     site.mpp("status --all").assertOutOmits("PAUSED");
-    var times = runSuccessfully("plan timing --config %s", dir.resolve("mpp.yml")).out();
+    var times = runSuccessfully("ready --timing --config %s", dir.resolve("mpp.yml")).out();
     assertContains(
         times,
         "first failed poll to FAILED at site1 (" + PRIMARY + ")",
@@ -281,13 +281,16 @@ class LocalNodeControlTest {
     site.store.save(
         new OverrideRecord(service, old, "weight=0", 0, "ann", "slow", Optional.empty()));
     site.store.flush();
-    runSuccessfully("list").assertOutContains("not in mpp.yml any more: mpp forget closed");
-    site.mpp("forget eraser").assertExit(1).assertErrContains("take it out of mpp.yml first");
+    runSuccessfully("list").assertOutContains("not in mpp.yml any more: mpp service forget closed");
+    site.mpp("service forget eraser")
+        .assertExit(1)
+        .assertErrContains("take it out of mpp.yml first");
     assertEquals(
-        "OK: deleted the stored state of 127.0.1.9:3306\n", runSuccessfully("forget closed").out());
+        "OK: deleted the stored state of 127.0.1.9:3306\n",
+        runSuccessfully("service forget closed").out());
     assertEquals(List.of(), storedOverrides());
     runSuccessfully("list").assertOutOmits("closed");
-    site.mpp("forget closed").assertExit(1);
+    site.mpp("service forget closed").assertExit(1);
     runSuccessfully("list pool --all")
         .assertOutContains(
             "name:eraser;primary:127.0.1.1:13306;secondary:127.0.1.1:13307",
@@ -316,7 +319,8 @@ class LocalNodeControlTest {
         .atMost(Duration.ofSeconds(10))
         .until(
             () ->
-                site.mpp("activate-primary --reason %s", "it is the better machine").exitCode()
+                site.mpp("switchover --to-primary --reason %s", "it is the better machine")
+                        .exitCode()
                     == 0);
     site.awaitServer(ServerState.ACTIVE, PRIMARY);
     assertTrue(site.servers.get(SECONDARY).readOnly);

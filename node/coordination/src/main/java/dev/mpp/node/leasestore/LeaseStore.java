@@ -44,7 +44,7 @@ public interface LeaseStore extends AutoCloseable {
 
   /**
    * Starts the local replica. Throws an exception that includes the remedy if the storage is
-   * damaged or belongs to another member.
+   * damaged or belongs to another node.
    */
   void start();
 

@@ -118,7 +118,7 @@ public record PairStorage(Path directory, String deployment, SiteId site, String
             ? ("%s shows that %s was paired with %s, which may still be ACTIVE. If that"
                     + " site is permanently gone, move the file away and start once with --bootstrap.")
                 .formatted(file(), site, stateFile.getPeer())
-            : "%s belongs to another member (deployment %s, site %s, pair with %s; expected %s, %s, %s). Configure this site's own data directory; never share or copy one."
+            : "%s belongs to another node (deployment %s, site %s, pair with %s; expected %s, %s, %s). Configure this site's own data directory; never share or copy one."
                 .formatted(
                     file(),
                     stateFile.getDeployment(),

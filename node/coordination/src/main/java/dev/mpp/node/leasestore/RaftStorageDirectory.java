@@ -32,7 +32,7 @@ import org.apache.ratis.util.FileUtils;
  * present  formatted        any         recover
  * present  missing          any         refuse: the log was lost
  * present  truncated        any         refuse: the end of the log was lost
- * foreign  any              any         refuse: belongs to another member
+ * foreign  any              any         refuse: belongs to another node
  * absent   log or votes     any         refuse: marker deleted, or another program's log
  * absent   none or partial  yes         wipe (it never participated) and format
  * absent   none or partial  no          refuse: the voter may have forgotten its votes
@@ -91,7 +91,7 @@ public final class RaftStorageDirectory {
         readMarker();
         if (!Files.isRegularFile(metadataFile)) {
           throw new LeaseStoreStartException(
-              "%s shows that %s was a Raft member, but its log under %s is gone. %s"
+              "%s shows that %s was a voting node, but its log under %s is gone. %s"
                   .formatted(
                       markerFile,
                       config.localMemberName(),
@@ -110,8 +110,8 @@ public final class RaftStorageDirectory {
         throw new LeaseStoreStartException(
             ("%s has no lease store in %s. Check that the correct disk is mounted and"
                     + " that data-dir has not changed, for example after adding a second instance."
-                    + " For a new deployment, start every member once with --bootstrap. NEVER"
-                    + " bootstrap a member of an existing deployment: a voter without its log can"
+                    + " For a new deployment, start every node once with --bootstrap. NEVER"
+                    + " bootstrap a node of an existing deployment: a node without its log can"
                     + " undo committed decisions. %s")
                 .formatted(
                     config.localMemberName(),
@@ -134,7 +134,7 @@ public final class RaftStorageDirectory {
   public static String rejoinInstructions(LeaseStoreConfig config) {
     return ("If the data is lost, move %s away if it exists, start this node once with"
             + " --join (packaged installation: echo MPP_ONCE=--join > /run/mpp.once;"
-            + " systemctl restart mpp), and run at the ACTIVE site: mpp member replace %s"
+            + " systemctl restart mpp), and run at the ACTIVE site: mpp node replace %s"
             + " --reason \"disk lost\". If a majority lost their data, see"
             + " docs/runbooks/permanent-quorum-loss.md.")
         .formatted(config.storageDirectory(), config.localMemberName());
@@ -216,7 +216,7 @@ public final class RaftStorageDirectory {
     if (!found.equals(markerContent())
         || !RaftMemberIds.siteOf(memberId).equals(config.localMember().site())) {
       throw new LeaseStoreStartException(
-          "%s belongs to another member (it says \"%s\", expected \"%s\"). Configure this member's own storage directory; never share or copy one. %s"
+          "%s belongs to another node (it says \"%s\", expected \"%s\"). Configure this node's own storage directory; never share or copy one. %s"
               .formatted(
                   config.storageDirectory(),
                   oneLine(found),

@@ -79,7 +79,7 @@ final class RaftUnauthenticatedClientIT {
                     .build())) {
           Exception refused =
               assertThrows(Exception.class, () -> rpc.sendRequest(request), request::toString);
-          assertContains(refused.toString(), "request type not allowed between members");
+          assertContains(refused.toString(), "request type not allowed between nodes");
         }
       }
       assertEquals(before, cluster.member(site).leaseStore.voters());

@@ -78,20 +78,20 @@ public final class OperatorService implements BindableService, InProcessOperator
     registerUnary(OperatorGrpc.getGetStatusMethod(), "status", r -> reports().status());
     registerUnary(
         OperatorGrpc.getListPromotionBlockersMethod(),
-        "why-not",
+        "ready --blockers",
         r -> reports().listPromotionBlockers(r));
     registerUnary(
         OperatorGrpc.getCheckReadinessMethod(),
         "ready",
         r -> reports().checkReadiness(r.getService()));
     registerUnary(
-        OperatorGrpc.getPlanFailoverMethod(), "plan failover", r -> reports().planFailover(r));
+        OperatorGrpc.getPlanFailoverMethod(), "ready --site-lost", r -> reports().planFailover(r));
     registerUnary(OperatorGrpc.getTestNodeLoginsMethod(), "login test", control::testNodeLogins);
     registerUnary(OperatorGrpc.getListPoolsMethod(), "pools", r -> control.pools());
     registerUnary(
         OperatorGrpc.getListCheckpointsMethod(), "checkpoints", r -> reports().checkpoints());
     registerUnary(
-        OperatorGrpc.getListMembersMethod(), "member list", r -> SnapshotReports.members(control));
+        OperatorGrpc.getListMembersMethod(), "node list", r -> SnapshotReports.members(control));
     registerUnary(
         OperatorGrpc.getGetMeasuredTimingsMethod(), "measured", r -> control.measuredTimings());
     registerUnary(OperatorGrpc.getReadJournalMethod(), "journal", this::readJournal);
@@ -104,7 +104,7 @@ public final class OperatorService implements BindableService, InProcessOperator
         OperatorGrpc.getPreviewMethod(), "the dry run", request -> handleRequest(request, true, 0));
     registerUnary(
         OperatorGrpc.getTestCheckpointMethod(),
-        "checkpoint test",
+        "site checkpoint",
         r -> control.checkpoints().test(r.getCheckpoint()));
     registerUnary(OperatorGrpc.getReloadMethod(), "reload", this::reload);
     registerUnary(

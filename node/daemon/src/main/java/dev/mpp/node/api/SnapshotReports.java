@@ -657,7 +657,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     if (snapshot.isObserveOnly(service)) {
       failoverPossible = false;
       explanation =
-          "MPP only observes the service; forecast for after mpp observe end: " + explanation;
+          "MPP only observes the service; forecast for after mpp service manage: " + explanation;
     } else if (failoverPossible && disabled.isPresent()) {
       failoverPossible = false;
       explanation = disabled.get();

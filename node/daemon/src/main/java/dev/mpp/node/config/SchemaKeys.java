@@ -287,7 +287,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.OWN_SITE,
             "two MPP nodes for this site: one is acting, the other is on standby, and"
-                + " only the first listed is a Raft voter (docs/how-to/standby-instance.md)"),
+                + " only the first listed votes in the lease store (docs/how-to/standby-instance.md)"),
         key(
             "sites[].instances[].name",
             Format.NAME,
@@ -682,7 +682,7 @@ final class SchemaKeys {
             new Literal("false"),
             Restart.YES,
             "monitors the service without changing its servers until you run `mpp"
-                + " observe end`; the key can stay in the file afterwards (docs/getting-started/install.md)"));
+                + " service manage`; the key can stay in the file afterwards (docs/getting-started/install.md)"));
   }
 
   private static List<Key> replicationKeys() {

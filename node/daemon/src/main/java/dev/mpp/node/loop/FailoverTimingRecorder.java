@@ -91,7 +91,7 @@ public final class FailoverTimingRecorder {
     listener.accept(timeline);
   }
 
-  /** Groups the phases into the stages that {@code mpp plan timing} and dry runs show. */
+  /** Groups the phases into the stages that {@code mpp ready --timing} and dry runs show. */
   private void recordStages(FailoverTimeline timeline) {
     boolean withinSite = timeline.from().site().equals(timeline.to().site());
     if (timeline.kind() == FailoverTimeline.Kind.SWITCHOVER) {

@@ -145,14 +145,14 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
 
   /**
    * Returns the event that restores an override. An expired or invalid override is deleted and
-   * journaled. One for an unconfigured server is kept until {@code mpp forget}.
+   * journaled. One for an unconfigured server is kept until {@code mpp service forget}.
    */
   private Optional<SiteEvent> restoreOrDropOverride(MppConfig config, OverrideRecord override) {
     long wallMillis = time.wallMillis();
     if (!isServerConfigured(config, override)) {
       LOG.warn(
           "{} has a stored override ({}) but is not configured; delete the override"
-              + " with mpp forget",
+              + " with mpp service forget",
           override.server(),
           override.overrideText());
     } else if (override.untilWallMillis() != 0 && override.untilWallMillis() <= wallMillis) {

@@ -577,7 +577,7 @@ final class NotificationPlanner {
         snapshot.possibleLosses(service).stream()
             .map(
                 report ->
-                    "%s -> mpp errant %s --out errant.sql --admin root"
+                    "%s -> mpp server errant %s --out errant.sql --admin root"
                         .formatted(report.describe(), report.server()))
             .collect(Collectors.joining("; "));
     List<SiteId> senderSites =
@@ -662,7 +662,7 @@ final class NotificationPlanner {
                 Event.DOWN,
                 Optional.of(name),
                 senderSites,
-                "mpp why-not " + name,
+                "mpp ready --blockers " + name,
                 verdict.code()),
             down ? Optional.of(name + " is DOWN: " + verdict.toSingleLine()) : Optional.empty(),
             name + " is no longer DOWN: " + verdict.toSingleLine());

@@ -203,7 +203,7 @@ public final class Notifier extends PeriodicWorker {
                 WarningCode.NOTIFICATION_FAILING,
                 failure.getKey(),
                 ("notify: this node cannot deliver to %s (%s); fix the problem, then run: mpp"
-                        + " notify test %1$s")
+                        + " config test-notify %1$s")
                     .formatted(failure.getKey(), failure.getValue())));
       }
     }

@@ -50,10 +50,10 @@ public record RaftMembershipManager(
           + " this command";
 
   private static final String UNKNOWN_LEADER_TEXT =
-      "the Raft leader (see mpp member list at another site)";
+      "the Raft leader (see mpp node list at another site)";
   private static final String FIXED_MEMBERS_NOTE =
       "from mpp.yml: membership is fixed in pair and solo mode";
-  private static final String NOT_VOTING_NOTE = "unknown: this site is not a voter yet";
+  private static final String NOT_VOTING_NOTE = "unknown: this site is not a voting node yet";
 
   List<RaftVoter> listVoters() {
     List<Member> currentVoters = leaseStore.voters();
@@ -89,7 +89,7 @@ public record RaftMembershipManager(
                 "",
                 entry.getValue(),
                 false,
-                "in mpp.yml but not a voter: run mpp member add"));
+                "in mpp.yml but not a voting node: run mpp node add"));
       }
     }
     return result;
@@ -111,7 +111,7 @@ public record RaftMembershipManager(
               WarningCode.LEASE_STORE_LOST,
               self.name(),
               ("%s has a new lease store and does not vote yet. At %s: %s (for a new site:"
-                      + " mpp member add %s)")
+                      + " mpp node add %s)")
                   .formatted(self, UNKNOWN_LEADER_TEXT, replaceCommand(self), self)));
     }
     String leader = leaseStore.health().leader();
@@ -156,7 +156,7 @@ public record RaftMembershipManager(
 
   /** Returns the CLI command that replaces the site's Raft member after a disk loss. */
   private static String replaceCommand(SiteId site) {
-    return "mpp member replace " + site + " --reason \"disk lost\"";
+    return "mpp node replace " + site + " --reason \"disk lost\"";
   }
 
   /**
@@ -181,7 +181,7 @@ public record RaftMembershipManager(
       return "not in mpp.yml";
     }
     return replacementStorageId(member)
-        .map(s -> "has new, non-voting storage " + s + ": run mpp member replace")
+        .map(s -> "has new, non-voting storage " + s + ": run mpp node replace")
         .orElse(address.equals(member.address()) ? "" : "mpp.yml has the address " + address);
   }
 
@@ -201,7 +201,7 @@ public record RaftMembershipManager(
     refuseIf(quorumLost.isPresent(), quorumLost.orElse(""));
     refuseIf(
         oldVoters.isEmpty(),
-        "in pair and solo mode, mpp.yml defines the members, and they cannot be"
+        "in pair and solo mode, mpp.yml defines the nodes, and they cannot be"
             + " changed at run time; do not move or delete any data");
     Optional<Member> existing =
         oldVoters.stream().filter(member -> member.site().equals(request.site())).findFirst();
@@ -209,11 +209,12 @@ public record RaftMembershipManager(
     existing.ifPresent(newVoters::remove);
     switch (request.kind()) {
       case ADD -> {
-        refuseIf(existing.isPresent(), request.site() + " is already a voter (mpp member list)");
+        refuseIf(
+            existing.isPresent(), request.site() + " is already a voting node (mpp node list)");
         newVoters.add(requireJoinableMember(request.site()));
       }
       case REPLACE -> {
-        refuseIf(existing.isEmpty(), request.site() + " does not vote: mpp member add");
+        refuseIf(existing.isEmpty(), request.site() + " does not vote: mpp node add");
         Member next = requireJoinableMember(request.site());
         refuseIf(
             existing.map(member -> member.id().equals(next.id())).orElse(false),
@@ -234,7 +235,7 @@ public record RaftMembershipManager(
     try {
       leaseStore.changeVoters(oldVoters, newVoters);
     } catch (IOException e) {
-      throw new NodeControl.UnconfirmedException(e.getMessage() + " (mpp member list)", e);
+      throw new NodeControl.UnconfirmedException(e.getMessage() + " (mpp node list)", e);
     }
     String reason = (request.reason().isEmpty() ? "" : request.reason() + " — ") + summary;
     journal.accept(
@@ -275,7 +276,7 @@ public record RaftMembershipManager(
   }
 
   private void requireRemovable(MemberChange request, List<Member> remaining) {
-    refuseIf(remaining.size() < 2, "at least two voters must remain; three are recommended");
+    refuseIf(remaining.size() < 2, "at least two voting nodes must remain; three are recommended");
     List<String> heldServices =
         snapshots.get().services().stream()
             .filter(s -> s.entry().holder().filter(request.site()::equals).isPresent())
@@ -288,7 +289,7 @@ public record RaftMembershipManager(
     long connectedCount = remaining.stream().filter(member -> isConnected(member.site())).count();
     refuseIf(
         2 * connectedCount <= remaining.size(),
-        "of the %d voters that would remain only %d are connected to %s: no majority"
+        "of the %d nodes that would remain only %d are connected to %s: no majority"
             .formatted(remaining.size(), connectedCount, self));
   }
 
@@ -296,20 +297,20 @@ public record RaftMembershipManager(
       MemberChange request, List<Member> oldVoters, List<Member> newVoters) {
     String effect =
         switch (request.kind()) {
-          case ADD -> request.site() + " is now a voter";
-          case REMOVE -> request.site() + " is no longer a voter";
+          case ADD -> request.site() + " is now a voting node";
+          case REMOVE -> request.site() + " is no longer a voting node";
           case REPLACE -> request.site() + " now votes with its new storage";
         };
     String voters =
         String.join(", ", newVoters.stream().map(member -> member.site().name()).sorted().toList());
     String evenCountWarning =
         newVoters.size() == 2
-            ? " (quorum now requires both: add a third voter; switching to pair mode"
+            ? " (quorum now requires both: add a third node; switching to pair mode"
                 + " requires a new lease store)"
-            : " (an even number of voters tolerates no more failures than the next lower"
+            : " (an even number of nodes tolerates no more failures than the next lower"
                 + " odd number)";
     return effect
-        + "; voters: "
+        + "; voting nodes: "
         + voters
         + (newVoters.size() % 2 == 0 && newVoters.size() < oldVoters.size()
             ? evenCountWarning

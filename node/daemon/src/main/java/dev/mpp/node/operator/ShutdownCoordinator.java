@@ -165,7 +165,7 @@ public final class ShutdownCoordinator {
     return grace.isZero() && !solo && !(dispensable && snapshot.isHandoverComplete())
         ? Optional.of(
             snapshot.otherInstance().isPresent()
-                ? "a restart would release this site's leases: first run mpp instance handover"
+                ? "a restart would release this site's leases: first run mpp node handover"
                     + " on the acting instance"
                 : "with lease.restart-grace 0, a restart releases this site's leases")
         : snapshot.explainWhyVoteIsNeeded(snapshot.takenAtNanos());

@@ -124,7 +124,7 @@ record ClusterVerdict(
         FaultCode.CLUSTER_NO_WRITER,
         text.withDetail(pools().map(PoolView::reason).distinct().collect(Collectors.joining("; "))),
         faults.isEmpty()
-            ? "mpp why-not " + service.name()
+            ? "mpp ready --blockers " + service.name()
             : faults.getFirst().remedyAt(snapshot.localView().site()));
   }
 

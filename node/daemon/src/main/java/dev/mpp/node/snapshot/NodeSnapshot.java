@@ -180,8 +180,8 @@ public record NodeSnapshot(
   }
 
   /**
-   * Returns the record of the {@code mpp release} that ended MPP's management of the service. Empty
-   * if MPP never managed the service or can still poll one of its servers.
+   * Returns the record of the {@code mpp service release} that ended MPP's management of the
+   * service. Empty if MPP never managed the service or can still poll one of its servers.
    */
   public Optional<ManagementState> findRelease(Service service) {
     Stream<ServerView> all =

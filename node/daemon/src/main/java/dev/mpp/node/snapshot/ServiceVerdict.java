@@ -214,7 +214,7 @@ public record ServiceVerdict(
                     degradedVerdict(
                         FaultCode.ADOPTION_PENDING,
                         text,
-                        "if this persists, run mpp why-not " + service.name()));
+                        "if this persists, run mpp ready --blockers " + service.name()));
       }
       Optional<ServiceVerdict> failsafe = FailsafeVerdict.of(snapshot, service, nowNanos);
       if (failsafe.isPresent()) {
@@ -231,7 +231,7 @@ public record ServiceVerdict(
             FaultCode.FENCE_FAILED,
             VerdictText.of(outagePrefix() + active.get() + " cannot fence a server")
                 .withDetail(
-                    "failover is blocked (see mpp why-not %s %s)"
+                    "failover is blocked (see mpp ready --blockers %s %s)"
                         .formatted(service.name(), active.get())),
             fence.get().remedy());
       }
@@ -372,7 +372,7 @@ public record ServiceVerdict(
       OptionalLong durationMillis = outageHistory.outageDurationMillis(service.name(), nowNanos);
       boolean overdue = remedy.isEmpty() && durationMillis.orElse(0) >= EXPECTED_RECOVERY_MILLIS;
       String overdueRemedy =
-          "recovery is taking longer than expected; run mpp why-not " + service.name();
+          "recovery is taking longer than expected; run mpp ready --blockers " + service.name();
       return new ServiceVerdict(
           Level.DOWN,
           Optional.of(code),
@@ -604,7 +604,7 @@ public record ServiceVerdict(
                     localKnowledge
                         + ", but the other site may have accepted writes and may still be writable"),
             describeWritableLocalServer(),
-            "run mpp status at the other site; if that site is down, see mpp why-not "
+            "run mpp status at the other site; if that site is down, see mpp ready --blockers "
                 + service.name()
                 + " "
                 + localSite);
@@ -699,7 +699,7 @@ public record ServiceVerdict(
                       serverView.facts().filter(f -> !f.integrity().risks().isEmpty()).isPresent());
       if (hasConsistencyRisk
           || lastSite.flatMap(s -> findBlocker(s, PromotionBlocker.Kind.RPO_BOUND)).isPresent()) {
-        return downVerdict(code, text, "mpp why-not " + service.name());
+        return downVerdict(code, text, "mpp ready --blockers " + service.name());
       }
       String subject = writer.map(w -> w + " at ").orElse("");
       return downVerdict(
@@ -710,7 +710,7 @@ public record ServiceVerdict(
               .filter(s -> findBlocker(s, PromotionBlocker.Kind.POOL_FAIL).isEmpty())
               .map(s -> subject + s + " has all the data")
               .orElse(""),
-          writerFault.map(this::remedyFor).orElse("mpp why-not " + service.name()));
+          writerFault.map(this::remedyFor).orElse("mpp ready --blockers " + service.name()));
     }
 
     /**

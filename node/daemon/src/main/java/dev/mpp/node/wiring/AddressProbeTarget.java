@@ -17,7 +17,9 @@ import java.util.Map;
  * @param candidates the ports to try, in order; the probes keep to the first pair that answers
  */
 record AddressProbeTarget(SiteId site, String host, List<Ports> candidates) {
-  /** The distance between the ports of two services in the files of {@code mpp integrations}. */
+  /**
+   * The distance between the ports of two services in the files of {@code mpp config integrations}.
+   */
   private static final int GENERATED_PORT_STEP = 10;
 
   private static final int MAX_PORT = 65_535;

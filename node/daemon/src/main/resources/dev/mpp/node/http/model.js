@@ -117,7 +117,7 @@ function limitServerBoxes(servers) {
 function siteNote(site) {
   if (site.stale) return "unreachable";
   if (isIsolated(site)) return "isolated";
-  return site.maintenanceMode || (site.witness ? "voter" : "");
+  return site.maintenanceMode || (site.witness ? "votes" : "");
 }
 
 const isInService = server => server.state === "ACTIVE" || server.state === "STANDBY";

@@ -304,7 +304,7 @@ final class DnsTablesTest {
         "beside an older service");
   }
 
-  /** This state occurs after {@code mpp member remove}, until the log has been replayed. */
+  /** This state occurs after {@code mpp node remove}, until the log has been replayed. */
   @Test
   void answersServfailForUnconfiguredHolder() throws IOException {
     assertEquals(

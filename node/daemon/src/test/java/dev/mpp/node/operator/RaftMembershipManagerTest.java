@@ -107,14 +107,14 @@ final class RaftMembershipManagerTest {
 
   @Test
   void onlyAJoinedAndConnectedSiteIsAdded() {
-    assertRefused(Kind.ADD, TWO, "site2 is already a voter");
+    assertRefused(Kind.ADD, TWO, "site2 is already a voting node");
     assertRefused(Kind.ADD, FOUR, "site4 is not connected: start it with --join");
     assertRefused(Kind.ADD, new SiteId("site9"), "is not in this node's mpp.yml");
     versions.onHello(FOUR, "site4", "h", "site4");
     assertRefused(Kind.ADD, FOUR, "was not created with --join");
     versions.onHello(FOUR, "site4", "h", "site4~00000001");
     assertEquals(
-        "OK: site4 is now a voter; voters: site1, site2, site3, site4",
+        "OK: site4 is now a voting node; voting nodes: site1, site2, site3, site4",
         requestChange(Kind.ADD, FOUR, false));
     assertEquals("site4~00000001", committedMembers.getLast().id());
     assertEquals("ann", journal.getFirst().requestedBy());
@@ -127,7 +127,7 @@ final class RaftMembershipManagerTest {
     committedMembers.clear();
     localMemberId = "";
     for (Kind kind : Kind.values()) {
-      assertRefused(kind, TWO, "in pair and solo mode, mpp.yml defines the members");
+      assertRefused(kind, TWO, "in pair and solo mode, mpp.yml defines the nodes");
     }
     assertTrue(
         membership.listVoters().stream().allMatch(v -> v.getNote().contains("fixed in pair")),
@@ -138,14 +138,14 @@ final class RaftMembershipManagerTest {
   void replacesOnlyMemberThatLostStorage() {
     versions.onHello(THREE, "site3", "h", "site3");
     assertRefused(Kind.REPLACE, THREE, "was not created with --join");
-    assertRefused(Kind.REPLACE, FOUR, "does not vote: mpp member add");
+    assertRefused(Kind.REPLACE, FOUR, "does not vote: mpp node add");
     versions.onHello(THREE, "site3", "h", "site3~00000001");
     assertTrue(
         membership.listVoters().stream()
             .anyMatch(
                 v ->
                     v.getSite().equals(THREE.name())
-                        && v.getNote().contains("run mpp member replace")));
+                        && v.getNote().contains("run mpp node replace")));
     assertStartsWith(
         requestChange(Kind.REPLACE, THREE, false), "OK: site3 now votes with its new storage");
     assertEquals(
@@ -165,7 +165,7 @@ final class RaftMembershipManagerTest {
             new NodeWarning(
                 WarningCode.LEASE_STORE_LOST,
                 "site3",
-                "site3 lost its lease store and does not vote. At site1: mpp member replace"
+                "site3 lost its lease store and does not vote. At site1: mpp node replace"
                     + " site3 --reason \"disk lost\"")),
         membership.warnings());
     versions.onHello(TWO, "site2", "h", "site2~00000002");
@@ -178,10 +178,11 @@ final class RaftMembershipManagerTest {
   void reportsThatLocalMemberIsNotYetVoter() {
     committedMembers.clear();
     localMemberId = "site1~00000001";
-    assertContains(membership.warnings().getFirst().message(), "mpp member replace site1 --reason");
+    assertContains(membership.warnings().getFirst().message(), "mpp node replace site1 --reason");
     assertRefused(Kind.REPLACE, ONE, "use another site's node");
     assertTrue(
-        membership.listVoters().stream().allMatch(v -> v.getNote().contains("is not a voter yet")),
+        membership.listVoters().stream()
+            .allMatch(v -> v.getNote().contains("is not a voting node yet")),
         membership.listVoters().toString());
   }
 
@@ -198,8 +199,8 @@ final class RaftMembershipManagerTest {
     assertRefused(
         Kind.REMOVE, ONE, "site1 holds the lease for mysql.eraser.com: drain the site first");
     assertRefused(Kind.REMOVE, TWO, "only 1 are connected to site1: no majority");
-    assertContains(requestChange(Kind.REMOVE, THREE, false), "voters: site1, site2");
+    assertContains(requestChange(Kind.REMOVE, THREE, false), "voting nodes: site1, site2");
     journal.clear();
-    assertRefused(Kind.REMOVE, TWO, "at least two voters");
+    assertRefused(Kind.REMOVE, TWO, "at least two voting nodes");
   }
 }

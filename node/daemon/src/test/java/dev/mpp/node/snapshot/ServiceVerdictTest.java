@@ -280,7 +280,7 @@ public class ServiceVerdictTest {
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 is writable but not adopted yet; automatic"
             + " failover starts once MPP has adopted the server -> if this persists, run mpp "
-            + "why-not mysql.eraser.com [adoption-pending]",
+            + "ready --blockers mysql.eraser.com [adoption-pending]",
         withLease(
             healthySnapshot(primary, STANDBY),
             "serving",
@@ -746,11 +746,11 @@ public class ServiceVerdictTest {
             new PromotionBlocker(PromotionBlocker.Kind.FENCE_FAILED, "it fences", "switch it off"));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1 cannot fence a server; failover is "
-            + "blocked (see mpp why-not mysql.eraser.com site1) -> switch it off [fence-failed]",
+            + "blocked (see mpp ready --blockers mysql.eraser.com site1) -> switch it off [fence-failed]",
         snapshot);
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1 cannot fence a server; failover is "
-            + "blocked (see mpp why-not mysql.eraser.com site1) -> switch it off [fence-failed]",
+            + "blocked (see mpp ready --blockers mysql.eraser.com site1) -> switch it off [fence-failed]",
         withLease(snapshot, "serving", false));
   }
 
@@ -780,7 +780,7 @@ public class ServiceVerdictTest {
         "DOWN mysql.eraser.com the other site is unreachable but not proven down; no site "
             + "is ACTIVE as far as site1 knows, but the other site may have accepted writes and "
             + "may still be writable -> run mpp status at the other site; if that site is down, "
-            + "see mpp why-not mysql.eraser.com site1 [peer-not-proven-down]",
+            + "see mpp ready --blockers mysql.eraser.com site1 [peer-not-proven-down]",
         SnapshotFixtures.withLeaseEnd(snapshot, SnapshotFixtures.NOW_NANOS - SECOND_NANOS));
   }
 
@@ -897,7 +897,7 @@ public class ServiceVerdictTest {
     NodeSnapshot snapshot = withLease(healthySnapshot(STANDBY), "serving", false);
     history.update(snapshot, SnapshotFixtures.NOW_NANOS, 0);
     assertEquals(
-        "recovery is taking longer than expected; run mpp why-not mysql.eraser.com",
+        "recovery is taking longer than expected; run mpp ready --blockers mysql.eraser.com",
         ServiceVerdict.of(
                 snapshot, snapshot.services().getFirst(), history, SnapshotFixtures.NOW_NANOS)
             .remedy());
@@ -1052,7 +1052,7 @@ public class ServiceVerdictTest {
             failed(SnapshotFixtures.SITE1_PRIMARY, PollFailure.MISSING_PRIVILEGES), STANDBY);
     assertVerdict(
         "DOWN mysql.eraser.com 10.1.0.1:3306 may still be writable: site1 cannot fence a "
-            + "server; failover is blocked (see mpp why-not mysql.eraser.com site1) -> switch it "
+            + "server; failover is blocked (see mpp ready --blockers mysql.eraser.com site1) -> switch it "
             + "off [fence-failed]",
         withLocalBlocker(
             snapshot,

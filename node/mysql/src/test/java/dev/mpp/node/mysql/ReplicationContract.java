@@ -349,7 +349,9 @@ abstract class ReplicationContract extends RealServerPairTestBase {
     commit.get(DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** After {@code mpp release}, no node reassigns the replica when its connection is lost. */
+  /**
+   * After {@code mpp service release}, no node reassigns the replica when its connection is lost.
+   */
   @Test
   void semiSyncReplicaKeepsAcknowledgingAfterRelease() throws Exception {
     secondManaged.assertSucceeds(new ServerCommand.StartReplication(ONCE));

@@ -26,7 +26,7 @@ public enum Feature {
       "observing-witnesses",
       Kind.DEPLOYMENT,
       6,
-      "witnesses exchange views, and lagging members receive snapshots"),
+      "witnesses exchange views, and lagging nodes receive snapshots"),
   NO_INDEPENDENT_PATH("no-independent-path", Kind.DEPLOYMENT, 4, "a pair has no independent-paths"),
   SELECTIVE_EVALUATION(
       "selective-evaluation",

@@ -12,7 +12,7 @@ import java.util.Set;
 public enum InjectedBug {
   CLOCK_DRIFT("A1", "clock rates differ by up to a third, far more than lease.drift allows"),
   CLOCK_STOPS("A1", "a suspended machine's clock stands still until it wakes"),
-  FORKED_LEASE_STORE("A2", "a member without a majority commits its own proposals"),
+  FORKED_LEASE_STORE("A2", "a node without a majority commits its own proposals"),
   BLIND_CLAIM("A2", "a claim is granted without checking the lease state that the claimant saw"),
   UNEQUAL_LEASE("A3", "every second site is configured with half the lease"),
   DEAD_MAN_LIES("A4", "a server reports a working dead-man switch, but the event does nothing"),

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The topology and configuration of one seed's deployment, limited to what {@code mpp node --check}
+ * The topology and configuration of one seed's deployment, limited to what {@code mpp config check}
  * accepts.
  *
  * @param dataSites the number of sites with servers, at least 1

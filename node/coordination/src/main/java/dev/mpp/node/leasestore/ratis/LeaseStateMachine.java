@@ -184,7 +184,7 @@ final class LeaseStateMachine extends BaseStateMachine {
     } catch (RuntimeException e) {
       boolean newer = e instanceof UnreadableLeaseDataException;
       String reason =
-          e.getMessage() + (newer ? ". Upgrade this member to the version of the others" : "");
+          e.getMessage() + (newer ? ". Upgrade this node to the version of the others" : "");
       onFatal.accept("the lease store stopped at entry %d: %s".formatted(entry.getIndex(), reason));
       // Thrown, not returned: a failed future would be logged and the entry skipped.
       throw e;

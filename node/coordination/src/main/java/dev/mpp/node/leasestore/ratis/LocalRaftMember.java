@@ -310,13 +310,12 @@ final class LocalRaftMember {
       if (!leader.equals(server.getId())) {
         requestLeadership(leader);
         return new IOException(
-            "this member could not become the Raft leader, which a membership change requires");
+            "this node could not become the Raft leader, which a membership change requires");
       }
       return await(setConfiguration(arguments), MEMBERSHIP_CHANGE_TIMEOUT.toMillis())
           .getException();
     } catch (TimeoutException e) {
-      return new IOException(
-          "a member did not catch up in time: check that its node is running", e);
+      return new IOException("a node did not catch up in time: check that it is running", e);
     } catch (IOException e) {
       return e;
     }
@@ -497,7 +496,7 @@ final class LocalRaftMember {
     try {
       reconnectUnresponsiveFollowers();
     } catch (RuntimeException e) {
-      LOG.debug("Lease store: the Raft member has already stopped", e);
+      LOG.debug("Lease store: the Raft node has already stopped", e);
     }
   }
 }

@@ -203,7 +203,7 @@ final class RaftAuthorizationInterceptor implements ServerInterceptor {
     }
 
     /**
-     * Returns why the request is not allowed between members or does not match the sender's
+     * Returns why the request is not allowed between nodes or does not match the sender's
      * certificate, or empty.
      */
     private Optional<String> checkRequestTypeAndSender(Q request, @Nullable LeaseCommand proposed) {
@@ -211,7 +211,7 @@ final class RaftAuthorizationInterceptor implements ServerInterceptor {
       String claimedSite;
       if (header != null) {
         if (request instanceof AppendEntriesRequestProto && header.getRequestorId().size() > 255) {
-          return Optional.of("the sender's member ID is invalid");
+          return Optional.of("the sender's node ID is invalid");
         }
         claimedSite = RaftMemberIds.siteNameOf(requestorId(header));
       } else if (request instanceof RaftClientRequestProto rpc && rpc.hasWrite()) {
@@ -221,7 +221,7 @@ final class RaftAuthorizationInterceptor implements ServerInterceptor {
         claimedSite = RaftMemberIds.siteNameOf(rpc.getNewLeader().getId().toStringUtf8());
       } else {
         return Optional.of(
-            "request type not allowed between members: " + request.getClass().getSimpleName());
+            "request type not allowed between nodes: " + request.getClass().getSimpleName());
       }
       return claimedSite == null || peerIdentity == null || claimedSite.equals(peerIdentity.name())
           ? Optional.empty()
@@ -297,11 +297,9 @@ final class RaftAuthorizationInterceptor implements ServerInterceptor {
           && header != null
           && !header.getReplyId().toStringUtf8().equals(localMemberId)) {
         misdirected = true;
-        LOG.debug(
-            "Lease store: {} rejected a request addressed to another member ID", localMemberId);
+        LOG.debug("Lease store: {} rejected a request addressed to another node ID", localMemberId);
         call.close(
-            Status.NOT_FOUND.withDescription("this is Raft member " + localMemberId),
-            new Metadata());
+            Status.NOT_FOUND.withDescription("this is Raft node " + localMemberId), new Metadata());
       }
       if (!misdirected) {
         super.onMessage(request);

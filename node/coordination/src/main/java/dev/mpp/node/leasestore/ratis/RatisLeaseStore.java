@@ -183,7 +183,7 @@ public final class RatisLeaseStore implements LeaseStore {
           : new LeaseStoreStartException(explainStartFailure(e), e);
     }
     LOG.info(
-        "Lease store: {} runs on {} with {} member(s), storage {} {}",
+        "Lease store: {} runs on {} with {} node(s), storage {} {}",
         config.localMemberName(),
         config.localMember().endpoint(),
         policy.configuredMembers().size(),
@@ -200,7 +200,7 @@ public final class RatisLeaseStore implements LeaseStore {
     Predicate<String> mentions =
         text -> chain.stream().anyMatch(t -> String.valueOf(t.getMessage()).contains(text));
     if (hasCause.test(BindException.class) || mentions.test("Failed to bind to address")) {
-      return "%s cannot listen on port %d of \"%s\" (%s). Stop the other process, or correct the member's address, port or bind address."
+      return "%s cannot listen on port %d of \"%s\" (%s). Stop the other process, or correct the node's address, port or bind address."
           .formatted(
               config.localMemberName(),
               config.localMember().port(),
@@ -213,7 +213,7 @@ public final class RatisLeaseStore implements LeaseStore {
           .formatted(config.storageDirectory(), detail);
     }
     if (hasCause.test(UnreadableLeaseDataException.UnsupportedFormat.class)) {
-      return ("the lease store in %s is not readable: %s. Upgrade this member to the same"
+      return ("the lease store in %s is not readable: %s. Upgrade this node to the same"
               + " version as the others.")
           .formatted(config.storageDirectory(), detail);
     }
@@ -222,7 +222,7 @@ public final class RatisLeaseStore implements LeaseStore {
         || hasCause.test(UnreadableLeaseDataException.class)
         || Stream.of("Failed to initRaftLog", "MD5", "checksum", "not found in properties")
             .anyMatch(mentions)) {
-      return ("the Raft log in %s is damaged (%s). This member must not vote with an"
+      return ("the Raft log in %s is damaged (%s). This node must not vote with an"
               + " incomplete log. %s")
           .formatted(
               config.storageDirectory(), detail, RaftStorageDirectory.rejoinInstructions(config));
@@ -269,7 +269,7 @@ public final class RatisLeaseStore implements LeaseStore {
     List<String> stored = addresses(raft.voters());
     if (!stored.isEmpty() && !stored.equals(configuredVoters)) {
       LOG.warn(
-          "Lease store: the configured voters {} differ from the committed voters {},"
+          "Lease store: the configured voting nodes {} differ from the committed voting nodes {},"
               + " which take precedence",
           configuredVoters,
           stored);
@@ -285,7 +285,7 @@ public final class RatisLeaseStore implements LeaseStore {
     List<RaftPeer> agreed = raft.nonVoters();
     if (raft.info().isLeaderReady() && !addresses(nonVoters).equals(addresses(agreed))) {
       LOG.info(
-          "Lease store: changing the non-voting members to {} (previously {})", nonVoters, agreed);
+          "Lease store: changing the non-voting nodes to {} (previously {})", nonVoters, agreed);
       raft.setNonVoters(agreed, nonVoters);
     }
   }
@@ -318,8 +318,8 @@ public final class RatisLeaseStore implements LeaseStore {
       DivisionInfo info = raft.info();
       if (!info.isAlive() || raft.server.getLifeCycleState().isClosingOrClosed()) {
         fatal(
-            "the Raft replica shut down: check whether this member was removed (run mpp"
-                + " member list on another node), or see the log for the cause");
+            "the Raft replica shut down: check whether this node was removed (run mpp"
+                + " node list on another node), or see the log for the cause");
         return;
       }
       try {
@@ -402,7 +402,7 @@ public final class RatisLeaseStore implements LeaseStore {
             reason ->
                 warnings.add(
                     new NodeWarning(
-                        WarningCode.MEMBER_OUTDATED,
+                        WarningCode.NODE_OUTDATED,
                         "some operator commands are unavailable until all nodes are upgraded: "
                             + reason)));
 
@@ -415,8 +415,8 @@ public final class RatisLeaseStore implements LeaseStore {
     if (!agreed.isEmpty() && !agreed.equals(configured)) {
       warnings.add(
           new NodeWarning(
-              WarningCode.VOTERS_DIFFER,
-              "mpp.yml lists the voters %s, but the Raft cluster has %s (mpp member --help)"
+              WarningCode.VOTING_NODES_DIFFER,
+              "mpp.yml lists the voting nodes %s, but the Raft cluster has %s (mpp node --help)"
                   .formatted(configured, agreed)));
     }
     return warnings;
@@ -463,8 +463,8 @@ public final class RatisLeaseStore implements LeaseStore {
     }
     if (!raft.info().isLeader() && !policy.mayLead(config.localMember().site().name())) {
       throw new IllegalStateException(
-          ("only the Raft leader can change members: send this command to a node of %s"
-                  + " (mpp --node HOST:PORT member …)")
+          ("only the Raft leader can add or remove nodes: send this command to a node of %s"
+                  + " (mpp --node HOST:PORT node …)")
               .formatted(health().leader().isEmpty() ? "the leader's site" : health().leader()));
     }
 

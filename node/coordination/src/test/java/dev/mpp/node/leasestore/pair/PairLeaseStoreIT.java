@@ -263,7 +263,7 @@ class PairLeaseStoreIT {
     Files.createDirectories(dir.resolve("b"));
     Files.write(dir.resolve("b").resolve(PairStorage.FILE), good);
     assertThrowsWithMessage(
-        LeaseStoreStartException.class, () -> start(B, false), "belongs to another member");
+        LeaseStoreStartException.class, () -> start(B, false), "belongs to another node");
   }
 
   /**

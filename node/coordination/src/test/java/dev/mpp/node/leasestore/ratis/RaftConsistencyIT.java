@@ -266,7 +266,7 @@ class RaftConsistencyIT {
     }
   }
 
-  /** Loses the member's disk, and replaces the voter as {@code mpp member replace} does. */
+  /** Loses the member's disk, and replaces the voter as {@code mpp node replace} does. */
   private void replace(SiteId site) throws IOException {
     healAndVerify();
     cluster.stop(site);

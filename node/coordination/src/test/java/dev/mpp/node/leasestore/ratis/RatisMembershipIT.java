@@ -61,7 +61,7 @@ final class RatisMembershipIT {
   void replacedMemberVotesAfterDiskLoss() throws Exception {
     loseDisk(SITE3);
     assertThrowsWithMessage(
-        LeaseStoreStartException.class, () -> cluster.start(SITE3, false), "mpp member replace");
+        LeaseStoreStartException.class, () -> cluster.start(SITE3, false), "mpp node replace");
     cluster.join(SITE3);
     String id = cluster.member(SITE3).leaseStore.localMemberId();
     assertNotEquals("site3", id);
@@ -167,7 +167,7 @@ final class RatisMembershipIT {
     Awaitility.await("the farewell")
         .atMost(TIMEOUT)
         .until(() -> !cluster.member(SITE2).fatalErrors().isEmpty());
-    assertContains(cluster.member(SITE2).fatalErrors().getFirst(), "this member was removed");
+    assertContains(cluster.member(SITE2).fatalErrors().getFirst(), "this node was removed");
     cluster.stop(SITE2);
     cluster.commitNoOp(site4);
     cluster.awaitConvergence();

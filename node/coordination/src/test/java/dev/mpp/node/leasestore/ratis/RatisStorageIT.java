@@ -124,7 +124,7 @@ class RatisStorageIT {
     bytes[bytes.length / 2] ^= 0x40;
     Files.write(log, bytes);
     assertRefused(false, "is damaged");
-    assertRefused(true, "mpp member replace");
+    assertRefused(true, "mpp node replace");
   }
 
   /**
@@ -148,7 +148,7 @@ class RatisStorageIT {
     if (remainingBytes < 0) {
       Files.delete(log);
     }
-    assertRefused(true, "mpp member replace");
+    assertRefused(true, "mpp node replace");
   }
 
   @Test

@@ -110,7 +110,7 @@ class SnapshotInstallationIT extends ScriptedPeersTestBase {
         LeaseStoreStartException.class,
         () -> cluster.start(SITE, false),
         "entry 5 has term 1 in the log and term 2 in the snapshot",
-        "mpp member replace");
+        "mpp node replace");
   }
 
   @Test
@@ -125,7 +125,7 @@ class SnapshotInstallationIT extends ScriptedPeersTestBase {
         LeaseStoreStartException.class,
         () -> cluster.start(SITE, false),
         "entries 0 to 5 are missing",
-        "mpp member replace");
+        "mpp node replace");
   }
 
   private void assertAppendsAfter(long term, long index) throws Exception {

@@ -57,16 +57,16 @@ enum ConfigRule {
   ADDRESS_TWICE(
       "",
       "site %s has the address %s twice",
-      "give each site its own address; voters on one host fail together"),
+      "give each site its own address; nodes on one host fail together"),
   ADDRESS_SHARED(
       "",
       "sites %s and %s have the same address, %s",
-      "give each site its own address; voters on one host fail together"),
+      "give each site its own address; nodes on one host fail together"),
   PLAINTEXT_BETWEEN_SITES(
       "",
       "\"tls\" is missing, so traffic between sites would be unencrypted on these"
           + " non-loopback addresses: %s",
-      "create certificates with mpp certs and configure \"tls\", or set"
+      "create certificates with mpp certs init and configure \"tls\", or set"
           + " \"insecure: true\" if the links are private or tunneled"),
   INSTANCES_WITH_ADDRESS(
       "address",

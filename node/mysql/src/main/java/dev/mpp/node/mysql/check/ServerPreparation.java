@@ -684,7 +684,7 @@ public final class ServerPreparation {
     String gtidsAfter = Rows.text(rowAfter, "state");
     if (!Rows.text(rowAfter, "own").equals(Rows.text(rowBefore, "own"))) {
       throw new IOException(
-          "%s: this session wrote %s to the binary log; inspect it with mpp errant"
+          "%s: this session wrote %s to the binary log; inspect it with mpp server errant"
               .formatted(server.address(), Rows.text(rowAfter, "own")));
     }
     if (gtidsBefore.equals(gtidsAfter)) {

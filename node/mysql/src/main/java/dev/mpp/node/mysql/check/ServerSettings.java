@@ -194,7 +194,7 @@ final class ServerSettings {
             "ON",
             Change.SET_GLOBAL,
             Severity.WARNING,
-            "mpp errant cannot show the statements"));
+            "mpp server errant cannot show the statements"));
   }
 
   private List<Setting> mySqlSettings(Map<String, String> replicaStatus) throws SQLException {
@@ -297,7 +297,7 @@ final class ServerSettings {
             "ON",
             Change.SET_GLOBAL,
             Severity.WARNING,
-            "mpp errant cannot show the statements, only tables"));
+            "mpp server errant cannot show the statements, only tables"));
   }
 
   private Setting mariaDbFlushSetting() {

@@ -34,10 +34,10 @@ import picocli.CommandLine.Parameters;
  * in {@code mpp.yml}. Every step starts from the observed state, so an interrupted command can be
  * run again. See ADR 48.
  */
-public abstract class MemberCommand extends DirectSqlCommand {
+public abstract class NodeChangeCommand extends DirectSqlCommand {
   private static final String COMMON_HELP =
       "The command updates MPP's database accounts, reloads the other nodes, changes the"
-          + " Raft voters and prints the records for the parent DNS zone. It needs a Raft"
+          + " voting nodes and prints the records for the parent DNS zone. It needs a Raft"
           + " majority, restarts no node, and can be run again after an interruption.";
   private static final String EXIT_STATUS_HELP =
       "Exit status: 0 done, 1 refused or timed out, 2 usage error, 3 unreachable.";
@@ -62,7 +62,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
   @Mixin private AdminAccountOptions administrator = new AdminAccountOptions();
   @Mixin private AuditOptions audit = new AuditOptions();
 
-  /** {@code mpp member add}. */
+  /** {@code mpp node add}. */
   @Command(
       name = "add",
       description = {
@@ -73,11 +73,11 @@ public abstract class MemberCommand extends DirectSqlCommand {
       footer = {
         "",
         "Example:",
-        "  mpp member add site4 --admin root --reason expansion",
+        "  mpp node add site4 --admin root --reason expansion",
         "",
         EXIT_STATUS_HELP
       })
-  public static final class Add extends MemberCommand {
+  public static final class Add extends NodeChangeCommand {
     @Override
     OperatorRequest.Builder request(String site) {
       return OperatorRequest.newBuilder()
@@ -85,7 +85,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
     }
   }
 
-  /** {@code mpp member replace}. */
+  /** {@code mpp node replace}. */
   @Command(
       name = "replace",
       description = {
@@ -97,11 +97,11 @@ public abstract class MemberCommand extends DirectSqlCommand {
       footer = {
         "",
         "Example:",
-        "  mpp member replace site2 --admin root --reason \"host lost\"",
+        "  mpp node replace site2 --admin root --reason \"host lost\"",
         "",
         EXIT_STATUS_HELP
       })
-  public static final class Replace extends MemberCommand {
+  public static final class Replace extends NodeChangeCommand {
     @Override
     OperatorRequest.Builder request(String site) {
       return OperatorRequest.newBuilder()
@@ -109,7 +109,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
     }
   }
 
-  /** {@code mpp member remove}. */
+  /** {@code mpp node remove}. */
   @Command(
       name = "remove",
       description = {
@@ -120,15 +120,15 @@ public abstract class MemberCommand extends DirectSqlCommand {
       footer = {
         "",
         "Example:",
-        "  mpp member remove site4 --admin root --reason decommissioned",
+        "  mpp node remove site4 --admin root --reason decommissioned",
         "",
         EXIT_STATUS_HELP
       })
-  public static final class Remove extends MemberCommand {
+  public static final class Remove extends NodeChangeCommand {
     @Option(
         names = "--force",
         description =
-            "Remove the voter even if a service depends on its site. The nodes still refuse to"
+            "Remove the node even if a service depends on its site. The other nodes still refuse to"
                 + " reload mpp.yml while that dependency exists.")
     private boolean force;
 
@@ -179,7 +179,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
     private final OperatorRequest request;
     private final DeploymentNodes nodes;
     private final NodeAccounts accounts =
-        new NodeAccounts(MemberCommand.this, administrator, terminal());
+        new NodeAccounts(NodeChangeCommand.this, administrator, terminal());
     private final List<String> followUps = new ArrayList<>();
     private int attempts;
 
@@ -226,7 +226,9 @@ public abstract class MemberCommand extends DirectSqlCommand {
       if (isComplete(listMembers())) {
         printAndFlush(
             siteName
-                + (site.isPresent() ? " already votes with its current node" : " is not a voter"));
+                + (site.isPresent()
+                    ? " already votes with its current node"
+                    : " is not a voting node"));
       } else {
         changeVoters(oldHost);
       }
@@ -248,7 +250,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
         }
       }
       throw CliFailure.refused(
-          "no node knows a Raft leader: check with mpp member list that a majority is running"
+          "no node knows a Raft leader: check with mpp node list that a majority is running"
               + " in quorum mode, and try again");
     }
 
@@ -383,7 +385,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
       if (dryRun) {
         nodes.reachable().forEach(node -> printAndFlush(node.name() + ": reload mpp.yml"));
       } else {
-        nodes.reload(audit, MemberCommand.this::printAndFlush);
+        nodes.reload(audit, NodeChangeCommand.this::printAndFlush);
       }
       if (!nodes.unreachable().isEmpty()) {
         followUps.add(
@@ -427,7 +429,7 @@ public abstract class MemberCommand extends DirectSqlCommand {
       if (oldHost.isPresent()) {
         accounts.revoke(oldHost.get(), dryRun);
       }
-      printAndFlush("%s: %s the Raft voter".formatted(siteName, spec().name()));
+      printAndFlush("%s: %s the node in the lease store".formatted(siteName, spec().name()));
       if (!dryRun) {
         retryUntilTimeout(
             () -> {

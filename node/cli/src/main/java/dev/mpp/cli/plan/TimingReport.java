@@ -2,8 +2,8 @@ package dev.mpp.cli.plan;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.TextPage;
 import dev.mpp.node.config.MppConfig;
@@ -18,73 +18,68 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /**
- * Implements {@code mpp plan timing}, which prints worst-case outage durations for a configuration.
+ * The output of {@code mpp ready --timing}: the worst-case outage durations for a configuration,
+ * with the contacted node's measurements.
  */
-@Command(
-    name = "timing",
-    description = {
-      "Calculate the worst-case outage for each kind of failure from the configuration.",
-      "Only mpp.yml and its password files are required. If a node is reachable"
-          + " (--node, MPP_NODE or 127.0.0.1:7402), its measurements of the last role"
-          + " change are also shown.",
-    },
-    footer =
-        """
-
-        The node measures the following stages, if it has observed them since it started: \
-        detection (first failed poll to FAILED), takeover (FAILED to a new ACTIVE server at the \
-        same site), release (FAILED to lease released), claim (lease free to acquired) and \
-        promotion (lease acquired to serving). It does not measure the time before the first \
-        failed poll, or how long clients cache the old address.
-
-        Example:
-          mpp plan timing --config /etc/mpp/mpp.yml --site site2
-
-        Exit status: 0 printed, 2 usage error or invalid configuration.""")
-public final class PlanTimingCommand extends Subcommand.WithOutput {
+public final class TimingReport {
   /** Columns: term, duration and formula. */
   private static final String ROW_FORMAT = "  %-13s %9s  %s";
 
-  @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
-  private Path file = ConfigFile.defaultPath();
-
-  @Option(
-      names = "--site",
-      paramLabel = "NAME",
-      description = "Site to calculate for (default: the site key in mpp.yml).")
-  private Optional<String> site = Optional.empty();
+  private final String siteName;
+  private final List<TimingPlan> plans;
 
   /** The node's measured timings; empty if no node is reachable. */
-  private Optional<MeasuredTimingsReply> measured = Optional.empty();
+  private final Optional<MeasuredTimingsReply> measured;
 
-  @Override
-  public Integer call() {
+  private TimingReport(
+      String siteName, List<TimingPlan> plans, Optional<MeasuredTimingsReply> measured) {
+    this.siteName = siteName;
+    this.plans = plans;
+    this.measured = measured;
+  }
+
+  /**
+   * Calculates the durations, and requests the measurements if a node is reachable.
+   *
+   * @param service the service to report on; empty for all services
+   * @return empty if the configuration is invalid, after printing its problems
+   */
+  public static Optional<TimingReport> load(
+      Cli cli, Optional<Path> file, Optional<String> site, String service) {
     MppConfig config;
     try {
-      config = ConfigFile.load(file, site).config();
+      config = ConfigFile.load(file.orElseGet(ConfigFile::defaultPath), site).config();
     } catch (ConfigException e) {
       ConfigReport.print(System.err, e);
-      return CliFailure.USAGE;
+      return Optional.empty();
     }
-    List<TimingPlan> plans = TimingPlan.of(config);
+    String siteName = config.site().name();
+    List<TimingPlan> plans =
+        TimingPlan.of(config).stream()
+            .filter(plan -> service.isEmpty() || plan.service().name().equalsIgnoreCase(service))
+            .toList();
+    if (plans.isEmpty() && !service.isEmpty()) {
+      throw CliFailure.usage(
+          siteName + " has no pool of " + service + "; check the name, or use --site");
+    }
+    return Optional.of(new TimingReport(siteName, plans, queryMeasurements(cli)));
+  }
+
+  private static Optional<MeasuredTimingsReply> queryMeasurements(Cli cli) {
     try {
       var request = MeasuredTimingsRequest.getDefaultInstance();
-      measured = Optional.of(client().query(stub -> stub.getMeasuredTimings(request)));
+      return Optional.of(cli.client().query(stub -> stub.getMeasuredTimings(request)));
     } catch (CliFailure e) {
       if (e.exitCode() == CliFailure.USAGE) {
         throw e;
       }
+      return Optional.empty();
     }
-    String name = config.site().name();
-    show(() -> toJson(name, plans), page -> print(page, name, plans));
-    return 0;
   }
 
-  private void print(TextPage page, String siteName, List<TimingPlan> plans) {
+  public void print(TextPage page) {
     if (plans.isEmpty()) {
       page.line(siteName + " has no pool; select another site with --site");
     }
@@ -121,7 +116,7 @@ public final class PlanTimingCommand extends Subcommand.WithOutput {
     return String.format(Locale.ROOT, "%.3f s", d.toNanos() / 1e9);
   }
 
-  private ObjectNode toJson(String siteName, List<TimingPlan> plans) {
+  public ObjectNode toJson() {
     ObjectNode root = Json.object().put("site", siteName).put("node_queried", measured.isPresent());
     ArrayNode plansJson = root.putArray("plans");
     for (TimingPlan plan : plans) {

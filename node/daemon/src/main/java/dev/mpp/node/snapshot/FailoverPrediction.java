@@ -133,7 +133,7 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
       case STOPPED -> "check SHOW REPLICA STATUS on that server for an error";
       case STALLED -> "check SHOW PROCESSLIST on that server for a lock or a large transaction";
       case UNREPORTED, ESTIMATED, MEASURING ->
-          "enable parallel apply with mpp mysql prepare "
+          "enable parallel apply as advised by mpp mysql prepare "
               + server
               + ", or check that server's applier threads, disk and load";
     };

@@ -39,9 +39,9 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
   }
 
   /**
-   * Returns predictions for the standbys of the ACTIVE site and the candidate of each eligible
-   * site. Empty for a Galera cluster, in observe mode, during a pause, and while no server is
-   * ACTIVE.
+   * Returns predictions for the standbys of the ACTIVE site and the candidate of each eligible site
+   * that clients can reach. Empty for a Galera cluster, in observe mode, during a pause, and while
+   * no server is ACTIVE.
    */
   public static List<FailoverPrediction> ofEachSuccessor(
       NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
@@ -60,6 +60,7 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
     Stream<ServerView> remote =
         snapshot.eligibleStandbySites(service, active, nowNanos).stream()
             .flatMap(site -> snapshot.freshPool(site, service.name(), nowNanos).stream())
+            .filter(pool -> pool.reachProblem().isEmpty())
             .flatMap(pool -> pool.findCandidate().stream());
     return Stream.concat(local, remote)
         .map(view -> new FailoverPrediction(view.address(), view.backlog()))

@@ -199,6 +199,22 @@ public class ServiceVerdictTest {
   }
 
   @Test
+  void predictsNoFailoverToAnIsolatedSite() {
+    NodeSnapshot connected = withSite2Pool(healthySnapshot(ACTIVE), "servers", List.of(STANDBY));
+    assertEquals(1, countPredictions(connected));
+    assertEquals(
+        0,
+        countPredictions(
+            withSite2Pool(connected, "alerts", alert(NetworkAlert.Kind.ISOLATED, "no uplink"))));
+  }
+
+  private static int countPredictions(NodeSnapshot snapshot) {
+    return FailoverPrediction.ofEachSuccessor(
+            snapshot, snapshot.services().getFirst(), SnapshotFixtures.NOW_NANOS)
+        .size();
+  }
+
+  @Test
   void showsProgressOfCatchUp() {
     NodeSnapshot snapshot =
         withLease(

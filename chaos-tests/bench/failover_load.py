@@ -79,13 +79,13 @@ class Demo:
             return cursor.fetchone()
 
     def set_appliers(self, site, count, mode):
-        """Restarts only the applier, so that the relay log and the in-sync status are kept."""
+        """Also restarts the I/O thread: MariaDB's single applier cannot resume a parallel applier's relay log."""
         wanted = ({"slave_parallel_threads": count, "slave_parallel_mode": mode} if self.mariadb
                   else {"replica_parallel_workers": count})
         if self.sql(site, "SELECT " + ", ".join(f"@@{name}" for name in wanted)) == tuple(wanted.values()):
             return
         changes = [f"SET GLOBAL {name} = {value!r}" for name, value in wanted.items()]
-        wait_for(lambda: self.sql(site, "STOP REPLICA SQL_THREAD", *changes, "START REPLICA SQL_THREAD", "SELECT 1"),
+        wait_for(lambda: self.sql(site, "STOP REPLICA", *changes, "START REPLICA", "SELECT 1"),
                  "the applier's restart", seconds=10)
 
     def await_applied(self, source, replica):

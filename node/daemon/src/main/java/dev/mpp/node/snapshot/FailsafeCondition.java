@@ -1,5 +1,6 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.List;
@@ -7,7 +8,7 @@ import java.util.Optional;
 
 /** A service's failsafe state according to the reachable sites, for status and monitoring. */
 public enum FailsafeCondition {
-  /** Failsafe mode is turned off, or no site sees its heartbeats. */
+  /** Failsafe mode is turned off, no site sees its heartbeats, or the writer is being fenced. */
   NOT_READY,
   /** Heartbeats are fresh, and the lease is not known to have lapsed. */
   READY,
@@ -37,6 +38,9 @@ public enum FailsafeCondition {
     }
     Optional<PoolView> writerPool = snapshot.freshPool(writer.site(), service.name(), nowNanos);
     if (writerPool.isPresent()) { // That site knows best whether it has a lease.
+      if (leased && writerPool.get().failoverPhase().equals(Optional.of(FailoverPhase.FENCE))) {
+        return NOT_READY; // The last heartbeat predates the fence.
+      }
       boolean managed =
           writerPool.get().isAcceptingWrites()
               && (writerPool.get().failsafe() == FailsafeState.READY

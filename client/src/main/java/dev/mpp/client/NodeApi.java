@@ -74,7 +74,7 @@ final class NodeApi {
         throw new IOException("the token supplier gave no usable token: " + e.getClass().getName());
       }
     }
-    HttpResponse<String> response = exchange(request.build(), timeout);
+    Response response = exchange(request.build(), timeout);
     int status = response.statusCode();
     if (status / 100 != 2) {
       throw new RefusedException(
@@ -91,13 +91,33 @@ final class NodeApi {
     return response.body();
   }
 
-  /** Applies the timeout to the whole exchange. A request's own timeout ends with the headers. */
-  private HttpResponse<String> exchange(HttpRequest request, Duration timeout)
+  private record Response(int statusCode, String body) {}
+
+  /**
+   * Applies the timeout to the whole exchange. A request's own timeout ends with the headers.
+   *
+   * <p>The JDK completes the future of {@code sendAsync} in the common pool, which the application
+   * may have filled with blocking tasks. The response is therefore taken from the body subscriber.
+   */
+  private Response exchange(HttpRequest request, Duration timeout)
       throws IOException, InterruptedException {
-    CompletableFuture<HttpResponse<String>> response =
-        http.sendAsync(request, headers -> new BoundedBody());
+    var received = new CompletableFuture<Response>();
+    CompletableFuture<?> response =
+        http.sendAsync(
+            request,
+            headers ->
+                HttpResponse.BodySubscribers.mapping(
+                    new BoundedBody(),
+                    body -> received.complete(new Response(headers.statusCode(), body))));
+    var unused =
+        response.whenComplete(
+            (result, error) -> {
+              if (error != null) {
+                received.completeExceptionally(error);
+              }
+            });
     try {
-      return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return received.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       // The JDK leaves the connection open after malformed or oversized headers. The failed future
       // can no longer be cancelled, but a future derived from it can.
@@ -106,7 +126,9 @@ final class NodeApi {
     } catch (TimeoutException e) {
       throw new IOException("no complete response within " + timeout.toSeconds() + " s", e);
     } finally {
-      response.cancel(true);
+      if (!received.isDone()) {
+        response.cancel(true);
+      }
     }
   }
 

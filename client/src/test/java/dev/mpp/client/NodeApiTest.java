@@ -11,6 +11,10 @@ import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,15 +37,44 @@ class NodeApiTest {
       var served =
           CompletableFuture.runAsync(
               () -> serveUntilClosed(listener, head, filler), task -> new Thread(task).start());
-      HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-      var api =
-          new NodeApi(
-              http, URI.create("http://127.0.0.1:" + listener.getLocalPort()), "db", "test", null);
+      NodeApi api = connectTo(listener);
       var error =
           assertThrows(IOException.class, filler.isEmpty() ? api::read : () -> api.poll(""));
       assertTrue(error.toString().contains(problem), error::toString);
       served.get();
     }
+  }
+
+  @Test
+  void receivesResponseWhileTheApplicationOccupiesTheCommonPool() throws Exception {
+    int workers = ForkJoinPool.getCommonPoolParallelism();
+    var occupied = new CountDownLatch(workers);
+    var release = new Semaphore(0);
+    try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      for (int i = 0; i < workers; i++) {
+        ForkJoinPool.commonPool()
+            .execute(
+                () -> {
+                  occupied.countDown();
+                  release.acquireUninterruptibly();
+                });
+      }
+      occupied.await();
+      new Thread(
+              () ->
+                  serveUntilClosed(
+                      listener, "404 Not Found|Connection: close|Content-Length: 2||no", ""))
+          .start();
+      assertThrows(NodeApi.RefusedException.class, () -> connectTo(listener).poll(""));
+    } finally {
+      release.release(workers);
+    }
+  }
+
+  private static NodeApi connectTo(ServerSocket listener) {
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    return new NodeApi(
+        http, URI.create("http://127.0.0.1:" + listener.getLocalPort()), "db", "test", null);
   }
 
   private static void serveUntilClosed(ServerSocket listener, String head, String filler) {

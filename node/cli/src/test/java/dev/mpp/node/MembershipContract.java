@@ -64,6 +64,11 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
       assertTrue(session.isValid(30));
     }
     switchOver("b");
+    // Site c is briefly not ready while MPP points its server at the new ACTIVE server.
+    awaitCondition(
+        TIMEOUT,
+        "c replicates from b",
+        () -> servers.get("c").runningSource().equals(servers.get("b").address().toString()));
     switchOver("c");
     removeSite();
   }

@@ -21,14 +21,14 @@ class RoutineOperationsIT {
 
   @Test
   void routineOperationsCauseNoOutageOnMariaDb() throws Exception {
-    assertPasses("operations", "--docs=../docs");
+    assertPasses("operations", "--docs=../../docs");
   }
 
   @Test
   void routineOperationsCauseNoOutageOnMySql() throws Exception {
     String installation = System.getProperty("mpp.mysql.base", "");
     assumeFalse(installation.isEmpty(), "-Dmpp.mysql.base is not set");
-    assertPasses("operations", "--docs=../docs", "--server=" + installation);
+    assertPasses("operations", "--docs=../../docs", "--server=" + installation);
   }
 
   private void assertPasses(String... arguments) throws Exception {

@@ -68,8 +68,9 @@ class SwitchoverWithoutErrorsIT {
     deployment =
         resources.add(
             new RoutingDeployment(folder, PORT_OFFSET, serversPerSite, haproxy.publisherConfig()));
-    deployment.start();
-    haproxy.start(deployment);
+    deployment.lab().startAll();
+    haproxy.start(deployment); // The status is not OK while a publisher's target is down.
+    var _ = deployment.lab().awaitReady();
     List<TransactionLoad> drained =
         List.of(
             startLoad("HAProxy", () -> deployment.connect(haproxy.address())),

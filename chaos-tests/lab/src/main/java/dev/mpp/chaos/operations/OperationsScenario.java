@@ -47,6 +47,7 @@ final class OperationsScenario implements AutoCloseable {
   private static final String ADMIN_PASSWORD = " --admin-password-file /root/.mysql-root";
   private static final int STATUS_OK = 0;
   private static final int STATUS_DEGRADED = 1;
+  private static final int STATUS_OBSERVING = 3;
 
   /** The highest exit status of {@code mpp ready}. */
   private static final int READY_WITH_WARNINGS = 4;
@@ -117,7 +118,7 @@ final class OperationsScenario implements AutoCloseable {
     for (Host host : List.of(Host.SITE1, Host.SITE2_NODE, Host.WITNESS)) {
       nodes.put(host, lab.start(host, readCommand(INSTALL_GUIDE, "mpp node")).process());
     }
-    awaitStatus(STATUS_OK);
+    awaitStatus(STATUS_OBSERVING);
     runCommand(readCommand(INSTALL_GUIDE, "mpp service manage"), 0);
     installFragments(Host.SITE1, Host.SITE1);
     installFragments(Host.SITE2_NODE, Host.SITE2_SERVER);

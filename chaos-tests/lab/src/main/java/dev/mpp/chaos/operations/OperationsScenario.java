@@ -133,10 +133,7 @@ final class OperationsScenario implements AutoCloseable {
     installFragments(Host.SITE1, Host.NEW_SERVER);
     server.start();
     server.runWithoutBinlog("DROP DATABASE demo;\nDROP USER app, repl;");
-    probes.add(
-        lab.clientNetwork()
-            .runInside(
-                () -> WritabilityProbe.readOnlyFlag(server.address(), lab.endpoints().login())));
+    WritabilityProbe probe = startProbe(server);
     editConfig(
         text -> text.replaceFirst("( +)primary: \"?10.1.0.1:.*", "$0\n$1secondary: [10.1.0.2]"));
     String add = readCommand("how-to/add-server.md", "mpp server add") + ADMIN_PASSWORD;
@@ -151,15 +148,28 @@ final class OperationsScenario implements AutoCloseable {
         "the abandoned copy has ended",
         () -> server.flavor() == LabFlavor.MARIADB || !isCopying(server));
     restartAfterClone(server);
+    // The command refuses to erase a server with an application client, such as this probe.
+    probe.close();
     Invocation resumed = lab.start(Host.SITE1, add);
     await(
         "mpp server add exits",
         () -> {
           restartAfterClone(server);
+          require(!server.queryReturns("SELECT @@read_only", "0"), "the new server is writable");
           return !resumed.process().isAlive();
         });
+    startProbe(server);
     lab.finish(resumed, 0);
     awaitStatus(STATUS_OK);
+  }
+
+  private WritabilityProbe startProbe(DatabaseServer server) {
+    WritabilityProbe probe =
+        lab.clientNetwork()
+            .runInside(
+                () -> WritabilityProbe.readOnlyFlag(server.address(), lab.endpoints().login()));
+    probes.add(probe);
+    return probe;
   }
 
   /** Sends SIGKILL to the command as soon as the server receives data. */

@@ -150,7 +150,8 @@ final class SimServerFaults {
   }
 
   private boolean isReachableFromAllSites(SimServer active) {
-    return world
+    return !active.dropsMpp
+        && world
             .leaseStore
             .replicaState(world.sites[active.site])
             .entry(active.service.name)

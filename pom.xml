@@ -18,6 +18,7 @@
   <modules>
     <module>proto</module>
     <module>core</module>
+    <module>mysql-guard</module>
     <module>checkpoints</module>
     <module>dns-responder</module>
     <module>node/mysql</module>
@@ -198,6 +199,11 @@
       <dependency>
         <groupId>dev.mpp</groupId>
         <artifactId>mpp-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mpp</groupId>
+        <artifactId>mpp-mysql-guard</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -20,8 +20,8 @@
       <artifactId>mpp-core</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.mysql</groupId>
-      <artifactId>mysql-connector-j</artifactId>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-mysql-guard</artifactId>
     </dependency>
     <dependency>
       <groupId>dnsjava</groupId>

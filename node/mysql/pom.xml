@@ -20,6 +20,10 @@
       <artifactId>mpp-checkpoints</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-mysql-guard</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.mysql</groupId>
       <artifactId>mysql-connector-j</artifactId>
     </dependency>

@@ -3,8 +3,8 @@ package dev.mpp.checkpoints;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mpp.checkpoints.mysql.ServerTlsHandshake;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.mysqlguard.ServerTlsHandshake;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,11 +1,11 @@
 package dev.mpp.checkpoints;
 
-import dev.mpp.checkpoints.mysql.Fingerprint;
-import dev.mpp.checkpoints.mysql.GuardedLogin;
-import dev.mpp.checkpoints.mysql.ResponseLimits;
-import dev.mpp.checkpoints.mysql.ServerVerification;
 import dev.mpp.core.reachability.CheckpointProfile;
 import dev.mpp.core.reachability.CheckpointSpec;
+import dev.mpp.mysqlguard.Fingerprint;
+import dev.mpp.mysqlguard.GuardedLogin;
+import dev.mpp.mysqlguard.ResponseLimits;
+import dev.mpp.mysqlguard.ServerVerification;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;

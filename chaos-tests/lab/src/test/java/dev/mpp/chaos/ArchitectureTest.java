@@ -46,7 +46,6 @@ class ArchitectureTest {
       Set.of(
           "dev.mpp.node.config.OpenIdConfig",
           "dev.mpp.node.config.Secret",
-          "dev.mpp.node.http.MetricSamples",
           "dev.mpp.node.leasestore.LeaseStore",
           "dev.mpp.node.mysql.MySqlServer",
           "dev.mpp.node.reconcile.Reconciler",
@@ -133,6 +132,11 @@ class ArchitectureTest {
     mustNotUse(inPackages("dev.mpp.dns.."), mppClassesExcept("dev.mpp.dns.."));
   }
 
+  @Test
+  void connectionGuardHasNoMppDependencies() {
+    mustNotUse(inPackages("dev.mpp.mysqlguard.."), mppClassesExcept("dev.mpp.mysqlguard.."));
+  }
+
   /** The allowed libraries are clients for the probed protocols: MySQL, DNS and gRPC. */
   @Test
   void checkpointsImportsCoreAndItsClientsOnly() {
@@ -144,7 +148,7 @@ class ArchitectureTest {
         "javax.net..",
         "jdk.net..",
         "org.jspecify..",
-        "com.mysql.cj..",
+        "dev.mpp.mysqlguard..",
         "org.xbill.DNS..",
         "io.grpc..",
         "io.netty..",
@@ -174,6 +178,7 @@ class ArchitectureTest {
         inPackages(
                 adapterPackage,
                 "dev.mpp.node.wire..",
+                "dev.mpp.node.metrics",
                 "dev.mpp.node.snapshot",
                 "dev.mpp.node.routing")
             .or(CONTRACT);

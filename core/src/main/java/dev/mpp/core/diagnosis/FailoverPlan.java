@@ -2,10 +2,8 @@ package dev.mpp.core.diagnosis;
 
 import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteRanking;
 import dev.mpp.core.event.SiteRanking.Candidate;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ApplyBacklog;
@@ -18,6 +16,8 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.settings.RpoBound;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.text.ElapsedTime;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

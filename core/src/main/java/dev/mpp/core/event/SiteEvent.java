@@ -22,6 +22,7 @@ import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.reachability.AddressProbeResult;
 import dev.mpp.core.reachability.CheckpointSpec;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -2,7 +2,6 @@ package dev.mpp.core.instance;
 
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.ActingInstance;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseClock;
@@ -11,6 +10,7 @@ import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -2,7 +2,6 @@ package dev.mpp.core.site;
 
 import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.Reach;
@@ -17,6 +16,7 @@ import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.reachability.ReachAssessment.Level;
 import dev.mpp.core.reachability.ReachRule;
 import dev.mpp.core.reachability.ReachRule.CheckpointStatus;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

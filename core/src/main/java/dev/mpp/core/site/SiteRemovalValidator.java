@@ -1,12 +1,12 @@
 package dev.mpp.core.site;
 
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

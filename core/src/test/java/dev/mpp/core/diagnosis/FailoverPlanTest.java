@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.diagnosis.FailoverPlan.Outcome;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.GtidSet;
@@ -23,6 +22,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

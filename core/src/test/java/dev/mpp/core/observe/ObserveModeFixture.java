@@ -1,10 +1,8 @@
 package dev.mpp.core.observe;
 
 import dev.mpp.core.event.FenceOutcome;
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -19,6 +17,8 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.RpoBound;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;

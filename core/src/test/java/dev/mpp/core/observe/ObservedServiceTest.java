@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
@@ -24,6 +23,7 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.settings.RpoBound;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

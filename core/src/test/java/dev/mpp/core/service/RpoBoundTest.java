@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
@@ -12,6 +11,7 @@ import dev.mpp.core.model.Transactions;
 import dev.mpp.core.service.server.ActivePosition;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.DataAtRisk.Basis;
+import dev.mpp.core.settings.RpoBound;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.CommandOrigin;
@@ -13,6 +12,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.mpp.fuzz;
 
 import dev.mpp.checkpoints.CheckpointFuzz;
-import dev.mpp.checkpoints.mysql.PacketFuzz;
+import dev.mpp.mysqlguard.PacketFuzz;
 import dev.mpp.node.leasestore.LeaseStoreFuzz;
 import dev.mpp.node.mysql.sql.WordsFuzz;
 import dev.mpp.node.wiring.ControllerFuzz;

@@ -1,12 +1,12 @@
 package dev.mpp.node;
 
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.SimDeployment;
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.settings.RpoBound;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.consistency;
 
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
@@ -19,6 +18,7 @@ import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

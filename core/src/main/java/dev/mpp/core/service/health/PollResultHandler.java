@@ -2,7 +2,6 @@ package dev.mpp.core.service.health;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -38,6 +37,7 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.settings.StallPolicy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.mpp.core.service.health;
 
-import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
+import dev.mpp.core.settings.StallPolicy;
 
 /**
  * Decides whether the role leaves an ACTIVE server that cannot commit (safety rule R27). The

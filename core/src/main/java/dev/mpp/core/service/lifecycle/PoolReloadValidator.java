@@ -1,6 +1,5 @@
 package dev.mpp.core.service.lifecycle;
 
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.OperatorResult;
@@ -17,6 +16,7 @@ import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

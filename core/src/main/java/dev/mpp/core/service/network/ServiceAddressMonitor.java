@@ -1,7 +1,6 @@
 package dev.mpp.core.service.network;
 
 import dev.mpp.core.event.SiteConditions;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreLimits;
@@ -12,6 +11,7 @@ import dev.mpp.core.model.NetworkAlert.Kind;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.AddressHealth;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.text.PlainText;
 import java.util.Optional;
 

@@ -1,7 +1,6 @@
 package dev.mpp.core.service.network;
 
 import dev.mpp.core.event.SiteConditions;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NetworkAlert.Kind;
@@ -9,6 +8,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.reachability.ReachAssessment.Level;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

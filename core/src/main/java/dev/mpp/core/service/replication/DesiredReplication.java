@@ -1,6 +1,5 @@
 package dev.mpp.core.service.replication;
 
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.SemiSyncAckMode;
@@ -13,6 +12,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.mpp.core.service.server;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.WriteLoss;
+import dev.mpp.core.settings.RpoBound;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;

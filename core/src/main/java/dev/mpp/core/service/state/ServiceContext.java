@@ -2,10 +2,10 @@ package dev.mpp.core.service.state;
 
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.PersistentServerStates;
+import dev.mpp.core.settings.SiteSettings;
 
 /**
  * The basic state that the components of one service share. Event-loop thread only.

@@ -1,10 +1,10 @@
 package dev.mpp.core.service.state;
 
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.FenceHookPolicy;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.FenceRemoteServer;
@@ -20,6 +19,7 @@ import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.settings.FenceHookPolicy;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -2,12 +2,12 @@ package dev.mpp.core.service.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.service.health.StallFailoverRule.Decision;
 import dev.mpp.core.service.health.StallFailoverRule.Situation;
 import dev.mpp.core.service.health.StallFailoverRule.Successor;
+import dev.mpp.core.settings.StallPolicy;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

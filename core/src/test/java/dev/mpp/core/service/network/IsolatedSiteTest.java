@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.fixture.SiteFixtures;
@@ -22,6 +21,7 @@ import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
 import java.util.List;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteCommand.ForceTakeover;
@@ -23,6 +22,7 @@ import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pair.PairSnapshot;
+import dev.mpp.core.settings.RpoBound;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

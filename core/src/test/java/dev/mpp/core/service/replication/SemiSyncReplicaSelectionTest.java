@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
-import dev.mpp.core.event.SiteSettings.Member;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.SiteFixtures;
 import dev.mpp.core.lease.LeaseCommand;
@@ -22,6 +20,8 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.SiteSettings;
+import dev.mpp.core.settings.SiteSettings.Member;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

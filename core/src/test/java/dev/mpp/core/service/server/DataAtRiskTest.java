@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.MakeWritable;
 import dev.mpp.core.event.SiteEvent;
@@ -26,6 +25,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.WriteLoss;
+import dev.mpp.core.settings.RpoBound;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

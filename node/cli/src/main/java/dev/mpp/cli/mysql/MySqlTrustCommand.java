@@ -1,7 +1,7 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.checkpoints.mysql.Fingerprint;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.mysqlguard.Fingerprint;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.mpp.node.config;
 
-import dev.mpp.core.event.FenceHookPolicy;
+import dev.mpp.core.settings.FenceHookPolicy;
 import java.time.Duration;
 import java.util.List;
 

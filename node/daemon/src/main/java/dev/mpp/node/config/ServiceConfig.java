@@ -1,7 +1,5 @@
 package dev.mpp.node.config;
 
-import dev.mpp.core.event.RpoBound;
-import dev.mpp.core.event.StallPolicy;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.Reach;
@@ -11,6 +9,8 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.settings.RpoBound;
+import dev.mpp.core.settings.StallPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.mpp.node.dns;
 
 import dev.mpp.dns.answer.DnsCounters;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import java.util.Locale;
 import java.util.Map;
 

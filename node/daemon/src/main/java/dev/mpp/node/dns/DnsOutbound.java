@@ -5,7 +5,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.dns.transfer.TsigKey;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;

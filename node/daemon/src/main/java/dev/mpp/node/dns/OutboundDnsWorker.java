@@ -2,7 +2,7 @@ package dev.mpp.node.dns;
 
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.mpp.node.dns;
 
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.reconcile.Reconciler;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;

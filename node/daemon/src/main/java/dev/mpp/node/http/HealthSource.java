@@ -6,6 +6,7 @@ import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory;
 import dev.mpp.node.snapshot.ServiceVerdict;

@@ -1,6 +1,6 @@
 package dev.mpp.node.http;
 
-import static dev.mpp.node.http.MetricSamples.ABSENT;
+import static dev.mpp.node.metrics.MetricSamples.ABSENT;
 
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.HealthLevel;
@@ -13,6 +13,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.snapshot.FailoverPrediction;
 import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;

@@ -2,12 +2,12 @@ package dev.mpp.node.operator;
 
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.SiteCommand;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.ServerRecord;
 import dev.mpp.node.store.StoreException;

@@ -7,7 +7,7 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.PublishConfig;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.publish.PublishTarget.ProxyState;
 import dev.mpp.node.publish.PublishTarget.State;
 import dev.mpp.node.reconcile.Reconciler;

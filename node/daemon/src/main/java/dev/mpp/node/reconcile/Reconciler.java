@@ -4,7 +4,7 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.logging.LogSanitizer;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.io.IOException;
 import java.time.Duration;

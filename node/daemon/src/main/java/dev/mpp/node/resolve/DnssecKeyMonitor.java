@@ -6,7 +6,7 @@ import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.dns.dnssec.ZoneSigner;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.resolve.DnsServerOptions.Server;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.io.IOException;

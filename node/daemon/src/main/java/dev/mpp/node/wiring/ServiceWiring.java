@@ -1,8 +1,6 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
-import dev.mpp.core.event.SiteSettings;
-import dev.mpp.core.event.SiteSettings.InstancePair;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -14,6 +12,8 @@ import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.CheckpointTiming;
+import dev.mpp.core.settings.SiteSettings;
+import dev.mpp.core.settings.SiteSettings.InstancePair;
 import dev.mpp.node.config.CheckpointSpecResolver;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
@@ -111,7 +111,7 @@ public final class ServiceWiring {
    * Returns the TLS settings for all sessions on a service's servers, including administrator
    * sessions.
    */
-  static ConnectionSecurity connectionSecurity(MySqlConfig mysql) {
+  public static ConnectionSecurity connectionSecurity(MySqlConfig mysql) {
     return new ConnectionSecurity(
         ServerOptions.TlsMode.valueOf(mysql.tls().name()),
         mysql.serverKey().map(MySqlConfig.ConfiguredPath::path),
@@ -230,7 +230,7 @@ public final class ServiceWiring {
   // Pair mode and single-site mode.
 
   /** Returns the other site, or this site in a single-site deployment. */
-  static SiteConfig pairPeer(MppConfig config) {
+  public static SiteConfig pairPeer(MppConfig config) {
     return config.peers().stream().findFirst().orElse(config.localSite());
   }
 

@@ -3,7 +3,6 @@ package dev.mpp.node.api;
 import static dev.mpp.Records.with;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.OperatorSettings;
@@ -22,6 +21,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zonefile.ZoneFile;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

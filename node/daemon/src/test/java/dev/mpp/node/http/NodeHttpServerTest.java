@@ -18,6 +18,7 @@ import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.http.RawHttp.RawResponse;
+import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.snapshot.ServiceVerdict;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.CloseableStack;
-import dev.mpp.checkpoints.mysql.GuardedLogin;
-import dev.mpp.checkpoints.mysql.ResponseLimits;
-import dev.mpp.checkpoints.mysql.ServerVerification;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.mysqlguard.GuardedLogin;
+import dev.mpp.mysqlguard.ResponseLimits;
+import dev.mpp.mysqlguard.ServerVerification;
 import dev.mpp.node.mysql.HostileServer.Attack;
 import dev.mpp.node.mysql.HostileServer.AttackStage;
 import dev.mpp.node.mysql.HostileServer.PacketBuilder;

@@ -16,7 +16,7 @@ import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.api.control.NodeControl.MemberChange.Kind;
 import dev.mpp.node.leasestore.LeaseStore;
-import dev.mpp.node.wiring.PeerConfigTracker;
+import dev.mpp.node.monitor.PeerConfigTracker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package dev.mpp.node.reload;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
@@ -10,6 +9,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.settings.RpoBound;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MySqlConfig.ConfiguredPath;
 import dev.mpp.node.config.NotifyConfig;

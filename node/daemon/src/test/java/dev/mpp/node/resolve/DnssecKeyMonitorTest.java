@@ -9,7 +9,7 @@ import dev.mpp.dns.dnssec.KeyDirectory;
 import dev.mpp.dns.dnssec.SigningPolicy;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.DnsName;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -15,7 +15,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.dns.DnsTables;
-import dev.mpp.node.http.MetricSamples;
+import dev.mpp.node.metrics.MetricSamples;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
@@ -14,6 +13,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.node.PreviouslyActiveState;

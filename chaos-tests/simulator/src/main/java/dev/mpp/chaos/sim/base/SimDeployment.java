@@ -1,8 +1,8 @@
 package dev.mpp.chaos.sim.base;
 
-import dev.mpp.core.event.RpoBound;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.settings.RpoBound;
+import dev.mpp.core.settings.SiteSettings;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,6 +1,5 @@
 package dev.mpp.node.config.read;
 
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
@@ -11,6 +10,7 @@ import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.reachability.CheckpointMethod;
 import dev.mpp.core.reachability.CheckpointSpec;
+import dev.mpp.core.settings.RpoBound;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
 import dev.mpp.node.config.CheckpointSpecResolver;

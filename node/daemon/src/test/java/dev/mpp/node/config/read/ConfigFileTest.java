@@ -155,7 +155,7 @@ class ConfigFileTest {
             new FenceConfig.Hook(
                 List.of("/bin/true"), Duration.ofSeconds(10), FenceConfig.HookWhen.FAILED, true)),
         service.fence().hooks());
-    assertEquals(new dev.mpp.core.event.FenceHookPolicy(true, true), service.fence().policy());
+    assertEquals(new dev.mpp.core.settings.FenceHookPolicy(true, true), service.fence().policy());
     assertEquals(1, loaded.warnings().size(), loaded.warnings().toString());
     assertContains(
         loaded.warnings().getFirst().toString(),

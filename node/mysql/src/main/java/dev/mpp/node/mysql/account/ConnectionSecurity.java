@@ -1,7 +1,7 @@
 package dev.mpp.node.mysql.account;
 
-import dev.mpp.checkpoints.mysql.ServerVerification;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.mysqlguard.ServerVerification;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package dev.mpp.node.mysql.account;
 
-import dev.mpp.checkpoints.mysql.Fingerprint;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.mysqlguard.Fingerprint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.checkpoints.mysql.Fingerprint;
-import dev.mpp.checkpoints.mysql.ServerVerification;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.mysqlguard.Fingerprint;
+import dev.mpp.mysqlguard.ServerVerification;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;

@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.connection;
 
-import dev.mpp.checkpoints.mysql.Fingerprint;
-import dev.mpp.checkpoints.mysql.GuardedLogin;
-import dev.mpp.checkpoints.mysql.ResponseLimits;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.mysqlguard.Fingerprint;
+import dev.mpp.mysqlguard.GuardedLogin;
+import dev.mpp.mysqlguard.ResponseLimits;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import java.io.IOException;
 import java.net.Socket;

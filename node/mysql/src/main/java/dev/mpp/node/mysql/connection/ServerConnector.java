@@ -1,11 +1,11 @@
 package dev.mpp.node.mysql.connection;
 
-import dev.mpp.checkpoints.mysql.GuardedLogin;
-import dev.mpp.checkpoints.mysql.ResponseLimits;
-import dev.mpp.checkpoints.mysql.ServerVerification;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.mysqlguard.GuardedLogin;
+import dev.mpp.mysqlguard.ResponseLimits;
+import dev.mpp.mysqlguard.ServerVerification;
 import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.account.LoginPasswordSelector;
 import dev.mpp.node.mysql.account.ServerOptions;

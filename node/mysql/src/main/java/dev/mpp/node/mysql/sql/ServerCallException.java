@@ -1,8 +1,8 @@
 package dev.mpp.node.mysql.sql;
 
-import dev.mpp.checkpoints.mysql.PasswordWithheldException;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.mysqlguard.PasswordWithheldException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketException;

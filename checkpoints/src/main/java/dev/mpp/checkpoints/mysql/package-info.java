@@ -1,8 +1,0 @@
-/**
- * Hardened logins to MySQL and MariaDB servers that may be malicious or faulty. Controls which
- * servers receive a password and limits their responses. Used by probes, the daemon and commands.
- */
-@NullMarked
-package dev.mpp.checkpoints.mysql;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,311 @@
+package dev.mpp.node.replica;
+
+import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerOverride;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.loop.RunningNode;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.admin.BinlogReader;
+import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
+import dev.mpp.node.mysql.admin.UnattendedRejoin;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.store.NodeStore;
+import dev.mpp.node.wiring.ServiceWiring;
+import dev.mpp.scheduling.PeriodicWorker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Implements {@code auto-rejoin}: reverts the errant transactions of this site's servers when the
+ * ACTIVE site reports them as unacknowledged or, with {@code on-unknown-loss: revert}, as
+ * unverified. The controller then restarts replication as it does after {@code mpp rejoin}. Reverts
+ * one server at a time, on its own thread. See ADR 33.
+ */
+public final class AutoRejoinWorker extends PeriodicWorker {
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(15);
+  private static final Duration MAX_RETRY_DELAY = Duration.ofHours(1);
+  private static final Duration STORE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofHours(1);
+
+  record Job(ServiceConfig service, LossReport report, ServerAddress active) {}
+
+  /** The last attempt for a report; {@code problem} is empty if it succeeded. */
+  private record Attempt(long endedAtNanos, Duration retryAfter, String problem) {}
+
+  /** Runs the operator's archive hooks; see {@code RoleHooks.archiveBinaryLogs}. */
+  public interface BinaryLogArchiver {
+    boolean archive(ServiceName service, ServerAddress server, List<String> files)
+        throws IOException;
+  }
+
+  private final RunningNode node;
+  private final NodeStore store;
+  private final BinaryLogArchiver archiver;
+  private final Map<LossReport, Attempt> attempts = new ConcurrentHashMap<>();
+
+  public AutoRejoinWorker(RunningNode node, NodeStore store, BinaryLogArchiver archiver) {
+    super(Thread.ofVirtual().name("auto-rejoin"));
+    this.node = node;
+    this.store = store;
+    this.archiver = archiver;
+  }
+
+  /** Returns the reasons for failed rejoins, for {@code mpp status}. Thread-safe. */
+  public List<NodeWarning> warnings() {
+    return attempts.entrySet().stream()
+        .filter(attempt -> !attempt.getValue().problem().isEmpty())
+        .map(
+            attempt ->
+                new NodeWarning(
+                    WarningCode.AUTO_REJOIN_FAILED,
+                    attempt.getKey().server().toString(),
+                    attempt.getValue().problem()))
+        .sorted(Comparator.comparing(NodeWarning::message))
+        .toList();
+  }
+
+  @Override
+  protected Duration runOnce() {
+    List<Job> jobs = findJobs();
+    attempts.keySet().retainAll(jobs.stream().map(Job::report).toList());
+    for (Job job : jobs) {
+      Attempt last = attempts.get(job.report());
+      if (last == null || node.nanos() - last.endedAtNanos() >= last.retryAfter().toNanos()) {
+        String problem = rejoin(job);
+        Duration delay = last == null ? INITIAL_RETRY_DELAY : last.retryAfter().multipliedBy(2);
+        attempts.put(
+            job.report(),
+            new Attempt(
+                node.nanos(),
+                delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY,
+                problem));
+      }
+    }
+    return INTERVAL;
+  }
+
+  private List<Job> findJobs() {
+    NodeSnapshot snapshot = node.snapshot();
+    if (snapshot == null) {
+      return List.of();
+    }
+    return node.config().services().stream()
+        .flatMap(config -> findJobs(snapshot, config, node.nanos()).stream())
+        .toList();
+  }
+
+  /** A pause, a site in maintenance or a held server means that an operator is at work. */
+  static List<Job> findJobs(NodeSnapshot snapshot, ServiceConfig config, long now) {
+    if (config.autoRejoin().isEmpty()
+        || snapshot.localView().passive()
+        || !snapshot.hasQuorum(now)) {
+      return List.of();
+    }
+    NodeSnapshot.Service service = snapshot.findService(config.name()).orElse(null);
+    StandbyReadiness.ActiveServer active = snapshot.activeServer(config.name(), now).orElse(null);
+    if (service == null
+        || active == null
+        || snapshot.isObserveOnly(service)
+        || service.activeSite(now).isEmpty()
+        || service.entry().isChangingHolder()
+        || service.entry().paused().isPresent()
+        || snapshot.freshPool(active.site(), config.name(), now).isEmpty()
+        || snapshot.siteRestrictions().containsKey(snapshot.localView().site())) {
+      return List.of();
+    }
+    List<ServerAddress> errant =
+        snapshot
+            .freshServers(snapshot.localView().site(), config.name(), now)
+            .filter(
+                server ->
+                    server.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS
+                        && !server.isForcedFailed())
+            .map(ServerView::address)
+            .toList();
+    boolean needsProof =
+        config.autoRejoin().get().onUnknownLoss() == ServiceConfig.OnUnknownLoss.WAIT;
+    return snapshot.lossReports(service).stream()
+        .filter(report -> errant.contains(report.server()))
+        .filter(report -> needsProof ? !report.isPossibleLoss() : !report.isLossSuspected())
+        .map(report -> new Job(config, report, active.server()))
+        .toList();
+  }
+
+  /** Returns what keeps the server from replicating; empty if nothing does. */
+  private String rejoin(Job job) {
+    ServerAddress server = job.report().server();
+    try {
+      Path directory = Files.createDirectories(node.config().dataDir().resolve("errant"));
+      try (FileChannel parent = FileChannel.open(node.config().dataDir())) {
+        parent.force(true); // The export syncs only its files and their own directory.
+      }
+      Path file =
+          directory.resolve(
+              "%s-%d-%d.sql".formatted(server.host(), server.port(), node.time().wallMillis()));
+      UnattendedRejoin.Reverted result =
+          new UnattendedRejoin(job.report(), job.active(), address -> sessions(job, address))
+              .revert(job.service().servers(), file, new JobSafeguards(job, file));
+      if (!result.plan().isAlreadyReverted()) {
+        journal(
+            job,
+            "REVERTED",
+            "reverted the errant transactions and saved them in %s; %s"
+                .formatted(file, job.report().describe()));
+        Thread.ofVirtual().name("auto-rejoin-verify").start(() -> verifyRows(job, result.plan()));
+      }
+      return result.awaited().isEmpty()
+          ? ""
+          : "automatic rejoin of %s waits for %s, which may have the same errant transactions"
+              .formatted(server, result.awaited().keySet());
+    } catch (IOException | UncheckedIOException e) {
+      String problem =
+          "automatic rejoin of %s failed: %s; fix the cause, or run mpp rejoin %1$s"
+              .formatted(server, e.getMessage());
+      journal(job, "FAILED", problem);
+      return problem;
+    }
+  }
+
+  /** Puts on disk what a rejoin is about to remove, so that a crash cannot hide the removal. */
+  private final class JobSafeguards implements UnattendedRejoin.Safeguards {
+    private final Job job;
+    private final Path file;
+    private Optional<String> deletionNote = Optional.empty();
+
+    JobSafeguards(Job job, Path file) {
+      this.job = job;
+      this.file = file;
+    }
+
+    @Override
+    public void releaseBinaryLogs(List<String> files) throws IOException {
+      boolean archived = archiver.archive(job.service().name(), job.report().server(), files);
+      if (!archived && !job.service().autoRejoin().orElseThrow().deleteBinaryLogs()) {
+        throw new IOException(
+            "deleting its binary logs needs an archive-binary-logs hook or delete-binary-logs: true");
+      }
+      deletionNote =
+          Optional.of(
+              "deleting the binary logs "
+                  + BinlogReader.describeFiles(files)
+                  + (archived
+                      ? ", which the hook has archived"
+                      : " without an archive (delete-binary-logs: true); take a new backup if point-in-time recovery relies on them"));
+    }
+
+    @Override
+    public void beforeChange(boolean saved) throws IOException {
+      requireCurrent();
+      LossReport report = job.report();
+      if (saved && report.isPossibleLoss()) {
+        var revert =
+            new LossEvidence.UnverifiedRevert(report.server(), report.errant(), file.toString());
+        if (OperatorResult.noneAccepted(
+            await(
+                node.submitRequest(
+                    new SiteEvent.RecordUnverifiedRevert(job.service().name(), revert))))) {
+          throw new IOException("this node could not record the loss report");
+        }
+      }
+      deletionNote.ifPresent(note -> journal(job, "DELETING_BINARY_LOGS", note));
+      var _ = await(store.flushAsync());
+      requireCurrent();
+    }
+
+    private void requireCurrent() throws IOException {
+      if (!findJobs().contains(job)) {
+        throw new IOException("the state of the service changed");
+      }
+    }
+  }
+
+  private static <T> T await(Future<T> write) throws IOException {
+    try {
+      return write.get(STORE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("this node could not write to its data directory: " + e, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("this node is stopping", e);
+    }
+  }
+
+  /** Keeps a server whose reverted rows differ from the ACTIVE server's out of failovers. */
+  private void verifyRows(Job job, ErrantTransactionReverter plan) {
+    try (ServerSession active = sessions(job, job.active()).open()) {
+      journal(
+          job,
+          "VERIFIED",
+          plan.verifyRows(active, CATCH_UP_TIMEOUT) + " reverted rows match the ACTIVE server");
+    } catch (ErrantTransactionReverter.RowMismatchException e) {
+      node.post(
+          new SiteEvent.OperatorOverride(
+              job.service().name(),
+              job.report().server(),
+              ServerOverride.parse("state", "FAILED_ONLINE"),
+              0,
+              0,
+              "MPP",
+              "its rows differ after the automatic rejoin: mpp rejoin --reseed, or mpp server unset"));
+    } catch (IOException e) {
+      journal(job, "UNVERIFIED", "the reverted rows could not be compared: " + e.getMessage());
+    }
+  }
+
+  /** Returns a factory that connects to the server with the service's automatic rejoin account. */
+  private static ErrantTransactionReverter.AdminSessionFactory sessions(
+      Job job, ServerAddress server) {
+    ServiceConfig.AutoRejoin account = job.service().autoRejoin().orElseThrow();
+    var credentials =
+        new Credentials(
+            account.user(),
+            account.password(),
+            ServiceWiring.connectionSecurity(job.service().mysql()));
+    return () -> ServerSession.openProtected(server, credentials, CONNECT_TIMEOUT);
+  }
+
+  private void journal(Job job, String outcome, String text) {
+    long epoch =
+        node.requireSnapshot()
+            .findService(job.service().name())
+            .map(s -> s.entry().epoch())
+            .orElse(0L);
+    node.journal(
+        new AppendJournal(
+            job.service().name().name(),
+            JournalKind.REJOIN,
+            job.report().server().toString(),
+            "",
+            outcome,
+            epoch,
+            text));
+  }
+}

@@ -1,0 +1,140 @@
+package dev.mpp.node.replica;
+
+import static dev.mpp.Records.with;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.LossReport;
+import dev.mpp.core.model.LossReport.Verdict;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.Transactions;
+import dev.mpp.node.api.SnapshotFixtures;
+import dev.mpp.node.config.ConfigFixtures;
+import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Which servers are rejoined. {@code DivergenceContract} tests the rejoin itself on real servers.
+ */
+final class AutoRejoinWorkerTest {
+  private static final ServerView ERRANT =
+      SnapshotFixtures.server(
+          SnapshotFixtures.SITE1_SECONDARY,
+          ServerType.SECONDARY,
+          0,
+          HealthLevel.OK,
+          ServerState.FAILED_ONLINE,
+          "",
+          HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-5..9"));
+
+  private final NodeSnapshot proven = snapshot(ERRANT, Verdict.UNACKNOWLEDGED);
+  private ServiceConfig config;
+
+  @BeforeEach
+  void configure(@TempDir Path dir) throws Exception {
+    String text =
+        ConfigFixtures.edit(
+            ConfigFixtures.minimal(),
+            "mysql: {user",
+            "auto-rejoin: {user: rejoin, delete-binary-logs: true, password-env: PATH}\n    mysql: {user");
+    config =
+        with(
+            ConfigFixtures.config(dir, text).services().getFirst(),
+            "name",
+            SnapshotFixtures.SERVICE);
+  }
+
+  @Test
+  void rejoinsServerWhoseTransactionsAreProvenUnacknowledged() {
+    assertEquals(List.of(SnapshotFixtures.SITE1_SECONDARY), selected(proven));
+  }
+
+  @Test
+  void waitsForOperatorWithoutProof() {
+    assertEquals(List.of(), selected(snapshot(ERRANT)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNKNOWN)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNPROTECTED)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
+  }
+
+  @Test
+  void policyForUnknownLossDoesNotCoverSuspectedLoss() {
+    config =
+        with(
+            config,
+            "autoRejoin",
+            config
+                .autoRejoin()
+                .map(rejoin -> with(rejoin, "onUnknownLoss", ServiceConfig.OnUnknownLoss.REVERT)));
+    assertEquals(List.of(ERRANT.address()), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNKNOWN)));
+    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNPROTECTED)));
+  }
+
+  @Test
+  void waitsWhileServiceIsPausedOrServerIsHeld() {
+    assertEquals(List.of(), selected(SnapshotFixtures.paused(proven)));
+    ServerView held =
+        with(
+            SnapshotFixtures.reseedingServer(SnapshotFixtures.SITE1_SECONDARY),
+            "cause",
+            ERRANT.cause());
+    assertEquals(List.of(), selected(snapshot(held, Verdict.UNACKNOWLEDGED)));
+  }
+
+  @Test
+  void doesNothingOnStandbyInstanceOrWithoutQuorum() {
+    assertEquals(
+        List.of(), selected(with(proven, "localView", with(proven.localView(), "passive", true))));
+    assertEquals(List.of(), selected(with(proven, "leaseStoreFreshAtNanos", 0L)));
+  }
+
+  @Test
+  void doesNothingUnlessConfigured() {
+    config = with(config, "autoRejoin", Optional.empty());
+    assertEquals(List.of(), selected(proven));
+  }
+
+  private List<ServerAddress> selected(NodeSnapshot snapshot) {
+    return AutoRejoinWorker.findJobs(snapshot, config, SnapshotFixtures.NOW_NANOS).stream()
+        .map(job -> job.report().server())
+        .toList();
+  }
+
+  private static NodeSnapshot snapshot(ServerView old, Verdict... verdicts) {
+    NodeSnapshot snapshot =
+        SnapshotFixtures.snapshot(
+            List.of(
+                SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE),
+                old),
+            true);
+    List<LossReport> reports =
+        Stream.of(verdicts)
+            .map(
+                verdict ->
+                    new LossReport(
+                        old.address(),
+                        GtidSet.parse("0-2-9"),
+                        new Transactions("0-2-5..9", 5),
+                        verdict))
+            .toList();
+    return with(
+        snapshot,
+        "localView",
+        SnapshotFixtures.withPoolChanges(
+            snapshot.localView(), "losses", LossEvidence.NONE.withReports(reports)));
+  }
+}

@@ -83,16 +83,23 @@ require_mariadb() {
   require_program mariadb-dump mariadb-client mariadb
 }
 
-# The demo prefers MariaDB. conda-forge has no MariaDB server, so a user who is not root gets MySQL from there.
-require_demo_server() {
+# The demo and the short tests need one server and prefer MariaDB. conda-forge has no MariaDB server, so a user who is
+# not root gets MySQL from there.
+require_any_server() {
   if has_program mariadbd; then
     return
   elif [[ -e $cached_mysql/complete ]] || { has_micromamba && [[ $EUID != 0 || -z $package_manager ]]; }; then
     require_cached_mysql
   elif ! has_program mysqld; then # MariaDB's packages would replace an installed MySQL
     require_mariadb
-    require_program dig bind9-dnsutils bind-utils # for the commands that the demo suggests
   fi
+}
+
+require_demo_server() {
+  local planned=${#system_packages[@]}
+  require_any_server
+  # The commands that the demo suggests use dig, which alone is no reason to ask for root privileges.
+  ((${#system_packages[@]} == planned)) || require_program dig bind9-dnsutils bind-utils
 }
 
 # Prints the base directory of the MySQL server for the demo, or nothing if the demo uses MariaDB.
@@ -108,7 +115,7 @@ demo_mysql_directory() {
 }
 
 require_test_mysql() {
-  local remedy="micromamba create -p DIR -c conda-forge mysql-server=8.4 && ./mpp test -Dmpp.mysql.base=DIR"
+  local remedy="micromamba create -p DIR -c conda-forge mysql-server=8.4 && ./mpp test --full -Dmpp.mysql.base=DIR"
   if [[ -e $cached_mysql/complete ]] || has_micromamba; then
     require_cached_mysql
   elif [[ $(mysqld --version 2>/dev/null || echo MariaDB) != *MariaDB* ]]; then

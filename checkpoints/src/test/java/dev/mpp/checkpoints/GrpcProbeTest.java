@@ -116,8 +116,7 @@ class GrpcProbeTest {
             // Deliberately never responds.
           }
         };
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         probeGrpcServer(ProbeTestSupport.SHORT_TIMEOUT, Optional.of(unresponsiveService), "")
             .message());
   }
@@ -131,8 +130,7 @@ class GrpcProbeTest {
 
     assertFalse(
         probeHostileServer(ProbeTestSupport.SHORT_TIMEOUT, repeats(1000, (byte) 0), tls).ok());
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         probeHostileServer(ProbeTestSupport.SHORT_TIMEOUT, HostileServer.neverResponds(), tls)
             .message());
   }

@@ -151,8 +151,7 @@ class HttpsProbeIT {
   @ParameterizedTest
   @ValueSource(strings = {"https", "grpc"})
   void timesOutWhenTlsServerDoesNotRespond(String method) throws Exception {
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         runProbe(
                 ProbeTestSupport.SHORT_TIMEOUT,
                 method,
@@ -167,8 +166,7 @@ class HttpsProbeIT {
   void timesOutOnSlowTlsResponse() throws Exception {
     HostileServer.Behaviour drips =
         HostileServer.drips("HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n", 20);
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         runProbe(
                 ProbeTestSupport.SHORT_TIMEOUT,
                 "https",

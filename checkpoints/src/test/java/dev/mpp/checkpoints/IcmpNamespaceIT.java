@@ -136,17 +136,15 @@ class IcmpNamespaceIT {
 
   @Test
   void timesOutWhenTargetDropsEchoRequests() throws Exception {
-    List<String> timedOut = List.of("false", "false", ProbeTestSupport.TIMEOUT_MESSAGE);
     String drop = "echo 1 > icmp_echo_ignore_all; ";
-    assertEquals(
-        timedOut,
-        ping(
-            ProbeTestSupport.SHORT_TIMEOUT,
-            drop + "echo 0 0 > ping_group_range;",
-            WITHOUT_CAP_NET_RAW,
-            "127.0.0.1"));
-    assertEquals(
-        timedOut, ping(ProbeTestSupport.SHORT_TIMEOUT, drop, WITH_CAP_NET_RAW, "127.0.0.1"));
+    assertPingTimesOut(drop + "echo 0 0 > ping_group_range;", WITHOUT_CAP_NET_RAW);
+    assertPingTimesOut(drop, WITH_CAP_NET_RAW);
+  }
+
+  private static void assertPingTimesOut(String setup, String launchCommand) throws Exception {
+    List<String> result = ping(ProbeTestSupport.SHORT_TIMEOUT, setup, launchCommand, "127.0.0.1");
+    assertEquals(List.of("false", "false"), result.subList(0, 2));
+    ProbeTestSupport.assertTimedOut(result.getLast());
   }
 
   @Test

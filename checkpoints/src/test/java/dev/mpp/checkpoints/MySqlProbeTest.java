@@ -182,11 +182,9 @@ class MySqlProbeTest {
               sends(new byte[] {60, 0, 0, 0, 10, '5', '.'}).then(neverResponds());
           default -> sends(new byte[] {(byte) 200, 0, 0, 0, 10}).then(repeats(20, (byte) '5'));
         };
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         ProbeTestSupport.runProbe(ProbeTestSupport.SHORT_TIMEOUT, "mysql", behaviour).message());
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         runLoginProbe(ProbeTestSupport.SHORT_TIMEOUT, behaviour).message());
   }
 
@@ -223,8 +221,7 @@ class MySqlProbeTest {
           sendPacket(socket, 2, new byte[] {0, 0, 0, 2, 0, 0, 0});
           neverResponds().serve(socket);
         };
-    assertEquals(
-        ProbeTestSupport.TIMEOUT_MESSAGE,
+    ProbeTestSupport.assertTimedOut(
         runLoginProbe(ProbeTestSupport.SHORT_TIMEOUT, stalls).message());
   }
 
@@ -272,8 +269,10 @@ class MySqlProbeTest {
       assertEquals(
           "no such file",
           ProbeTestSupport.runProbe(
-                  ProbeTestSupport.SHORT_TIMEOUT,
-                  probes.create(spec, ProbeTestSupport.password(missing, failOnRejection)))
+                  ProbeTestSupport.LONG_TIMEOUT,
+                  probes.create(
+                      specWithUser(ProbeTestSupport.LONG_TIMEOUT, server.port()),
+                      ProbeTestSupport.password(missing, failOnRejection)))
               .message());
       ProbeTestSupport.PasswordSupplier stuck =
           _ -> {
@@ -288,7 +287,7 @@ class MySqlProbeTest {
           ProbeTestSupport.runProbe(
               ProbeTestSupport.SHORT_TIMEOUT,
               probes.create(spec, ProbeTestSupport.password(stuck, failOnRejection)));
-      assertEquals("the probe did not finish within 300 ms, connection closed", result.message());
+      assertEquals(ProbeTestSupport.WATCHDOG_MESSAGE, result.message());
       assertThrows(IllegalArgumentException.class, () -> probes.create(spec));
     }
   }

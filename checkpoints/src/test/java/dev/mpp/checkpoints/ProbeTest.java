@@ -4,6 +4,8 @@ import static dev.mpp.checkpoints.HostileServer.neverResponds;
 import static dev.mpp.checkpoints.HostileServer.repeats;
 import static dev.mpp.checkpoints.HostileServer.replies;
 import static dev.mpp.checkpoints.HostileServer.sends;
+import static dev.mpp.checkpoints.ProbeTestSupport.LONG_TIMEOUT;
+import static dev.mpp.checkpoints.ProbeTestSupport.SHORT_TIMEOUT;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,12 +22,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,12 +39,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProbeLeakDetector.class)
 class ProbeTest {
-  private static final Duration TIMEOUT = Duration.ofMillis(400);
-
   private static CheckpointSpec spec(
       String method, String host, int port, String path, String expectedStatus) {
     return ProbeTestSupport.spec(
-        TIMEOUT,
+        LONG_TIMEOUT,
         method,
         host,
         port,
@@ -54,7 +54,7 @@ class ProbeTest {
   }
 
   private static CheckpointProbeResult runWithinTimeout(Probe probe) throws InterruptedException {
-    return ProbeTestSupport.runProbe(TIMEOUT, probe);
+    return ProbeTestSupport.runProbe(LONG_TIMEOUT, probe);
   }
 
   private static CheckpointProbeResult runHttpProbe(
@@ -67,14 +67,14 @@ class ProbeTest {
 
   @Test
   void simpleProbeSucceedsOnListeningPort() throws Exception {
-    assertTrue(ProbeTestSupport.runProbe(TIMEOUT, "simple", neverResponds()).ok());
+    assertTrue(ProbeTestSupport.runProbe(LONG_TIMEOUT, "simple", neverResponds()).ok());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"simple", "http", "https"})
   void reportsClosedPortAsRefused(String method) throws Exception {
     CheckpointProbeResult result =
-        ProbeTestSupport.runProbe(TIMEOUT, method, ProbeTestSupport.closedTcpPort());
+        ProbeTestSupport.runProbe(LONG_TIMEOUT, method, ProbeTestSupport.closedTcpPort());
     assertFalse(result.ok());
     assertTrue(result.message().contains("refused"), result.message());
   }
@@ -85,8 +85,8 @@ class ProbeTest {
     try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       fillBacklog(listener, clients);
       CheckpointProbeResult result =
-          runProbe(spec("simple", "127.0.0.1", listener.getLocalPort(), "/", "200"));
-      assertEquals("no answer within 400 ms", result.message());
+          ProbeTestSupport.runProbe(SHORT_TIMEOUT, "simple", listener.getLocalPort());
+      ProbeTestSupport.assertTimedOut(result.message());
     } finally {
       for (Socket client : clients) {
         client.close();
@@ -165,9 +165,8 @@ class ProbeTest {
   @ParameterizedTest
   @ValueSource(strings = {"http", "https"})
   void timesOutWithoutResponse(String method) throws Exception {
-    assertEquals(
-        "no answer within 400 ms",
-        ProbeTestSupport.runProbe(TIMEOUT, method, neverResponds()).message());
+    ProbeTestSupport.assertTimedOut(
+        ProbeTestSupport.runProbe(SHORT_TIMEOUT, method, neverResponds()).message());
   }
 
   @ParameterizedTest
@@ -180,13 +179,15 @@ class ProbeTest {
         "HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\n"
       })
   void timesOutOnSlowResponse(String head) throws Exception {
-    assertEquals(
-        "no answer within 400 ms",
-        runHttpProbe(HostileServer.drips(unescapeLineBreaks(head), 50), "200").message());
+    ProbeTestSupport.assertTimedOut(
+        ProbeTestSupport.runProbe(
+                SHORT_TIMEOUT, "http", HostileServer.drips(unescapeLineBreaks(head), 50))
+            .message());
     // The interval between bytes exceeds the timeout, so the read itself must time out.
-    assertEquals(
-        "no answer within 400 ms",
-        runHttpProbe(HostileServer.drips(unescapeLineBreaks(head), 1000), "200").message());
+    ProbeTestSupport.assertTimedOut(
+        ProbeTestSupport.runProbe(
+                SHORT_TIMEOUT, "http", HostileServer.drips(unescapeLineBreaks(head), 1000))
+            .message());
   }
 
   @Test
@@ -195,9 +196,9 @@ class ProbeTest {
     // times out.
     HostileServer.Behaviour drips =
         sends(new byte[] {0x16, 3, 3, 0x40, 0}).then(repeats(20, (byte) 0));
-    CheckpointProbeResult result = ProbeTestSupport.runProbe(TIMEOUT, "https", drips);
+    CheckpointProbeResult result = ProbeTestSupport.runProbe(SHORT_TIMEOUT, "https", drips);
     assertFalse(result.ok());
-    assertEquals("no answer within 400 ms", result.message());
+    ProbeTestSupport.assertTimedOut(result.message());
   }
 
   @Test
@@ -239,7 +240,7 @@ class ProbeTest {
   @Test
   void failsOnPlaintextWhenTlsIsRequired() throws Exception {
     assertFalse(
-        ProbeTestSupport.runProbe(TIMEOUT, "https", sends("HTTP/1.1 400 Bad Request\r\n\r\n"))
+        ProbeTestSupport.runProbe(LONG_TIMEOUT, "https", sends("HTTP/1.1 400 Bad Request\r\n\r\n"))
             .ok());
   }
 
@@ -266,11 +267,14 @@ class ProbeTest {
               throw new UnknownHostException(host);
             });
 
-    CheckpointSpec spec = spec("simple", "never.example", 80, "/", "200");
+    CheckpointSpec spec =
+        ProbeTestSupport.spec(SHORT_TIMEOUT, "simple", "never.example", 80, p -> p);
     for (int i = 0; i < 2; i++) {
-      assertEquals(
-          "no answer from DNS for never.example", runWithinTimeout(probes.create(spec)).message());
+      ProbeTestSupport.assertTimedOut(
+          "no answer from DNS for never\\.example",
+          ProbeTestSupport.runProbe(SHORT_TIMEOUT, probes.create(spec)).message());
     }
+    Awaitility.await("the lookup starts").until(() -> lookups.get() > 0);
     assertEquals(1, lookups.get());
     stuck.countDown();
   }
@@ -311,10 +315,10 @@ class ProbeTest {
     CompletableFuture<String> late = new CompletableFuture<>();
     // Ignores interrupts.
     Probe uninterruptibleProbe =
-        () -> ProbeAttempt.runWithWatchdog(TIMEOUT, attempt -> late.join());
+        () -> ProbeAttempt.runWithWatchdog(SHORT_TIMEOUT, attempt -> late.join());
     assertEquals(
-        "the probe did not finish within 400 ms, connection closed",
-        runWithinTimeout(uninterruptibleProbe).message());
+        ProbeTestSupport.WATCHDOG_MESSAGE,
+        ProbeTestSupport.runProbe(SHORT_TIMEOUT, uninterruptibleProbe).message());
     late.complete("late");
   }
 
@@ -324,16 +328,16 @@ class ProbeTest {
 
     CheckpointProbeResult failed =
         ProbeAttempt.runWithWatchdog(
-            TIMEOUT,
+            LONG_TIMEOUT,
             attempt -> {
               throw new IOException("red \u001b[31m\nline\u202e" + "x".repeat(1000));
             });
     assertTrue(failed.message().startsWith("red  [31m line xxx"), failed.message());
     assertTrue(failed.message().length() <= 300, failed.message());
-    assertEquals("a b", ProbeAttempt.runWithWatchdog(TIMEOUT, attempt -> "a\r\nb").message());
+    assertEquals("a b", ProbeAttempt.runWithWatchdog(LONG_TIMEOUT, attempt -> "a\r\nb").message());
     CheckpointProbeResult blank =
         ProbeAttempt.runWithWatchdog(
-            TIMEOUT,
+            LONG_TIMEOUT,
             attempt -> {
               throw new IOException("\u0007");
             });

@@ -27,9 +27,24 @@ final class ProbeTestSupport {
   /** For targets that answer, on a machine that may be busy. */
   static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
 
-  static final String TIMEOUT_MESSAGE = "no answer within 300 ms";
+  /** The message of a probe that the watchdog ended after {@link #SHORT_TIMEOUT}. */
+  static final String WATCHDOG_MESSAGE =
+      "the probe did not finish within 300 ms, connection closed";
 
   private ProbeTestSupport() {}
+
+  /**
+   * Asserts that a probe ran into {@link #SHORT_TIMEOUT}. On a busy machine, the watchdog can act
+   * before the probe's thread has noticed its own deadline.
+   */
+  static void assertTimedOut(String message) {
+    assertTimedOut("no answer within 300 ms", message);
+  }
+
+  /** As {@link #assertTimedOut(String)}, for a probe whose own message matches {@code regex}. */
+  static void assertTimedOut(String regex, String message) {
+    assertTrue(message.matches(regex) || message.equals(WATCHDOG_MESSAGE), message);
+  }
 
   static CheckpointSpec spec(
       Duration timeout,

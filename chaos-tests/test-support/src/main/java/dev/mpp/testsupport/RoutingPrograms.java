@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds the proxies and key-value stores that {@code ./mpp test} installs. A missing program skips
- * the calling test, or fails it if {@code CI=true}. Thread-safe.
+ * Finds the proxies and key-value stores that {@code ./mpp test --full} installs. A missing program
+ * skips the calling test, or fails it if {@code CI=true}. Thread-safe.
  */
 public final class RoutingPrograms {
   private RoutingPrograms() {}
@@ -76,7 +76,7 @@ public final class RoutingPrograms {
   }
 
   private static Path reportMissing(String name) {
-    String message = name + " is not installed; run ./mpp test with micromamba on the PATH";
+    String message = name + " is not installed; run ./mpp test --full with micromamba on the PATH";
     assertNotEquals("true", System.getenv("CI"), message);
     return abort(message);
   }

@@ -120,11 +120,13 @@ class TcpSocketTest {
   @Test
   void anIdleConnectionIsClosed() throws IOException {
     try (LoopbackResponder loopback =
-            new LoopbackResponder(LoopbackResponder.config(8, SHORT_TIMEOUT, LONG_TIMEOUT));
+            new LoopbackResponder(
+                LoopbackResponder.config(8, Duration.ofSeconds(3), LONG_TIMEOUT));
         Socket socket = loopback.connect()) {
+      // The idle timeout leaves enough time to send the query on a busy machine.
       assertTrue(isQueryAnswered(socket, 1));
       assertEquals(EOF, socket.getInputStream().read());
-      assertEquals(1, loopback.eventCount(Event.TCP_TIMED_OUT));
+      Awaitility.await().until(() -> loopback.eventCount(Event.TCP_TIMED_OUT) == 1);
     }
   }
 

@@ -47,6 +47,7 @@ abstract class LoopbackSitesTestBase {
   @TempDir Path dir;
   private final Map<String, String> operatorAddresses = new HashMap<>();
   final Map<String, String> httpAddresses = new HashMap<>();
+  final Map<String, Integer> dnsPorts = new HashMap<>();
   final List<AutoCloseable> resources = new ArrayList<>();
   private final Map<Process, String> siteByProcess = new HashMap<>();
   final List<String> violations = new CopyOnWriteArrayList<>();
@@ -111,6 +112,7 @@ abstract class LoopbackSitesTestBase {
     Map<String, Integer> ports = freePorts();
     operatorAddresses.put(name, address + ":" + ports.get("operator"));
     httpAddresses.put(name, address + ":" + ports.get("http"));
+    dnsPorts.put(name, ports.get("dns"));
     return "  - {name: %s, address: %s, ports: %s%s}\n"
         .formatted(name, address, yaml(ports), extraKeys);
   }
@@ -173,7 +175,11 @@ abstract class LoopbackSitesTestBase {
     lease: {profile: wan}
     profiles: {quick: {port: %d, timeout: 300ms, interval: 300ms}}
     """
-        .formatted(mode, externalCheckpoint.getLocalPort());
+        .formatted(mode, externalCheckpointPort());
+  }
+
+  final int externalCheckpointPort() {
+    return externalCheckpoint.getLocalPort();
   }
 
   /**

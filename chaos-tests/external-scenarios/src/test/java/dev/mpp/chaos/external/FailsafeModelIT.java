@@ -119,7 +119,7 @@ class FailsafeModelIT {
   private static void requireProgram(String name) {
     if (Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
         .noneMatch(entry -> Files.isExecutable(Path.of(entry, name)))) {
-      String message = name + " is not installed; ./mpp test installs it";
+      String message = name + " is not installed; ./mpp test --full installs it";
       assertNotEquals("true", System.getenv("CI"), message);
       abort(message);
     }

@@ -281,7 +281,7 @@ final class CliTest extends CliTestBase {
                 try (Socket client = mysql.accept()) {
                   client.getOutputStream().write("J\0\0\0\n8.0.36 a greeting".getBytes(UTF_8));
                   client.getOutputStream().flush();
-                  Thread.sleep(2_000);
+                  Thread.sleep(Duration.ofMinutes(1));
                 } catch (Exception e) {
                   // The test is over.
                 }

@@ -105,6 +105,10 @@ public final class MariaDbProcess extends ServerProcess {
             + " MASTER_CONNECT_RETRY=1, MASTER_SSL=0, MASTER_SSL_VERIFY_SERVER_CERT=0");
   }
 
+  public static boolean isInstalled() {
+    return installed(Vendor.MARIADB).isPresent();
+  }
+
   private static InstalledServer installation() {
     return installed(Vendor.MARIADB)
         .orElseThrow(

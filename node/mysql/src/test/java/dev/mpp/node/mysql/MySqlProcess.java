@@ -138,7 +138,11 @@ public final class MySqlProcess extends ServerProcess {
    * The condition of {@link WithMySql}. In CI the tests always run, and fail if MySQL is missing.
    */
   static boolean isInstalledOrRequired() {
-    return Boolean.parseBoolean(System.getenv("CI")) || installed(Vendor.MYSQL).isPresent();
+    return Boolean.parseBoolean(System.getenv("CI")) || isInstalled();
+  }
+
+  public static boolean isInstalled() {
+    return installed(Vendor.MYSQL).isPresent();
   }
 
   private static InstalledServer installation() {

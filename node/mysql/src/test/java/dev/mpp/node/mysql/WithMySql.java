@@ -16,5 +16,6 @@ import org.junit.jupiter.api.condition.EnabledIf;
     value = "dev.mpp.node.mysql.MySqlProcess#isInstalledOrRequired",
     disabledReason = WithMySql.NOT_INSTALLED)
 public @interface WithMySql {
-  String NOT_INSTALLED = "MySQL is not installed; put micromamba on the PATH and run ./mpp test";
+  String NOT_INSTALLED =
+      "MySQL is not installed; put micromamba on the PATH and run ./mpp test --full";
 }

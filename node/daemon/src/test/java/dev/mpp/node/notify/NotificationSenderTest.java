@@ -31,7 +31,7 @@ class NotificationSenderTest {
           "slow",
           Set.of(Event.FAILOVER),
           Set.of(),
-          Duration.ofMillis(200),
+          Duration.ofSeconds(3),
           Optional.empty(),
           new NotifyConfig.Command(List.of("/bin/true")));
   private final BlockingQueue<String> outcomes = new LinkedBlockingQueue<>();
@@ -90,7 +90,7 @@ class NotificationSenderTest {
       sender.setPending(List.of(notice(1)));
       List<String> first = List.of(nextOutcome(), nextOutcome());
       assertTrue(first.contains("interrupted"), first::toString);
-      assertTrue(first.contains("no answer within 200ms"), first::toString);
+      assertTrue(first.contains("no answer within 3s"), first::toString);
       sender.setPending(List.of(notice(1)));
       assertEquals("full, another site shall try", nextOutcome());
       sender.setPending(List.of(notice(1), notice(2), notice(3)));

@@ -16,6 +16,7 @@ import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TestCertificates;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -31,6 +32,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -108,6 +110,12 @@ final class RpcAuthorizationTest {
         GrpcTransport.secured(clientTls, new RecordingRejectionListener())) {
       ManagedChannel channel =
           transport.channelBuilder("127.0.0.1", port, PeerAuthorizer.anySite(DEPLOYMENT)).build();
+      // The first handshake can take longer than the deadline of a call.
+      Awaitility.await("the handshake ends")
+          .until(
+              () -> channel.getState(true),
+              state ->
+                  state == ConnectivityState.READY || state == ConnectivityState.TRANSIENT_FAILURE);
       List<MethodDescriptor<?, ?>> methods = new ArrayList<>(service.getMethods());
       methods.sort(Comparator.comparing(m -> "GetStatus".equals(m.getBareMethodName())));
       for (MethodDescriptor<?, ?> method : methods) {

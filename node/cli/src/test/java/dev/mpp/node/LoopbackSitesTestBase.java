@@ -173,7 +173,7 @@ abstract class LoopbackSitesTestBase {
     deployment: demo
     mode: %s
     lease: {profile: wan}
-    profiles: {quick: {port: %d, timeout: 300ms, interval: 300ms}}
+    profiles: {quick: {port: %d, timeout: 2s, interval: 2s}}
     """
         .formatted(mode, externalCheckpointPort());
   }

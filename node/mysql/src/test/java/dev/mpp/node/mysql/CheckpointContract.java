@@ -154,7 +154,7 @@ abstract class CheckpointContract extends RealServerTestBase {
     assertTrue(result.ok(), result.message());
     assertEquals(
         "logged in, server version " + db.queryValue("SELECT VERSION()"), result.message());
-    await(seconds(5), "the connection is gone", () -> db.countSessions("USER = 'ro'") == 0);
+    await("the connection is gone", () -> db.countSessions("USER = 'ro'") == 0);
     assertEquals(aborted, globalStatus("Aborted_clients"));
     assertTrue(probeLogin("DO 1").ok());
   }

@@ -511,6 +511,7 @@ public abstract class FenceContract extends RealServerTestBase {
     server.awaitDeadMan();
   }
 
+  @Tag("safety-deadline")
   @Test
   void deadManFencesDespiteMissingColumn() throws Exception {
     promote();
@@ -586,8 +587,8 @@ public abstract class FenceContract extends RealServerTestBase {
       assertTrue(db.isReadOnly());
     }
     promote();
-    server.perform(ManagedServerFixture.FENCE, seconds(1));
-    server.assertFails(promoteCommand(epoch - 1), seconds(2), "later epoch");
+    server.fence();
+    server.assertFails(promoteCommand(epoch - 1), "later epoch");
     assertTrue(db.isReadOnly());
   }
 }

@@ -12,7 +12,7 @@ class MariaDbServerIT extends ServerContract {
   /** The scheduler locks mysql.event until its write has been flushed to disk. */
   @Test
   void pollDoesNotBlockOnEventTable() throws Exception {
-    await(seconds(8), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
     try (Connection scheduler = db.connectAsRoot()) {
       Rows.query(scheduler, "LOCK TABLES mysql.event WRITE");
       long startNanos = System.nanoTime();

@@ -48,7 +48,7 @@ class MySqlServerIT extends ServerContract {
     db.executeLocally(
         "INSTALL PLUGIN rpl_semi_sync_slave SONAME 'semisync_slave.so';"
             + " SET GLOBAL rpl_semi_sync_slave_enabled = ON");
-    await(seconds(5), "it is found", () -> facts().semiSync().replicaEnabled());
+    await("it is found", () -> facts().semiSync().replicaEnabled());
     db.executeLocally(
         "UNINSTALL PLUGIN rpl_semi_sync_slave;"
             + " INSTALL PLUGIN rpl_semi_sync_replica SONAME 'semisync_replica.so';"

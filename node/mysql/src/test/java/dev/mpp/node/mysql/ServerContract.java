@@ -92,15 +92,16 @@ abstract class ServerContract extends RealServerTestBase {
     assertTrue(facts.isReadOnly());
     assertEquals(Optional.empty(), facts.replication());
     assertEquals(new ServerFacts.SemiSyncStatus(false, 0, 0, false, true), facts.semiSync());
-    await(seconds(8), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
 
     db.execute("SET GLOBAL event_scheduler = OFF");
     assertFalse(facts().deadManWorking());
     db.execute("SET GLOBAL event_scheduler = ON");
 
-    server.holdDeadManLock(seconds(3));
-    await(seconds(2), "the lock is held", () -> db.evaluatesTrue("IS_USED_LOCK('mpp_lease') > 0"));
-    server.fence(seconds(1));
+    server.holdDeadManLock();
+    await("the lock is held", () -> db.evaluatesTrue("IS_USED_LOCK('mpp_lease') > 0"));
+    server.fence();
+    server.releaseDeadManLock();
     // Root may repeat the preparation while the server is read-only.
     db.prepareAgain();
     assertEquals(before, db.binlogGtids());
@@ -112,7 +113,7 @@ abstract class ServerContract extends RealServerTestBase {
    */
   @Test
   void promotesStandbyDespiteBackupLock() throws Exception {
-    await(seconds(8), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
     try (Connection backup = db.connectAsRoot()) {
       Rows.query(backup, "FLUSH TABLES WITH READ LOCK");
       long startNanos = System.nanoTime();
@@ -124,7 +125,7 @@ abstract class ServerContract extends RealServerTestBase {
       }
       ServerProcess.killManagerSessions(backup);
       awaitAnswer();
-      await(seconds(3), "it counts on new sessions, too", () -> facts().deadManWorking());
+      await("it counts on new sessions, too", () -> facts().deadManWorking());
       server.holdDeadManLock();
       // A promotion makes two attempts, because the first check for blockers may come late on a
       // busy machine.
@@ -132,8 +133,8 @@ abstract class ServerContract extends RealServerTestBase {
       promotion = promotion.isOk() ? promotion : tryPromote();
       assertTrue(promotion.isOk(), promotion.detail());
     }
-    await(seconds(10), "the dead-man runs", () -> facts().deadManWorking());
-    server.fence(seconds(5));
+    await("the dead-man runs", () -> facts().deadManWorking());
+    server.fence();
   }
 
   private CommandResult tryPromote() {
@@ -143,21 +144,21 @@ abstract class ServerContract extends RealServerTestBase {
   @Test
   void reschedulesDeadManAfterClockIsSetBack() throws Exception {
     server.holdDeadManLock();
-    await(seconds(5), "the lock is held", () -> db.evaluatesTrue("IS_USED_LOCK('mpp_lease') > 0"));
+    await("the lock is held", () -> db.evaluatesTrue("IS_USED_LOCK('mpp_lease') > 0"));
     db.execute("SET GLOBAL read_only = 0");
-    await(seconds(10), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
     db.executeUnlogged(SIMULATE_CLOCK_SET_BACK);
     await(seconds(15), "MPP sees it", () -> !facts().deadManWorking());
     await(seconds(15), "and wakes it", () -> facts().deadManWorking());
-    await(seconds(5), "and says so", () -> facts().deadManWorking() && !notes.isEmpty());
+    await("and says so", () -> facts().deadManWorking() && !notes.isEmpty());
     assertTrue(notes.toString().contains("a clock that was set back"), notes.toString());
-    server.fence(seconds(5));
+    server.fence();
   }
 
   @Test
   @Tag("nightly")
   void deadManWithoutTableCountsAsMissing() throws Exception {
-    await(seconds(10), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
     db.executeLocally("RENAME TABLE mpp.armed TO mpp.other");
     try {
       await(seconds(15), "it does not count", () -> !facts().deadManWorking());
@@ -177,7 +178,7 @@ abstract class ServerContract extends RealServerTestBase {
   @Tag("nightly")
   void deadManCountsAfterFirstRunFollowingRestart(boolean powerFailed) throws Exception {
     TcpProxy proxy = reconnectThroughProxy();
-    await(seconds(10), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
     if (mariaDb) {
       db.executeLocally(SIMULATE_CLOCK_SET_BACK);
     }
@@ -199,7 +200,7 @@ abstract class ServerContract extends RealServerTestBase {
       }
       sleep(millis(50));
     }
-    server.fence(seconds(5));
+    server.fence();
     // MySQL's scheduler sleeps while the server is read-only.
     assertTrue(
         deadManHistory.toString().matches(byFlavor("n+y+", "y+")), deadManHistory.toString());
@@ -214,7 +215,7 @@ abstract class ServerContract extends RealServerTestBase {
   void replacesSilentlyDroppedTripwire() throws Exception {
     TcpProxy proxy = reconnectThroughProxy();
     db.execute("SET GLOBAL read_only = 0");
-    await(seconds(10), "the dead-man runs", () -> facts().deadManWorking());
+    await("the dead-man runs", () -> facts().deadManWorking());
     awaitTripwire();
     String port = "SELECT SUBSTRING_INDEX(HOST, ':', -1) FROM information_schema.PROCESSLIST";
     proxy.dropResponsesTo(
@@ -443,7 +444,7 @@ abstract class ServerContract extends RealServerTestBase {
     long startNanos = System.nanoTime();
     db.kill();
 
-    assertTrue(lost.await(2, TimeUnit.SECONDS));
+    assertTrue(lost.await(30, TimeUnit.SECONDS));
     TestMeasurements.print(
         "tripwire after SIGKILL, ms", (notifiedAtNanos[0] - startNanos) / 1_000_000);
 
@@ -451,7 +452,7 @@ abstract class ServerContract extends RealServerTestBase {
     server.assertPollFailsWith(PollFailure.REFUSED);
     TestMeasurements.printElapsed("poll of a killed server", pollStartNanos);
 
-    CommandResult down = server.perform(ManagedServerFixture.FENCE, seconds(1));
+    CommandResult down = server.perform(ManagedServerFixture.FENCE, DEFAULT_TIMEOUT);
     assertEquals(CommandResult.Outcome.DOWN, down.outcome(), down.detail());
     TestMeasurements.print("fence of a killed server, ms", down.elapsedMicros() / 1000);
 

@@ -112,7 +112,6 @@ nav:
           - how-to/database-certificates.md
           - how-to/operator-access.md
           - how-to/rotate-passwords.md
-          - how-to/verify-journal.md
       - Migration:
           - how-to/migrate-from-orchestrator.md
           - how-to/migrate-from-mha.md

@@ -36,9 +36,8 @@ targets=(
   lease-store:node/daemon:dev.mpp.fuzz.Fuzz:1500:10
   snapshot:node/daemon:dev.mpp.fuzz.Fuzz:2048:10
   pair:node/daemon:dev.mpp.fuzz.Fuzz:2048:10
-  # Files: mpp.yml, a journal.
+  # The file mpp.yml.
   config:node/daemon:dev.mpp.fuzz.Fuzz:4096:10
-  journal:node/daemon:dev.mpp.fuzz.Fuzz:64:10
 )
 
 # Each line of $runs describes one run: target, executions, seconds, and 1 if it found a crash.

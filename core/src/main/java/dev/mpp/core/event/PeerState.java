@@ -1,6 +1,5 @@
 package dev.mpp.core.event;
 
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -14,8 +13,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows about one peer: its latest view, the state of the link and the head of its
- * journal. Event-loop thread only.
+ * What this node knows about one peer: its latest view and the state of the link. Event-loop thread
+ * only.
  */
 public final class PeerState {
   /** A peer that sends no view for this long counts as unreachable. */
@@ -35,8 +34,6 @@ public final class PeerState {
   private long rttMicros = -1;
   private @Nullable SiteView view;
   private Map<ServiceName, PoolView> pools = Map.of();
-  private @Nullable JournalHead furthestJournalHead;
-  private String regressionReportedIncarnation = "";
 
   /** The recent views with their arrival times, newest first. */
   private final Deque<ViewArrival> recentViews = new ArrayDeque<>();
@@ -50,20 +47,17 @@ public final class PeerState {
   /**
    * Records a view from the peer. Views of a passive instance are ignored, and an out-of-order view
    * only counts as contact.
-   *
-   * @return the furthest journal head seen earlier if the peer's journal is now behind it, which
-   *     means that entries were truncated or its data directory is new
    */
-  public Optional<JournalHead> recordView(SiteView newView, long nowNanos) {
+  public void recordView(SiteView newView, long nowNanos) {
     if (newView.passive()) {
-      return Optional.empty();
+      return;
     }
     lastContactAtNanos = nowNanos;
     rejection = null;
     contactToken = new Object();
     boolean sameProcess = view != null && view.incarnation().equals(newView.incarnation());
     if (sameProcess && view != null && newView.sequence() < view.sequence()) {
-      return Optional.empty();
+      return;
     }
     if (!sameProcess) {
       recentViews.clear();
@@ -77,37 +71,6 @@ public final class PeerState {
     pools =
         newView.pools().stream()
             .collect(Collectors.toMap(PoolView::service, pool -> pool, (a, b) -> b));
-    return newView
-        .journal()
-        .filter(head -> newView.instance().isEmpty()) // Each instance has its own journal.
-        .flatMap(head -> trackJournalHead(head, sameProcess, newView.incarnation()));
-  }
-
-  /**
-   * Tracks the furthest journal position reported by the peer.
-   *
-   * @param sameProcess whether the previous view came from the same peer process; a first view
-   *     cannot show a regression, because it may be a delayed view of an earlier process
-   * @param incarnation the ID of the peer process
-   * @return the furthest position if the journal has regressed, once per peer process; otherwise
-   *     empty
-   */
-  private Optional<JournalHead> trackJournalHead(
-      JournalHead head, boolean sameProcess, String incarnation) {
-    JournalHead previousHead = furthestJournalHead;
-    if (previousHead == null || head.sequence() >= previousHead.sequence()) {
-      furthestJournalHead = head;
-      return Optional.empty();
-    }
-    if (!sameProcess || regressionReportedIncarnation.equals(incarnation)) {
-      return Optional.empty();
-    }
-    regressionReportedIncarnation = incarnation;
-    return Optional.of(previousHead);
-  }
-
-  public Optional<JournalHead> furthestJournalHead() {
-    return Optional.ofNullable(furthestJournalHead);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.mpp.core.model;
 
-import dev.mpp.core.journal.JournalHead;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -14,7 +13,6 @@ import java.util.Set;
  * @param configHash the hash of the deployment-wide part of the configuration
  * @param roles the recently changed roles that this site's DNS answers and health checks reflect
  * @param leaseStore the status of the site's copy of the lease store; empty until known
- * @param journal the last journal entry on the site's disk; empty if not reported
  * @param instance the instance name if the site has two instances, otherwise empty
  * @param passive whether the other instance acts for the site, in which case this view says nothing
  *     about the site's actions
@@ -34,7 +32,6 @@ public record SiteView(
     List<LinkView> links,
     List<RoleView> roles,
     Optional<LeaseStoreReplicaView> leaseStore,
-    Optional<JournalHead> journal,
     String instance,
     boolean passive,
     TrafficView traffic,
@@ -52,13 +49,12 @@ public record SiteView(
   }
 
   /**
-   * Returns a copy with the given pools and with the lease store status, journal head and node
-   * problems, which only the daemon knows.
+   * Returns a copy with the given pools and with the lease store status and node problems, which
+   * only the daemon knows.
    */
   public SiteView withPoolsAndNodeState(
       List<PoolView> newPools,
       Optional<LeaseStoreReplicaView> leaseStoreStatus,
-      Optional<JournalHead> journalHead,
       List<NodeProblem> nodeProblems) {
     return new SiteView(
         site,
@@ -73,7 +69,6 @@ public record SiteView(
         links,
         roles,
         leaseStoreStatus,
-        journalHead,
         instance,
         passive,
         traffic,
@@ -607,14 +602,8 @@ public record SiteView(
    *
    * @param rttMicros the median round-trip time of the recent echoes; -1 if unknown
    * @param ageMillis the time since the peer's last message; -1 if there was none
-   * @param journal the furthest head of the peer's journal that this process has received
    * @param afterView the peer's newest view, received at least {@code ageMillis} ago
    */
   public record LinkView(
-      SiteId peer,
-      boolean up,
-      long rttMicros,
-      long ageMillis,
-      Optional<JournalHead> journal,
-      ViewId afterView) {}
+      SiteId peer, boolean up, long rttMicros, long ageMillis, ViewId afterView) {}
 }

@@ -11,7 +11,6 @@ import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.instance.InstanceElection;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseClock;
@@ -308,8 +307,7 @@ public final class SiteController {
       return true;
     }
     SiteView previous = step.reachablePeer(view.site()).flatMap(PeerState::view).orElse(null);
-    peer.recordView(view, step.nowNanos())
-        .ifPresent(previousHead -> journalPeerRegression(view, previousHead, step));
+    peer.recordView(view, step.nowNanos());
     peer.view()
         .ifPresent(
             newest ->
@@ -339,18 +337,6 @@ public final class SiteController {
       }
     }
     return false;
-  }
-
-  /** Journals that a peer's journal is now shorter than this site saw earlier. */
-  private static void journalPeerRegression(
-      SiteView view, JournalHead previousHead, StepContext step) {
-    String currentHead = view.journal().map(Object::toString).orElse("nothing");
-    String message =
-        "its journal was rolled back: the head was " + previousHead + " and is now " + currentHead;
-    String reason = "; its data directory is new, or the journal was truncated";
-    step.emit(
-        new SiteCommand.AppendJournal(
-            "", JournalKind.SAFETY_CHECK, view.site().name(), "", "", 0, message + reason));
   }
 
   private void reloadSettings(SiteEvent.SettingsChanged change, StepContext step) {
@@ -726,7 +712,6 @@ public final class SiteController {
               peer.isLinkUp(),
               peer.rttMicros(),
               ageMillis,
-              peer.furthestJournalHead(),
               peer.newestViewReceivedBy(nowNanos)));
     }
     return new SiteView(
@@ -741,7 +726,6 @@ public final class SiteController {
         pools,
         links,
         leaseStore.recentlyConfirmedRoles(nowNanos),
-        Optional.empty(),
         Optional.empty(),
         config.instancePair().map(SiteSettings.InstancePair::instance).orElse(""),
         !services.isActing(),

@@ -95,8 +95,7 @@ final class FailoverPlanTest {
     for (SiteId other : ALL) {
       if (!other.equals(site)) {
         boolean up = !unreachable.contains(other) && !cuts.contains(Set.of(site, other));
-        links.add(
-            new SiteView.LinkView(other, up, 100, 10, Optional.empty(), SiteView.ViewId.NONE));
+        links.add(new SiteView.LinkView(other, up, 100, 10, SiteView.ViewId.NONE));
       }
     }
     List<SiteView.PoolView> pools = progress.containsKey(site) ? List.of(pool(site)) : List.of();
@@ -112,7 +111,6 @@ final class FailoverPlanTest {
         pools,
         links,
         List.of(),
-        Optional.empty(),
         Optional.empty(),
         "",
         false,

@@ -252,9 +252,7 @@ final class StandbyInstanceTest {
     var empty = Optional.of(new SiteView.LeaseStoreReplicaView("", -1, -1, ""));
     var heartbeat =
         a.controller.instanceHeartbeat(
-            own.withPoolsAndNodeState(own.pools(), empty, Optional.empty(), List.of()),
-            fixture.nowNanos,
-            0);
+            own.withPoolsAndNodeState(own.pools(), empty, List.of()), fixture.nowNanos, 0);
     b.dispatch(new SiteEvent.InstanceHeartbeatReceived(heartbeat.orElseThrow()));
     assertWithTrace(b.controller.instanceElection().orElseThrow().isSiteVoteMissing());
   }

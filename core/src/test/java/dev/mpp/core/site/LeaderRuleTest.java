@@ -30,8 +30,7 @@ final class LeaderRuleTest {
   }
 
   private void receiveView(SiteId sender, long atMillis, boolean up, long ageMillis) {
-    SiteView.LinkView link =
-        new SiteView.LinkView(B, up, 1000, ageMillis, Optional.empty(), SiteView.ViewId.NONE);
+    SiteView.LinkView link = new SiteView.LinkView(B, up, 1000, ageMillis, SiteView.ViewId.NONE);
     SiteView view = SiteFixtures.view(sender, ++views, List.of(), List.of(link));
     peers.computeIfAbsent(sender, PeerState::new).recordView(view, atMillis * MS);
   }

@@ -109,7 +109,7 @@ final class LeadershipTest extends ControllerFixture {
   }
 
   private static SiteView.LinkView linkTo(SiteId site) {
-    return new SiteView.LinkView(site, true, 1000, 100, Optional.empty(), SiteView.ViewId.NONE);
+    return new SiteView.LinkView(site, true, 1000, 100, SiteView.ViewId.NONE);
   }
 
   /** Only the lease store's port is blocked. */
@@ -125,8 +125,7 @@ final class LeadershipTest extends ControllerFixture {
         dispatch(new SiteEvent.PeerLinkChanged(site, true, 1000));
         dispatch(
             new SiteEvent.PeerViewReceived(
-                view.withPoolsAndNodeState(
-                    List.of(), Optional.of(replica), view.journal(), List.of())));
+                view.withPoolsAndNodeState(List.of(), Optional.of(replica), List.of())));
       }
       commandWhenLedBy(second < 20 || second > 40 ? A : W).ifPresent(requests::add);
     }

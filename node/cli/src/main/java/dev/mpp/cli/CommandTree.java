@@ -25,7 +25,6 @@ import dev.mpp.cli.mysql.ServerRemoveCommand;
 import dev.mpp.cli.operator.CustomOperatorCommands;
 import dev.mpp.cli.operator.GeneratedOperatorCommand;
 import dev.mpp.cli.plan.IntegrationsCommand;
-import dev.mpp.cli.plan.JournalVerifyCommand;
 import dev.mpp.cli.plan.SimulatePoolCommand;
 import dev.mpp.cli.show.CompletionNamesCommand;
 import dev.mpp.cli.show.ReadinessCommands;
@@ -121,7 +120,7 @@ public final class CommandTree {
     return switch (name) {
       case "status" -> new StatusCommand();
       case "watch" -> new WatchCommand();
-      case "journal" -> withSubcommands(new JournalCommand(), new JournalVerifyCommand());
+      case "journal" -> new JournalCommand();
       case "takeover" -> new CustomOperatorCommands.Takeover();
       case "ready" -> new ReadinessCommands.Ready();
       case "switchover" -> new CustomOperatorCommands.Switchover();

@@ -126,8 +126,7 @@ class HelpIT {
       }
       CommandLine subcommand = command.getSubcommands().get(word);
       if (subcommand == null) {
-        // A sentence may continue after mpp journal, which needs no subcommand.
-        return command.getCommandName().equals("journal");
+        return false;
       }
       if (!word.equals(written)) {
         break;

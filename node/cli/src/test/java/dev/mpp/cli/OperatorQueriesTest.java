@@ -3,7 +3,6 @@ package dev.mpp.cli;
 import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertNotContains;
-import static dev.mpp.TextAssertions.assertStartsWith;
 import static dev.mpp.TextAssertions.collapseWhitespace;
 import static dev.mpp.cli.CliRunner.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,8 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.journal.JournalHead;
-import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerFacts;
@@ -23,7 +20,6 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.health.ServerWarnings;
-import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.StringWriter;
@@ -65,8 +61,7 @@ public final class OperatorQueriesTest extends CliTestBase {
 
   private static SiteView withLinks(SiteView view, List<LinkView> links) {
     var replica = Optional.of(new SiteView.LeaseStoreReplicaView("site1", 1250, 100, ""));
-    var journal = Optional.of(new JournalHead(12, FakeNodeControl.HASH));
-    return with(view, "links", links, "leaseStore", replica, "journal", journal);
+    return with(view, "links", links, "leaseStore", replica);
   }
 
   private static SiteView site2View(NodeSnapshot snapshot) {
@@ -273,12 +268,7 @@ public final class OperatorQueriesTest extends CliTestBase {
           boolean up = reachablePeers.getOrDefault(name, Set.of()).contains(other);
           links.add(
               new LinkView(
-                  new SiteId(other),
-                  up,
-                  up ? 1_234 : -1,
-                  up ? 100 : 12_000,
-                  Optional.empty(),
-                  SiteView.ViewId.NONE));
+                  new SiteId(other), up, up ? 1_234 : -1, up ? 100 : 12_000, SiteView.ViewId.NONE));
         }
       }
       SiteView base =
@@ -325,7 +315,7 @@ public final class OperatorQueriesTest extends CliTestBase {
         "site3 site site3 CONNECTED",
         "connected to site1 (1.23 ms), connected to site2 (1.23 ms)");
     var json = mpp("list site2 site --json").json();
-    assertEquals(FakeNodeControl.HASH, json.at("/0/facts/journalHead/hash").asText());
+    assertEquals(1250, json.at("/0/facts/leaseStore/appliedIndex").asInt());
     control.snapshot = SnapshotFixtures.standard();
     out = collapseWhitespace(mpp("list site3").out());
     assertContains(out, "UNREACHABLE - last contact 12 s ago");
@@ -346,7 +336,7 @@ public final class OperatorQueriesTest extends CliTestBase {
     assertEquals(0, mpp("journal --service other.test").out().lines().count());
     assertEquals(20, mpp("journal").out().lines().count());
     mpp("journal --after 2499").assertOutContains("#2500 pool");
-    mpp("journal --json -n 1").assertOutContains("\"hash\":\"" + FakeNodeControl.HASH);
+    mpp("journal --json -n 1").assertOutContains("entry 2500");
     mpp("journal --since yesterday")
         .assertExit(2)
         .assertErrContains("invalid --since yesterday; use 10m");
@@ -400,29 +390,5 @@ public final class OperatorQueriesTest extends CliTestBase {
     assertTrue(following.isAlive(), "it goes on asking");
     following.interrupt();
     assertTrue(following.join(Duration.ofSeconds(30)), "it ends when it is told to");
-  }
-
-  @Test
-  void verifyReportsIntactJournalOrFirstBrokenEntry() throws Exception {
-    CliResult intact = mpp("journal verify --head %s", "11:" + FakeNodeControl.HASH).assertExit(0);
-    assertStartsWith(intact.out(), "site1: the journal is intact, 12 entries checked\n");
-    intact.assertOutContains("head 12:" + FakeNodeControl.HASH);
-    assertEquals(List.of(new JournalHead(11, FakeNodeControl.HASH)), control.verifiedHeads);
-    control.report =
-        new JournalReport(
-            12,
-            new JournalHead(12, FakeNodeControl.HASH),
-            0,
-            List.of(
-                new JournalReport.Fault(
-                    JournalReport.Kind.MISSING, 5, "entries #5 to #6 are missing")),
-            2);
-    mpp("journal verify")
-        .assertExit(1)
-        .assertOutContains("  MISSING  entries #5 to #6 are missing\n  and 2 more\n");
-    var json = mpp("journal verify --json").json();
-    assertEquals(5, json.at("/faults/0/sequence").asInt());
-    mpp("journal verify --head nonsense").assertExit(2);
-    mpp("journal verify --file /no/such/mpp.db").assertExit(1);
   }
 }

@@ -18,7 +18,7 @@ import java.util.List;
  */
 public final class DataDirectory {
   /** Increase when this version cannot use the files that the previous version wrote. */
-  public static final int FORMAT = 1;
+  public static final int FORMAT = 2;
 
   private static final String FORMAT_FILE = "format";
   private static final String LEASE_STORE = "lease-store";

@@ -6,7 +6,6 @@ import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.CheckpointResult;
-import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
@@ -60,7 +59,6 @@ import dev.mpp.node.replica.AutoRejoinWorker;
 import dev.mpp.node.replica.ExternalReplicaMonitor;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
-import dev.mpp.node.store.JournalEvent;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.store.StoreListener;
@@ -210,7 +208,6 @@ final class NodeProcess implements AutoCloseable {
     SystemTime time = node.time();
     DataDirectory.prepare(config.dataDir());
     NodeStore store = registerForClose(NodeStore.open(config.dataDir(), storeMonitor));
-    store.tampering().ifPresent(description -> reportJournalTampering(store, description));
     String randomSuffix = HexFormat.of().toHexDigits(new SecureRandom().nextInt());
     String incarnation = store.increment("incarnation") + "-" + randomSuffix;
     boolean witness = config.localSite().witness();
@@ -584,18 +581,6 @@ final class NodeProcess implements AutoCloseable {
       return;
     }
     var unused = r.reload(ReloadRequest.newBuilder().setReason(reason).build());
-  }
-
-  private void reportJournalTampering(NodeStore store, String description) {
-    LOG.error(
-        "{}: {} was modified outside MPP; run mpp journal verify", description, config.dataDir());
-    long wallMillis = node.time().wallMillis();
-    String site = config.site().name();
-    String text = description + ": the file was changed while MPP was down";
-    var _ =
-        store.append(
-            new JournalEvent(
-                wallMillis, "", JournalKind.SAFETY_CHECK.storedName(), site, "", "", 0, text, ""));
   }
 
   private OperatorServer createOperatorServer(LocalNodeControl control, GrpcTransport transport) {

@@ -33,8 +33,7 @@ public final class Fuzz {
           Map.entry("snapshot", LeaseStoreFuzz::snapshot),
           Map.entry("pair", LeaseStoreFuzz::pair),
           Map.entry("words", WordsFuzz::run),
-          Map.entry("config", FileFuzz::config),
-          Map.entry("journal", FileFuzz::journal));
+          Map.entry("config", FileFuzz::config));
 
   private static final FuzzTarget SELECTED_TARGET = TARGETS.get(System.getProperty("mpp.fuzz", ""));
 

@@ -624,9 +624,7 @@ final class SimSite {
    */
   private static SiteView undated(SiteView view) {
     return withLinks(
-        view,
-        l ->
-            new LinkView(l.peer(), l.up(), l.rttMicros(), l.ageMillis(), l.journal(), ViewId.NONE));
+        view, l -> new LinkView(l.peer(), l.up(), l.rttMicros(), l.ageMillis(), ViewId.NONE));
   }
 
   static SiteView withLinks(SiteView v, UnaryOperator<LinkView> change) {
@@ -651,7 +649,6 @@ final class SimSite {
         links,
         v.roles(),
         v.leaseStore(),
-        v.journal(),
         v.instance(),
         v.passive(),
         v.traffic(),

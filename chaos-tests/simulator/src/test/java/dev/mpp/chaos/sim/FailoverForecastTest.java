@@ -235,14 +235,13 @@ final class FailoverForecastTest {
 
   private static SiteView withStaleLinksDown(SiteView view) {
     return SimSite.withLinks(
-        view.withPoolsAndNodeState(view.pools(), Optional.empty(), Optional.empty(), List.of()),
+        view.withPoolsAndNodeState(view.pools(), Optional.empty(), List.of()),
         link ->
             new LinkView(
                 link.peer(),
                 link.up() && link.ageMillis() >= 0 && link.ageMillis() < 3_000,
                 link.rttMicros(),
                 link.ageMillis(),
-                Optional.empty(),
                 SiteView.ViewId.NONE));
   }
 }

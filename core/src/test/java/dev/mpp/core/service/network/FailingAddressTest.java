@@ -151,7 +151,6 @@ final class FailingAddressTest extends ControllerFixture {
                 List.of(),
                 List.of(),
                 Optional.empty(),
-                Optional.empty(),
                 "",
                 false,
                 new TrafficView(List.of(), List.of(), List.of(report)),

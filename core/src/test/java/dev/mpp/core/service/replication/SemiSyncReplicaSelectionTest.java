@@ -100,8 +100,7 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
             "",
             blockers,
             Optional.empty());
-    var links =
-        Stream.of(reachable).map(m -> new LinkView(m, true, 1000, 100, Optional.empty(), none));
+    var links = Stream.of(reachable).map(m -> new LinkView(m, true, 1000, 100, none));
     dispatch(new SiteEvent.PeerLinkChanged(site, true, 1000));
     dispatch(
         new SiteEvent.PeerViewReceived(

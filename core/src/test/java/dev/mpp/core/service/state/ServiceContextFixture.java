@@ -171,9 +171,8 @@ public abstract class ServiceContextFixture {
             "",
             List.of(),
             Optional.empty());
-    var unused =
-        peer.recordView(
-            SiteFixtures.view(B, incarnation, viewSequence, List.of(pool), List.of()), nowNanos);
+    peer.recordView(
+        SiteFixtures.view(B, incarnation, viewSequence, List.of(pool), List.of()), nowNanos);
   }
 
   /** Creates an observation made now, without recording it. A writable server is ACTIVE. */

@@ -24,7 +24,6 @@ import picocli.CommandLine.Option;
 /** Implements {@code mpp journal}, which prints or follows one node's journal. */
 @Command(
     name = "journal",
-    synopsisSubcommandLabel = "[COMMAND]",
     description = {
       "Print a node's journal of decisions and their reasons in chronological order.",
       "Without --since or --after, print the most recent entries.",
@@ -41,7 +40,6 @@ import picocli.CommandLine.Option;
           mpp journal --since 2026-11-21T10:00 --kind promotion
           mpp journal --follow
           mpp journal --json -n 1000 | jq 'select(.kind == "operator")'
-          mpp journal verify
 
         Exit status: 0 printed, 1 refused, 2 usage error, 3 no node can be reached.""")
 public final class JournalCommand extends Subcommand.WithOutput {
@@ -258,11 +256,11 @@ public final class JournalCommand extends Subcommand.WithOutput {
   }
 
   private void printPage(JournalPage page) {
-    if (page.getHead().getSequence() < scannedThrough) {
+    if (page.getLastSequence() < scannedThrough) {
       throw CliFailure.refused(
           ("the journal of %s now ends at #%s but previously reached #%s: the data"
-                  + " directory was replaced or the journal was truncated (mpp journal verify)")
-              .formatted(page.getSite(), page.getHead().getSequence(), scannedThrough));
+                  + " directory was replaced or the journal was truncated")
+              .formatted(page.getSite(), page.getLastSequence(), scannedThrough));
     }
     page.getEntriesList().forEach(this::printEntry);
 

@@ -1,7 +1,4 @@
-/**
- * Commands that work from files without a node: timing plans, simulation, journal verification and
- * integration files.
- */
+/** Commands that work from files without a node: timing plans, simulation and integration files. */
 @NullMarked
 package dev.mpp.cli.plan;
 

@@ -102,9 +102,7 @@ class LocalNodeControlTest {
     runSuccessfully("journal --json -n 50").assertOutContains("\"user\":\"ann\"");
   }
 
-  /**
-   * Covers the controller's promotion blockers, the store's hash chain and the configured values.
-   */
+  /** Covers the controller's promotion blockers, the store's journal and the configured values. */
   @Test
   void queriesUseRealControllerAndStore() throws Exception {
     site.awaitServer(ServerState.ACTIVE, PRIMARY);
@@ -112,16 +110,6 @@ class LocalNodeControlTest {
     String service = "mysql.eraser.test";
     runSuccessfully("ready --blockers %s site1", service).assertOutContains(": ACTIVE in epoch ");
     site.mpp("ready --blockers %s witness", service).assertExit(1);
-    CliResult verified = runSuccessfully("journal verify");
-    assertStartsWith(verified.out(), "site1: the journal is intact, ");
-    String head =
-        verified.out().lines().filter(l -> l.startsWith("head ")).findFirst().orElseThrow();
-    runSuccessfully("journal verify --head %s", head.substring("head ".length()));
-    site.mpp("journal verify --head %s", "1:" + "0".repeat(64))
-        .assertExit(1)
-        .assertOutContains("REWRITTEN  the hash of entry #1 differs");
-    String file = dir.resolve("data").resolve("mpp.db").toString();
-    runSuccessfully("journal verify --file %s", file).assertOutContains("is intact");
     String states = runSuccessfully("journal --since 1 --kind state --json").out();
     assertTrue(states.lines().allMatch(l -> l.contains("\"service\":\"" + service)), states);
     assertContains(states, "STANDBY -> ACTIVE");

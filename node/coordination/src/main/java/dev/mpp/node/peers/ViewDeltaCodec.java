@@ -73,7 +73,7 @@ final class ViewDeltaCodec {
         ? Optional.empty()
         : Optional.of(
             view.withPoolsAndNodeState(
-                List.copyOf(pools.values()), view.leaseStore(), view.journal(), view.problems()));
+                List.copyOf(pools.values()), view.leaseStore(), view.problems()));
   }
 
   /** Discards the base, so that deltas are ignored until the next full view. */

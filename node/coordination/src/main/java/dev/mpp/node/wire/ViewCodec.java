@@ -3,7 +3,6 @@ package dev.mpp.node.wire;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
@@ -216,7 +215,6 @@ public final class ViewCodec {
       link.setRttMicros(l.rttMicros()).setAgeMillis(l.ageMillis());
       link.setSeenViewIncarnation(l.afterView().incarnation())
           .setSeenViewSequence(l.afterView().sequence());
-      l.journal().ifPresent(j -> link.setJournalHead(encode(j)));
     }
     view.roles()
         .forEach(r -> builder.addRolesBuilder().setService(r.service().name()).setEpoch(r.epoch()));
@@ -234,7 +232,6 @@ public final class ViewCodec {
           .setStalenessMillis(stalenessMillis)
           .setVotingProblem(votingProblem);
     }
-    view.journal().ifPresent(j -> builder.setJournalHead(encode(j)));
     return builder.build();
   }
 
@@ -266,7 +263,6 @@ public final class ViewCodec {
             .map(o -> new SiteView.RoleView(new ServiceName(o.getService()), o.getEpoch()))
             .toList(),
         view.hasLeaseStore() ? Optional.of(replica) : Optional.empty(),
-        view.hasJournalHead() ? decodeHeadIfValid(view.getJournalHead()) : Optional.empty(),
         view.getInstance(),
         view.getPassive(),
         TrafficCodec.decode(view),
@@ -277,31 +273,6 @@ public final class ViewCodec {
     return new NodeProblem(
         ProtoEnums.NODE_PROBLEM.decode(problem.getKind()),
         Optional.of(problem.getService()).filter(name -> !name.isEmpty()).map(ServiceName::new));
-  }
-
-  /** Returns empty for a malformed journal head, which is no reason to discard the whole view. */
-  private static Optional<JournalHead> decodeHeadIfValid(dev.mpp.proto.v1.JournalHead head) {
-    try {
-      return Optional.of(decode(head));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
-  }
-
-  public static dev.mpp.proto.v1.JournalHead encode(JournalHead head) {
-    return dev.mpp.proto.v1.JournalHead.newBuilder()
-        .setSequence(head.sequence())
-        .setHash(head.hash())
-        .build();
-  }
-
-  /**
-   * Decodes a journal head.
-   *
-   * @throws IllegalArgumentException if the head is malformed
-   */
-  public static JournalHead decode(dev.mpp.proto.v1.JournalHead head) {
-    return new JournalHead(head.getSequence(), head.getHash());
   }
 
   public static dev.mpp.proto.v1.PromotionBlocker encode(PromotionBlocker blocker) {
@@ -784,11 +755,9 @@ public final class ViewCodec {
   }
 
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {
-    Optional<JournalHead> head =
-        l.hasJournalHead() ? decodeHeadIfValid(l.getJournalHead()) : Optional.empty();
     var after = new SiteView.ViewId(l.getSeenViewIncarnation(), l.getSeenViewSequence());
     return new LinkView(
-        new SiteId(l.getPeer()), l.getUp(), l.getRttMicros(), l.getAgeMillis(), head, after);
+        new SiteId(l.getPeer()), l.getUp(), l.getRttMicros(), l.getAgeMillis(), after);
   }
 
   public static dev.mpp.proto.v1.ServerProfile encode(ServerProfile profile) {

@@ -1,6 +1,5 @@
 package dev.mpp.node.wire;
 
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressReport;
 import dev.mpp.core.model.ApplyBacklog;
@@ -77,7 +76,6 @@ final class RandomViews {
                     random.nextBoolean(),
                     random.nextLong(),
                     random.nextLong(),
-                    randomOptional(this::head),
                     new SiteView.ViewId(text(), random.nextLong()))),
         randomList(
             () ->
@@ -87,7 +85,6 @@ final class RandomViews {
             () ->
                 new SiteView.LeaseStoreReplicaView(
                     text(), random.nextLong(), random.nextLong(), text())),
-        randomOptional(this::head),
         text(),
         random.nextBoolean(),
         new TrafficView(
@@ -97,11 +94,6 @@ final class RandomViews {
                 new NodeProblem(
                     randomElement(NodeProblem.Kind.values()),
                     randomOptional(() -> new ServiceName("db.example.org")))));
-  }
-
-  private JournalHead head() {
-    return new JournalHead(
-        random.nextLong(Long.MAX_VALUE), ("%016x".formatted(random.nextLong())).repeat(4));
   }
 
   private SiteView.CheckpointView checkpoint() {

@@ -26,7 +26,6 @@ public final class SiteViews {
         List.of(),
         List.of(),
         Optional.empty(),
-        Optional.empty(),
         "",
         false,
         TrafficView.NONE,

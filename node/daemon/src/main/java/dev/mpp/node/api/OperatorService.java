@@ -3,7 +3,6 @@ package dev.mpp.node.api;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.wire.InProcessOperatorApi;
-import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.OperatorGrpc;
@@ -13,8 +12,6 @@ import dev.mpp.proto.v1.ReloadReply;
 import dev.mpp.proto.v1.ReloadRequest;
 import dev.mpp.proto.v1.SwitchoverEvent;
 import dev.mpp.proto.v1.SwitchoverRequest;
-import dev.mpp.proto.v1.VerifyJournalReply;
-import dev.mpp.proto.v1.VerifyJournalRequest;
 import dev.mpp.proto.v1.WatchEvent;
 import dev.mpp.proto.v1.WatchRequest;
 import io.grpc.BindableService;
@@ -95,7 +92,6 @@ public final class OperatorService implements BindableService, InProcessOperator
     registerUnary(
         OperatorGrpc.getGetMeasuredTimingsMethod(), "measured", r -> control.measuredTimings());
     registerUnary(OperatorGrpc.getReadJournalMethod(), "journal", this::readJournal);
-    registerUnary(OperatorGrpc.getVerifyJournalMethod(), "journal verify", this::verifyJournal);
     registerUnary(
         OperatorGrpc.getExecuteMethod(),
         "the command",
@@ -182,18 +178,13 @@ public final class OperatorService implements BindableService, InProcessOperator
   }
 
   private JournalPage readJournal(JournalRequest request) {
-    return JournalCodec.readPage(control, control.journalHead(), toJournalQuery(request));
+    return JournalCodec.readPage(control, control.lastJournalSequence(), toJournalQuery(request));
   }
 
   private void followJournal(JournalRequest request, StreamObserver<JournalPage> out) {
     var stream = new OperatorStream.JournalStream(out, executor, control, toJournalQuery(request));
     var unused = stream.subscribeTo(control);
     stream.scheduleDrain();
-  }
-
-  private VerifyJournalReply verifyJournal(VerifyJournalRequest request) {
-    return control.verifyJournal(
-        request.getKnownHeadsList().stream().map(ViewCodec::decode).toList());
   }
 
   /**

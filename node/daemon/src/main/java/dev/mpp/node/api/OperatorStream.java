@@ -1,6 +1,5 @@
 package dev.mpp.node.api;
 
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerState;
@@ -127,11 +126,11 @@ abstract class OperatorStream<T> implements NodeControl.Watcher {
      * @return whether more entries may be available
      */
     private boolean sendPage() {
-      JournalHead head = control.journalHead();
-      if (firstPageSent && !nextQuery.newest() && nextQuery.afterSequence() >= head.sequence()) {
+      long lastSequence = control.lastJournalSequence();
+      if (firstPageSent && !nextQuery.newest() && nextQuery.afterSequence() >= lastSequence) {
         return false;
       }
-      JournalPage page = JournalCodec.readPage(control, head, nextQuery);
+      JournalPage page = JournalCodec.readPage(control, lastSequence, nextQuery);
       boolean hasEntries = page.getEntriesCount() > 0;
       nextQuery =
           new JournalQuery(

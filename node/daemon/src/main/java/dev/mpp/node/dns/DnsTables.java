@@ -434,7 +434,6 @@ public final class DnsTables {
             List.of(),
             List.of(),
             Optional.empty(),
-            Optional.empty(),
             "",
             false,
             TrafficView.NONE,

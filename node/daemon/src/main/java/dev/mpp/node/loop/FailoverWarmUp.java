@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreState;
@@ -293,11 +292,6 @@ public final class FailoverWarmUp {
     @Override
     public LeaseStore.Health leaseStoreHealth() {
       return new LeaseStore.Health("", "", 0, 0, "", LeaseStore.Participation.RAFT_VOTER);
-    }
-
-    @Override
-    public JournalHead journalHead() {
-      return JournalHead.START;
     }
 
     @Override

@@ -3,7 +3,6 @@ package dev.mpp.node.loop;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.JournalThrottle;
 import dev.mpp.core.event.SiteCommand;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.ServerAddress;
@@ -294,11 +293,6 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
     return node.problems();
   }
 
-  @Override
-  public JournalHead journalHead() {
-    return store.head();
-  }
-
   // Called for operator requests.
 
   /** Returns sentences that describe what a failover does to the application's scheduled events. */
@@ -328,7 +322,6 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
             .setEpoch(event.epoch())
             .setText(text)
             .setUser(event.requestedBy())
-            .setHash(stored.hash())
             .setSinceWallMillis(event.sinceMillis())
             .setNotable(OutageHistory.isNotable(event.kind(), event.requestedBy()))
             .setDataLoss(event.dataLoss());

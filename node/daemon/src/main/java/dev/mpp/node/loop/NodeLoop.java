@@ -5,7 +5,6 @@ import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.instance.InstanceElection;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.HealthLevel;
@@ -103,9 +102,6 @@ public final class NodeLoop implements AutoCloseable {
     Map<ServerAddress, Long> skippedPolls();
 
     LeaseStore.Health leaseStoreHealth();
-
-    /** Returns the end of the journal on disk. Must not block. */
-    JournalHead journalHead();
 
     /** Returns the problems to report in this node's view. Must not block. */
     List<NodeProblem> nodeProblems();
@@ -492,7 +488,6 @@ public final class NodeLoop implements AutoCloseable {
         localView.withPoolsAndNodeState(
             localView.pools(),
             Optional.of(leaseStoreReplicaView(leaseStoreHealth, nowNanos)),
-            Optional.of(output.journalHead()),
             output.nodeProblems());
     reportLeader(leaseStoreHealth, nowNanos);
     boolean changed =

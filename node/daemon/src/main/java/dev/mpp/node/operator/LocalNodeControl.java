@@ -5,16 +5,13 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.journal.JournalQuery;
-import dev.mpp.core.journal.KnownJournalHead;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.StandbyReadiness;
-import dev.mpp.node.api.JournalCodec;
 import dev.mpp.node.api.control.CheckpointControl;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
@@ -40,7 +37,6 @@ import dev.mpp.proto.v1.RaftVoter;
 import dev.mpp.proto.v1.StoredServer;
 import dev.mpp.proto.v1.TestLoginsReply;
 import dev.mpp.proto.v1.TestLoginsRequest;
-import dev.mpp.proto.v1.VerifyJournalReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,29 +137,8 @@ public record LocalNodeControl(
   }
 
   @Override
-  public JournalHead journalHead() {
-    return store.head();
-  }
-
-  @Override
-  public VerifyJournalReply verifyJournal(List<JournalHead> knownHeads) {
-    List<KnownJournalHead> peerHeads = new ArrayList<>();
-    NodeSnapshot snapshot = snapshot();
-    for (NodeSnapshot.Peer peer : snapshot.peers()) {
-      peer.view().stream()
-          .flatMap(view -> view.links().stream())
-          .filter(link -> link.peer().equals(snapshot.localView().site()))
-          .flatMap(link -> link.journal().stream())
-          .forEach(head -> peerHeads.add(new KnownJournalHead(peer.site().name(), head)));
-    }
-    List<KnownJournalHead> allHeads = new ArrayList<>(peerHeads);
-    knownHeads.forEach(head -> allHeads.add(new KnownJournalHead("the operator", head)));
-    try {
-      return JournalCodec.encode(
-          snapshot.localView().site().name(), store.verifyJournal(allHeads), peerHeads);
-    } catch (StoreException e) {
-      throw journalReadFailure(e);
-    }
+  public long lastJournalSequence() {
+    return store.lastCommittedSequence();
   }
 
   private static IllegalStateException journalReadFailure(StoreException e) {

@@ -1,16 +1,14 @@
 package dev.mpp.node.store;
 
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalKind;
-import dev.mpp.core.journal.JournalReport.Fault;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * The journal's retention policy. Pruning always removes a prefix of the hash chain. The last
- * removed entry becomes the new base, and a retention entry records that.
+ * The journal's retention policy. Pruning always removes the oldest entries, and journals that it
+ * did.
  *
  * <ul>
  *   <li>When the oldest entry exceeds {@code maxAge} by 2%, all entries older than {@code maxAge}
@@ -33,30 +31,19 @@ public record JournalRetention(Duration maxAge, long maxBytes) {
   /**
    * A journal prefix to delete.
    *
-   * @param last the last entry to delete
+   * @param through the sequence number of the last entry to delete
    * @param retentionEvent the event that records the deletion
    * @param hasMore whether further entries exceed the limits
    */
-  record PrunePlan(JournalHead last, JournalEvent retentionEvent, boolean hasMore) {}
+  record PrunePlan(long through, JournalEvent retentionEvent, boolean hasMore) {}
 
-  /**
-   * Returns whether the event is the retention entry that made {@code base} the base of the chain.
-   */
-  static boolean recordsNewBase(JournalEvent event, JournalHead base) {
-    return event.kind().equals(EVENT_KIND) && event.to().equals(base.toString());
-  }
-
-  /**
-   * Selects and verifies the next batch of entries to delete. Returns empty if no pruning is
-   * needed.
-   */
+  /** Selects the next batch of entries to delete. Returns empty if no pruning is needed. */
   Optional<PrunePlan> planPruning(Journal journal, long wallMillis) throws StoreException {
     SqliteDatabase database = journal.database();
-    JournalHead base = journal.readChainBounds().map(Journal.ChainBounds::base).orElse(null);
     long oldest = database.queryLong("SELECT COALESCE(MIN(sequence), 0) FROM journal");
-    long newest = database.queryLong("SELECT COALESCE(MAX(sequence), 0) FROM journal");
-    if (base == null || newest - oldest < MIN_RETAINED_ENTRIES) {
-      return Optional.empty(); // Never prune a chain whose bounds are unknown.
+    long newest = journal.readLastSequence();
+    if (newest - oldest < MIN_RETAINED_ENTRIES) {
+      return Optional.empty();
     }
     long pages =
         database.queryLong("PRAGMA page_count") - database.queryLong("PRAGMA freelist_count");
@@ -69,26 +56,22 @@ public record JournalRetention(Duration maxAge, long maxBytes) {
     long targetSequence =
         Math.min(Math.max(throughByAge, throughBySize), newest - MIN_RETAINED_ENTRIES);
     long through = Math.min(targetSequence, oldest + MAX_PRUNE_BATCH - 1);
-    // If tampering removed this exact entry, use its predecessor.
     JournalEntry entry = journal.findAtOrBefore(through).orElse(null);
     if (entry == null) {
       return Optional.empty();
     }
-    JournalHead last = Journal.sanitizedHead(entry.sequence(), entry.hash());
-    Optional<Fault> fault = JournalVerifier.verifyPrefix(journal, base, last.sequence());
     String text =
-        "is the new base of the chain: entries #%d to #%d, up to %s, were pruned (%s); they were %s"
+        "entries #%d to #%d, up to %s, were pruned (%s)"
             .formatted(
-                base.sequence() + 1,
-                last.sequence(),
+                oldest,
+                entry.sequence(),
                 Instant.ofEpochMilli(entry.event().wallMillis()).truncatedTo(ChronoUnit.SECONDS),
                 throughBySize > throughByAge
                     ? "more than %,d MB".formatted(maxBytes >> 20)
-                    : "older than " + maxAge.toDays() + " days",
-                fault.map(f -> "NOT intact: " + f.text()).orElse("verified intact"));
+                    : "older than " + maxAge.toDays() + " days");
     JournalEvent retentionEvent =
-        new JournalEvent(wallMillis, "", EVENT_KIND, "journal", "", last.toString(), 0, text, "");
-    return Optional.of(new PrunePlan(last, retentionEvent, through < targetSequence));
+        new JournalEvent(wallMillis, "", EVENT_KIND, "journal", "", "", 0, text, "");
+    return Optional.of(new PrunePlan(entry.sequence(), retentionEvent, through < targetSequence));
   }
 
   /**

@@ -4,10 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
-import dev.mpp.core.journal.JournalReport;
-import dev.mpp.core.journal.KnownJournalHead;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.store.StoreWriter.Batch;
@@ -47,20 +44,14 @@ public final class NodeStore implements AutoCloseable {
   final SqliteDatabase reader;
   final StoreWriter writer;
   private final Journal journal;
-  private final Optional<String> tampering;
   private long lastSequence;
 
-  private NodeStore(
-      FileChannel directoryLock,
-      SqliteDatabase reader,
-      StoreWriter writer,
-      Journal.ResumePoint resumePoint) {
+  private NodeStore(FileChannel directoryLock, SqliteDatabase reader, StoreWriter writer) {
     this.directoryLock = directoryLock;
     this.reader = reader;
     this.writer = writer;
     this.journal = new Journal(reader);
-    this.lastSequence = resumePoint.lastSequence();
-    this.tampering = resumePoint.tampering();
+    this.lastSequence = writer.lastCommittedSequence();
   }
 
   /**
@@ -91,12 +82,9 @@ public final class NodeStore implements AutoCloseable {
       writeConnection.verifyAndInitialize();
       SqliteDatabase reader = SqliteDatabase.openDurable(file);
       opened.addFirst(reader);
-      Journal.ResumePoint resumePoint = new Journal(reader).findResumePoint();
+      long lastSequence = new Journal(reader).readLastSequence();
       return new NodeStore(
-          lock,
-          reader,
-          new StoreWriter(writeConnection, listener, retryInterval, resumePoint.chainTo()),
-          resumePoint);
+          lock, reader, new StoreWriter(writeConnection, listener, retryInterval, lastSequence));
     } catch (StoreException e) {
       for (AutoCloseable resource : opened) {
         try {
@@ -175,8 +163,8 @@ public final class NodeStore implements AutoCloseable {
   }
 
   /**
-   * Deletes the oldest entries beyond the retention limits, and journals the deletion so that the
-   * chain remains verifiable. Blocks while those entries are verified and deleted.
+   * Deletes the oldest entries beyond the retention limits, and journals the deletion. Blocks until
+   * the deletion is on disk.
    *
    * @return true if entries were deleted and another call may delete more
    */
@@ -185,7 +173,7 @@ public final class NodeStore implements AutoCloseable {
     JournalRetention.PrunePlan plan = retention.planPruning(journal, wallMillis).orElse(null);
     if (plan != null) {
       await(
-          append(plan.retentionEvent(), (batch, entry) -> batch.prune(plan.last(), entry))
+          append(plan.retentionEvent(), (batch, entry) -> batch.prune(plan.through(), entry))
               .durable());
     }
     return plan != null && plan.hasMore();
@@ -256,14 +244,9 @@ public final class NodeStore implements AutoCloseable {
     await(flushAsync());
   }
 
-  /** Returns the sequence number and hash of the last committed journal entry. */
-  public JournalHead head() {
-    return writer.head();
-  }
-
-  /** Describes the mismatch if, at startup, the journal did not end at its recorded head. */
-  public Optional<String> tampering() {
-    return tampering;
+  /** Returns the sequence number of the last journal entry on disk, or 0. Never blocks. */
+  public long lastCommittedSequence() {
+    return writer.lastCommittedSequence();
   }
 
   /**
@@ -278,37 +261,6 @@ public final class NodeStore implements AutoCloseable {
   /** Returns the matching journal entries, oldest first. */
   public List<JournalEntry> readJournal(JournalQuery query) throws StoreException {
     return journal.read(query);
-  }
-
-  /**
-   * Verifies the whole hash chain, at tens of thousands of entries per second. Blocks only the
-   * caller.
-   *
-   * @param knownHeads heads of this journal that were recorded elsewhere
-   */
-  public JournalReport verifyJournal(List<KnownJournalHead> knownHeads) throws StoreException {
-    List<KnownJournalHead> all = new ArrayList<>(knownHeads);
-    all.add(new KnownJournalHead("this process", writer.head()));
-    return JournalVerifier.verifyAll(journal, all);
-  }
-
-  /**
-   * Verifies the journal in a file without modifying it. A running node may be using the file.
-   *
-   * @throws StoreException if the file is unreadable or is not a store with the current schema
-   *     version
-   */
-  public static JournalReport verifyJournal(Path file, List<KnownJournalHead> knownHeads)
-      throws StoreException {
-    if (!Files.isRegularFile(file)) {
-      throw new StoreException("there is no file " + file);
-    }
-
-    SqliteNativeLibrary.configureExtractionDirectory(file);
-    try (SqliteDatabase database = SqliteDatabase.openReadOnly(file)) {
-      database.requireCurrentSchema();
-      return JournalVerifier.verifyAll(new Journal(database), knownHeads);
-    }
   }
 
   /** Returns all server records, sorted by service, pool and address. */

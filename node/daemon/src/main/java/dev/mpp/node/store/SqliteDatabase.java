@@ -1,7 +1,5 @@
 package dev.mpp.node.store;
 
-import dev.mpp.core.journal.JournalHead;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -27,7 +25,7 @@ final class SqliteDatabase implements AutoCloseable {
   private static final int APPLICATION_ID = 0x4d505031;
 
   /** The schema version of the first release. Files with any other version are rejected. */
-  private static final int SCHEMA_VERSION = 4;
+  private static final int SCHEMA_VERSION = 5;
 
   private static final List<String> CREATE_TABLE_STATEMENTS =
       List.of(
@@ -50,15 +48,8 @@ final class SqliteDatabase implements AutoCloseable {
             operator TEXT NOT NULL,
             since_millis INTEGER NOT NULL,
             data_loss TEXT NOT NULL,
-            summary TEXT NOT NULL,
-            hash TEXT NOT NULL
-          ) STRICT""",
-          """
-          CREATE TABLE journal_chain (
-            name TEXT PRIMARY KEY,
-            sequence INTEGER NOT NULL,
-            hash TEXT NOT NULL
-          ) STRICT, WITHOUT ROWID""");
+            summary TEXT NOT NULL
+          ) STRICT""");
 
   private final Path file;
   final Connection connection;
@@ -69,19 +60,19 @@ final class SqliteDatabase implements AutoCloseable {
   }
 
   /** Statements that are committed together. */
-  interface TransactionBody<T> {
-    T run() throws StoreException;
+  interface TransactionBody {
+    void run() throws StoreException;
   }
 
   /**
    * Bypasses {@code java.sql.DriverManager}, which would initialize every JDBC driver, including
    * MySQL's.
    */
-  private SqliteDatabase(Path file, String address, SQLiteConfig config) throws StoreException {
+  private SqliteDatabase(Path file, SQLiteConfig config) throws StoreException {
     this.file = file;
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
     try {
-      connection = config.createConnection("jdbc:sqlite:" + address);
+      connection = config.createConnection("jdbc:sqlite:" + file);
     } catch (SQLException e) {
       throw toStoreException(e);
     }
@@ -92,19 +83,7 @@ final class SqliteDatabase implements AutoCloseable {
     SQLiteConfig config = new SQLiteConfig();
     config.setJournalMode(SQLiteConfig.JournalMode.WAL);
     config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
-    return new SqliteDatabase(file, file.toString(), config);
-  }
-
-  /**
-   * Opens the file without modifying it or creating files next to it. A running node may be using
-   * the file, or it may be a copy on read-only media.
-   */
-  static SqliteDatabase openReadOnly(Path file) throws StoreException {
-    boolean noWalFile = !Files.exists(Path.of(file + "-wal"));
-    SQLiteConfig config = new SQLiteConfig();
-    config.setReadOnly(true);
-    return new SqliteDatabase(
-        file, file.toUri() + (noWalFile ? "?immutable=1" : "?mode=ro"), config);
+    return new SqliteDatabase(file, config);
   }
 
   /**
@@ -123,24 +102,21 @@ final class SqliteDatabase implements AutoCloseable {
     requireCurrentSchema();
   }
 
-  private JournalHead createSchema() throws StoreException {
+  private void createSchema() throws StoreException {
     for (String sql : CREATE_TABLE_STATEMENTS) {
       execute(sql);
     }
 
     execute("PRAGMA application_id = " + APPLICATION_ID);
     execute("PRAGMA user_version = " + SCHEMA_VERSION);
-    return new Journal(this).initializeChain();
   }
 
   /** Throws unless the file is an MPP store with the current schema version. */
-  void requireCurrentSchema() throws StoreException {
+  private void requireCurrentSchema() throws StoreException {
     long version = queryLong("PRAGMA user_version");
     if (version == 0 || queryLong("PRAGMA application_id") != APPLICATION_ID) {
       throw new StoreException(
-          file
-              + " is not an MPP database (mpp.db in the data directory); move it away, or"
-              + " specify another file");
+          file + " is not an MPP database (mpp.db in the data directory); move it away");
     }
     if (version != SCHEMA_VERSION) {
       throw new StoreException(
@@ -154,12 +130,11 @@ final class SqliteDatabase implements AutoCloseable {
    * because the driver's transaction handling does not notice that SQLite rolls back on its own
    * when the disk is full.
    */
-  <T> T inTransaction(TransactionBody<T> work) throws StoreException {
+  void inTransaction(TransactionBody work) throws StoreException {
     execute("BEGIN IMMEDIATE");
     try {
-      T result = work.run();
+      work.run();
       execute("COMMIT");
-      return result;
     } catch (StoreException | RuntimeException | Error e) {
       try {
         execute("ROLLBACK");
@@ -228,7 +203,7 @@ final class SqliteDatabase implements AutoCloseable {
   }
 
   /**
-   * Reads a text column, mapping NULL to the empty string. MPP never writes NULL, but a tampered
+   * Reads a text column, mapping NULL to the empty string. MPP never writes NULL, but a damaged
    * file may contain it.
    */
   static String stringOrEmpty(ResultSet row, int column) throws SQLException {

@@ -1,6 +1,5 @@
 package dev.mpp.node.store;
 
-import dev.mpp.core.journal.JournalHead;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,8 +26,8 @@ final class StoreWriter implements AutoCloseable {
     private final List<JournalEntry> entries = new ArrayList<>();
     final List<CompletableFuture<Void>> commitFutures = new ArrayList<>();
 
-    /** If set, entries up to and including this one are deleted. */
-    private @Nullable JournalHead pruneThrough;
+    /** Entries up to and including this sequence number are deleted; 0 for none. */
+    private long pruneThrough;
 
     /**
      * Shared by all value writes to bound memory, because states may keep changing during hours of
@@ -50,7 +49,7 @@ final class StoreWriter implements AutoCloseable {
     }
 
     /** Deletes the entries through {@code last} and appends the entry that records the deletion. */
-    CompletableFuture<Void> prune(JournalHead last, JournalEntry retentionEntry) {
+    CompletableFuture<Void> prune(long last, JournalEntry retentionEntry) {
       pruneThrough = last;
       return add(retentionEntry);
     }
@@ -71,26 +70,25 @@ final class StoreWriter implements AutoCloseable {
   private final Thread thread = Thread.ofPlatform().name("mpp-store").daemon().unstarted(this::run);
   private Batch pendingBatch = new Batch();
   private boolean closing;
-  private volatile JournalHead head;
+  private volatile long lastCommittedSequence;
 
   /**
    * Starts the writer thread.
    *
    * @param database a connection for that thread's exclusive use
-   * @param head the predecessor of the next journal entry
+   * @param lastSequence the sequence number of the last journal entry in the file, or 0
    */
   StoreWriter(
-      SqliteDatabase database, StoreListener listener, Duration retryInterval, JournalHead head) {
-    this.head = head;
+      SqliteDatabase database, StoreListener listener, Duration retryInterval, long lastSequence) {
+    this.lastCommittedSequence = lastSequence;
     this.database = database;
     this.listener = listener;
     this.retryInterval = retryInterval;
     thread.start();
   }
 
-  /** Returns the head of the committed journal. */
-  JournalHead head() {
-    return head;
+  long lastCommittedSequence() {
+    return lastCommittedSequence;
   }
 
   /**
@@ -151,7 +149,10 @@ final class StoreWriter implements AutoCloseable {
   private void commitWithRetry(Batch batch) {
     for (int attempts = 1; ; attempts++) {
       try {
-        head = database.inTransaction(() -> write(batch));
+        database.inTransaction(() -> write(batch));
+        if (!batch.entries.isEmpty()) {
+          lastCommittedSequence = batch.entries.getLast().sequence();
+        }
         batch.commitFutures.forEach(t -> t.complete(null));
         if (attempts > 1) {
           listener.onWriteRecovered();
@@ -167,11 +168,8 @@ final class StoreWriter implements AutoCloseable {
     }
   }
 
-  /**
-   * Executes the batch's statements and returns the new journal head. Safe to repeat after a
-   * failure.
-   */
-  private JournalHead write(Batch batch) throws StoreException {
+  /** Executes the batch's statements. Safe to repeat after a failure. */
+  private void write(Batch batch) throws StoreException {
     List<List<?>> upserts = new ArrayList<>();
     List<List<?>> deletes = new ArrayList<>();
     batch.values.forEach(
@@ -181,10 +179,10 @@ final class StoreWriter implements AutoCloseable {
     database.executeBatch("INSERT OR REPLACE INTO setting VALUES (?,?)", upserts);
     database.executeBatch("DELETE FROM setting WHERE key = ?", deletes);
     Journal journal = new Journal(database);
-    if (batch.pruneThrough != null) {
+    if (batch.pruneThrough > 0) {
       journal.removeThrough(batch.pruneThrough);
     }
-    return batch.entries.isEmpty() ? head : journal.append(head, batch.entries);
+    journal.append(batch.entries);
   }
 
   /**

@@ -65,10 +65,7 @@ public final class FailsafeSnapshots {
         running.stream()
             .map(SiteView::site)
             .filter(peer -> !peer.equals(view.site()))
-            .map(
-                peer ->
-                    new SiteView.LinkView(
-                        peer, true, 1, 1, Optional.empty(), SiteView.ViewId.NONE));
+            .map(peer -> new SiteView.LinkView(peer, true, 1, 1, SiteView.ViewId.NONE));
     return with(view, "links", links.toList());
   }
 

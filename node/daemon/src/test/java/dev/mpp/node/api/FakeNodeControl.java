@@ -5,10 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
-import dev.mpp.core.journal.JournalReport;
-import dev.mpp.core.journal.KnownJournalHead;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -36,7 +33,6 @@ import dev.mpp.proto.v1.StoredServer;
 import dev.mpp.proto.v1.TestCheckpointReply;
 import dev.mpp.proto.v1.TestLoginsReply;
 import dev.mpp.proto.v1.TestLoginsRequest;
-import dev.mpp.proto.v1.VerifyJournalReply;
 import dev.mpp.tls.PeerAuthorizer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,11 +59,7 @@ public final class FakeNodeControl implements NodeControl {
   public final List<ConfiguredPool> pools = new CopyOnWriteArrayList<>();
   public final List<StoredServer> storedServers = new CopyOnWriteArrayList<>();
   public final List<MeasuredTiming> measuredTimings = new CopyOnWriteArrayList<>();
-  public static final String HASH = "9f".repeat(32);
   private final List<JournalEntry> journal = new CopyOnWriteArrayList<>();
-  public final List<JournalHead> verifiedHeads = new CopyOnWriteArrayList<>();
-  public volatile JournalReport report =
-      new JournalReport(12, new JournalHead(12, HASH), 0, List.of(), 0);
   public volatile CompletableFuture<List<OperatorResult>> nextResults =
       done(
           "Cached level reset from OK/0 (FAILED_OFFLINE) to OK_WARN/0 (UNKNOWN) for"
@@ -137,15 +129,8 @@ public final class FakeNodeControl implements NodeControl {
   }
 
   @Override
-  public JournalHead journalHead() {
-    return new JournalHead(journal.size(), HASH);
-  }
-
-  @Override
-  public VerifyJournalReply verifyJournal(List<JournalHead> known) {
-    verifiedHeads.addAll(known);
-    var peerHeads = List.of(new KnownJournalHead("site2 heard", journalHead()));
-    return JournalCodec.encode(snapshot.localView().site().name(), report, peerHeads);
+  public long lastJournalSequence() {
+    return journal.size();
   }
 
   @Override
@@ -337,7 +322,6 @@ public final class FakeNodeControl implements NodeControl {
             .setEpoch(7)
             .setText(text)
             .setUser(user)
-            .setHash(HASH)
             .setNotable(OutageHistory.isNotable(kind, user))
             .build();
     journal.add(entry);

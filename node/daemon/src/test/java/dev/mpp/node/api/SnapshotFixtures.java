@@ -160,10 +160,8 @@ public final class SnapshotFixtures {
                 List.of(),
                 Optional.empty())),
         List.of(
-            new SiteView.LinkView(
-                new SiteId("site3"), false, -1, 12_400, Optional.empty(), SiteView.ViewId.NONE)),
+            new SiteView.LinkView(new SiteId("site3"), false, -1, 12_400, SiteView.ViewId.NONE)),
         List.of(),
-        Optional.empty(),
         Optional.empty(),
         "",
         false,

@@ -7,7 +7,6 @@ import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
@@ -208,11 +207,6 @@ class BusyServicesTest {
     @Override
     public List<NodeProblem> nodeProblems() {
       return List.of();
-    }
-
-    @Override
-    public JournalHead journalHead() {
-      return JournalHead.START;
     }
   }
 

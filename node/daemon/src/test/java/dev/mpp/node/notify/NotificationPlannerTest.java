@@ -245,10 +245,7 @@ class NotificationPlannerTest {
     var links =
         SITES.stream()
             .filter(s -> !s.equals(site))
-            .map(
-                s ->
-                    new SiteView.LinkView(
-                        s, areConnected(site, s), 200, 0, Optional.empty(), SiteView.ViewId.NONE))
+            .map(s -> new SiteView.LinkView(s, areConnected(site, s), 200, 0, SiteView.ViewId.NONE))
             .toList();
     SiteView bare =
         with(

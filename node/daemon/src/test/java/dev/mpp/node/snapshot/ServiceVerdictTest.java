@@ -78,7 +78,7 @@ public class ServiceVerdictTest {
   /** Sets whether site2 is connected to the witness. Site1 always is. */
   private static NodeSnapshot withWitnessLink(NodeSnapshot snapshot, boolean up) {
     Peer second = snapshot.peers().getFirst();
-    var link = new SiteView.LinkView(SITE3, up, 9, 9, Optional.empty(), SiteView.ViewId.NONE);
+    var link = new SiteView.LinkView(SITE3, up, 9, 9, SiteView.ViewId.NONE);
     var view = second.view().map(v -> with(v, "links", List.of(link)));
     SiteView local = with(snapshot.localView(), "links", List.of(with(link, "up", true)));
     return with(

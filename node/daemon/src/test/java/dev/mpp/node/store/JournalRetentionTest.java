@@ -2,24 +2,17 @@ package dev.mpp.node.store;
 
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertStartsWith;
-import static dev.mpp.node.store.StoreFixtures.executeSql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.journal.JournalHead;
-import dev.mpp.core.journal.JournalReport;
-import dev.mpp.core.journal.JournalReport.Kind;
-import dev.mpp.core.journal.KnownJournalHead;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests journal pruning and that the remaining entries can still be verified. */
+/** Tests journal pruning. */
 class JournalRetentionTest {
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
   private static final long NOW_MILLIS = 1_800_000_000_000L;
@@ -29,12 +22,9 @@ class JournalRetentionTest {
 
   @TempDir Path dir;
 
-  private Path file;
-
   /** Appends 1,500 entries dated 100 days ago and 1,200 dated today. */
   @BeforeEach
   void populateJournal() throws Exception {
-    file = dir.resolve(NodeStore.FILE_NAME);
     try (NodeStore store = open()) {
       append(store, 1_500, NOW_MILLIS - 100 * DAY_MILLIS, "old");
       append(store, 1_200, NOW_MILLIS, "new");
@@ -60,62 +50,29 @@ class JournalRetentionTest {
   }
 
   @Test
-  void prunesOldEntriesAndKeepsChainIntactAcrossRestart() throws Exception {
-    JournalHead before;
+  void prunesOldEntriesAndContinuesNumberingAfterRestart() throws Exception {
     try (NodeStore store = open()) {
-      before = store.head();
       assertFalse(store.prune(NINETY_DAYS, NOW_MILLIS), "nothing is left to remove");
       assertEquals(1_501, store.readJournal(0, 1).getFirst().sequence());
       String pruneReason = newest(store).event().reason();
-      assertStartsWith(
-          pruneReason, "is the new base of the chain: entries #1 to #1500, up to 2026-");
-      assertContains(pruneReason, "(older than 90 days); they were verified intact");
-      assertTrue(store.verifyJournal(List.of()).isIntact());
+      assertStartsWith(pruneReason, "entries #1 to #1500, up to 2026-");
+      assertContains(pruneReason, "(older than 90 days)");
     }
     try (NodeStore store = open()) {
-      assertEquals(Optional.empty(), store.tampering());
       append(store, 3, NOW_MILLIS, "after");
       assertFalse(store.prune(NINETY_DAYS, NOW_MILLIS), "nothing more is old");
       assertEquals("after", newest(store).event().reason());
-    }
-    JournalReport report =
-        NodeStore.verifyJournal(file, List.of(new KnownJournalHead("was kept", before)));
-    assertTrue(report.isIntact(), report.faults().toString());
-    assertEquals(1_500, report.prunedThrough());
-    assertEquals(1_204, report.checkedEntries());
-  }
-
-  @Test
-  void detectsDeletionDisguisedAsPruning() throws Exception {
-    executeSql(
-        file,
-        "INSERT OR REPLACE INTO journal_chain SELECT 'base', sequence, hash FROM journal WHERE"
-            + " sequence = 40");
-    executeSql(file, "DELETE FROM journal WHERE sequence <= 40");
-    JournalReport report = NodeStore.verifyJournal(file, List.of());
-    assertEquals(Kind.MISSING, report.faults().getFirst().kind());
-    assertContains(report.faults().getFirst().text(), "no record of pruning");
-  }
-
-  @Test
-  void reportsTamperingInPrunedEntries() throws Exception {
-    executeSql(file, "UPDATE journal SET reason = 'nothing' WHERE sequence = 700");
-    try (NodeStore store = open()) {
-      store.prune(NINETY_DAYS, NOW_MILLIS);
-      String pruneReason = newest(store).event().reason();
-      assertContains(pruneReason, "they were NOT intact: entry #700");
-      assertTrue(store.verifyJournal(List.of()).isIntact());
+      assertEquals(2_704, newest(store).sequence());
     }
   }
 
   @Test
   void prunesOldestEntriesAboveSizeLimit() throws Exception {
     try (NodeStore store = open()) {
-      store.prune(new JournalRetention(Duration.ofDays(36_500), 300_000), NOW_MILLIS);
+      store.prune(new JournalRetention(Duration.ofDays(36_500), 100_000), NOW_MILLIS);
       long oldest = store.readJournal(0, 1).getFirst().sequence();
       assertTrue(oldest > 100 && oldest <= 1_701, "the newest 1,000 stay: " + oldest);
       assertContains(newest(store).event().reason(), "more than");
-      assertTrue(store.verifyJournal(List.of()).isIntact());
     }
   }
 
@@ -124,7 +81,6 @@ class JournalRetentionTest {
     try (NodeStore store = open()) {
       store.prune(NINETY_DAYS, NOW_MILLIS + 36_500 * DAY_MILLIS);
       assertEquals(1_701, store.readJournal(0, 1).getFirst().sequence());
-      assertTrue(store.verifyJournal(List.of()).isIntact());
     }
   }
 }

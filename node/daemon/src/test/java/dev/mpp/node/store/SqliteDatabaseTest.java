@@ -38,7 +38,7 @@ final class SqliteDatabaseTest {
   }
 
   private void assertRollsBack(
-      Class<? extends Throwable> expected, SqliteDatabase.TransactionBody<Void> failure)
+      Class<? extends Throwable> expected, SqliteDatabase.TransactionBody failure)
       throws Exception {
     try (SqliteDatabase database = SqliteDatabase.openDurable(directory.resolve("test.db"))) {
       database.execute("CREATE TABLE item (id INTEGER)");
@@ -48,10 +48,10 @@ final class SqliteDatabaseTest {
               database.inTransaction(
                   () -> {
                     database.execute("INSERT INTO item VALUES (1)");
-                    return failure.run();
+                    failure.run();
                   }));
-      long rows = database.inTransaction(() -> database.queryLong("SELECT COUNT(*) FROM item"));
-      assertEquals(0, rows);
+      database.inTransaction(
+          () -> assertEquals(0, database.queryLong("SELECT COUNT(*) FROM item")));
     }
   }
 }

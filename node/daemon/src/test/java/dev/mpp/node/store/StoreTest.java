@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
@@ -57,7 +58,6 @@ class StoreTest {
     try (NodeStore store = open()) {
       store.append(StoreFixtures.event("a\u001b[2J\nb\u202e")).durable().get();
       assertEquals("a [2J b ", store.readJournal(0, 1).getFirst().event().subject());
-      assertTrue(store.verifyJournal(List.of()).faults().isEmpty());
     }
   }
 
@@ -79,15 +79,43 @@ class StoreTest {
       assertEquals(Optional.of("blue"), store.get("color"));
       assertEquals(Optional.empty(), store.get("shape"));
       assertEquals(2, store.lastSequence());
+      assertEquals(2, store.lastCommittedSequence());
       assertEquals(3, store.append(StoreFixtures.event("c")).sequence());
       store.flush();
       assertEquals(
           List.of(StoreFixtures.event("b")),
           store.readJournal(1, 1).stream().map(JournalEntry::event).toList());
       assertEquals(3, store.readJournal(0, 100).size());
+      assertEquals(3, store.lastCommittedSequence());
       assertEquals(List.of(), store.readJournal(3, 100));
       assertEquals(2, store.increment("incarnation"));
     }
+  }
+
+  @Test
+  void entriesAreFoundByServiceKindAndTime() throws Exception {
+    try (NodeStore store = open()) {
+      for (int i = 0; i < 10; i++) {
+        store.append(StoreFixtures.event("n" + i));
+      }
+      store.append(new JournalEvent(5, "a.test", "pool", "x", "", "", 1, "r", ""));
+      store.append(new JournalEvent(6, "b.test", "pool", "x", "", "", 1, "r", ""));
+      store.append(new JournalEvent(7, "a.test", "fence", "x", "", "", 1, "r", ""));
+      store.flush();
+      assertEquals(
+          List.of(11L, 13L), findSequences(store, new JournalQuery(0, 0, "a.test", "", 9, false)));
+      assertEquals(
+          List.of(13L), findSequences(store, new JournalQuery(0, 0, "a.test", "", 1, true)));
+      assertEquals(
+          List.of(11L, 12L), findSequences(store, new JournalQuery(0, 0, "", "pool", 9, false)));
+      assertEquals(
+          List.of(12L), findSequences(store, new JournalQuery(11, 6, "", "pool", 9, true)));
+      assertEquals(10, findSequences(store, new JournalQuery(0, 8, "", "", 99, false)).size());
+    }
+  }
+
+  private static List<Long> findSequences(NodeStore store, JournalQuery q) throws StoreException {
+    return store.readJournal(q).stream().map(JournalEntry::sequence).toList();
   }
 
   private static OverrideRecord override(String address, String parts, long expiresAtMillis) {
@@ -207,7 +235,7 @@ class StoreTest {
     open().close();
     executeSql(dir.resolve(NodeStore.FILE_NAME), "PRAGMA user_version = 3");
     assertThrowsWithMessage(
-        StoreException.class, this::open, "schema version 3 and this version of MPP knows 4");
+        StoreException.class, this::open, "schema version 3 and this version of MPP knows 5");
 
     Path other = Files.createDirectories(dir.resolve("other"));
     executeSql(other.resolve(NodeStore.FILE_NAME), "PRAGMA application_id = 42");

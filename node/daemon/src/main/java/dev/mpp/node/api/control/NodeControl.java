@@ -3,7 +3,6 @@ package dev.mpp.node.api.control;
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
@@ -20,7 +19,6 @@ import dev.mpp.proto.v1.RaftVoter;
 import dev.mpp.proto.v1.StoredServer;
 import dev.mpp.proto.v1.TestLoginsReply;
 import dev.mpp.proto.v1.TestLoginsRequest;
-import dev.mpp.proto.v1.VerifyJournalReply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -57,15 +55,8 @@ public interface NodeControl {
    */
   List<String> describeScheduledEvents(ServiceName service);
 
-  /** Returns the last journal position on disk without blocking. */
-  JournalHead journalHead();
-
-  /**
-   * Reads and verifies the whole journal, blocking on disk I/O.
-   *
-   * @param knownHeads earlier journal heads that were saved elsewhere
-   */
-  VerifyJournalReply verifyJournal(List<JournalHead> knownHeads);
+  /** Returns the sequence number of the last journal entry on disk, or 0. Never blocks. */
+  long lastJournalSequence();
 
   /** Returns the configuration that governs the service's failover. */
   FailoverPlan.PlanSettings failoverSettings(ServiceName service);

@@ -63,40 +63,45 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
 
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
     <axe.version>4.11.3</axe.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <nimbus-jose-jwt.version>10.11</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
     <binlog-connector.version>0.30.1</binlog-connector.version>
     <connector-j.version>26.10.0</connector-j.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.45.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
-    <grpc.version>1.85.0</grpc.version>
+    <grpc.version>1.85.1</grpc.version>
     <!-- The newest code generator published with a binary; its output runs on newer runtimes. -->
     <grpc-codegen.version>1.80.0</grpc-codegen.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <jackson.version>2.21.9</jackson.version>
+    <jackson.version>2.21.10</jackson.version>
     <jmh.version>1.37</jmh.version>
-    <jspecify.version>1.0.0</jspecify.version>
-    <junit.version>6.1.1</junit.version>
-    <logback.version>1.5.18</logback.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <junit.version>6.1.3</junit.version>
+    <logback.version>1.5.38</logback.version>
     <mariadb-driver.version>4.0.0</mariadb-driver.version>
-    <micronaut.version>4.10.17</micronaut.version>
-    <micronaut.core.version>4.10.26</micronaut.core.version>
-    <netty.version>4.2.21.Final</netty.version>
+    <micronaut.version>4.10.37</micronaut.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.12.12</nullaway.version>
     <playwright.version>1.64.0</playwright.version>
     <prometheus.version>1.3.10</prometheus.version>
     <commons-net.version>3.13.0</commons-net.version>
     <jedis.version>8.0.2</jedis.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.36.1</protobuf.version>
+    <protobuf.version>4.36.2</protobuf.version>
+    <!-- Generated code runs on this and newer versions of the runtime. -->
+    <protoc.version>4.36.1</protoc.version>
     <ratis.version>3.3.0</ratis.version>
-    <jgroups.version>5.5.7.Final</jgroups.version>
+    <reactor.version>3.7.19</reactor.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <jgroups.version>5.5.9.Final</jgroups.version>
     <surefire.version>3.5.4</surefire.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
   </properties>
@@ -134,7 +139,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Newer than Micronaut's versions, which have known vulnerabilities. The first imported BOM wins. -->
+      <!-- Micronaut's platform BOM is not imported, because it lags behind the patch releases of these libraries. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -150,11 +155,52 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>io.micronaut.platform</groupId>
-        <artifactId>micronaut-platform</artifactId>
-        <version>${micronaut.version}</version>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-bom</artifactId>
+        <version>${slf4j.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>ch.qos.logback</groupId>
+        <artifactId>logback-classic</artifactId>
+        <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>ch.qos.logback</groupId>
+        <artifactId>logback-core</artifactId>
+        <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.projectreactor</groupId>
+        <artifactId>reactor-core</artifactId>
+        <version>${reactor.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micronaut</groupId>
+        <artifactId>micronaut-runtime</artifactId>
+        <version>${micronaut.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micronaut</groupId>
+        <artifactId>micronaut-http-server-netty</artifactId>
+        <version>${micronaut.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micronaut</groupId>
+        <artifactId>micronaut-jackson-databind</artifactId>
+        <version>${micronaut.version}</version>
+      </dependency>
+      <!-- Without these two, Maven would select Guava's Android build, and an older Gson than gRPC asks for. -->
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>

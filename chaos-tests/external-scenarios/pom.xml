@@ -15,17 +15,6 @@
     <toxiproxy.version>2.1.11</toxiproxy.version>
   </properties>
 
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <!-- Testcontainers uses this library to copy files. Micronaut's version, 1.26.0, fails without commons-codec. -->
-        <groupId>org.apache.commons</groupId>
-        <artifactId>commons-compress</artifactId>
-        <version>1.26.1</version>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
-
   <dependencies>
     <dependency>
       <groupId>dev.mpp</groupId>

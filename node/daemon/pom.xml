@@ -158,7 +158,7 @@
                 <path>
                   <groupId>io.micronaut</groupId>
                   <artifactId>micronaut-inject-java</artifactId>
-                  <version>${micronaut.core.version}</version>
+                  <version>${micronaut.version}</version>
                 </path>
               </annotationProcessorPaths>
             </configuration>

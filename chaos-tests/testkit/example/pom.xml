@@ -32,7 +32,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>6.1.1</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>

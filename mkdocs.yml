@@ -222,3 +222,4 @@ nav:
           - decisions/0059-failsafe-mode.md
           - decisions/0060-overlapping-checkpoint-probes.md
           - decisions/0061-shorter-write-pause.md
+          - decisions/0063-one-diagnosis.md

@@ -1,11 +1,11 @@
 package dev.mpp.core.cluster;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.event.ClusterHistoryStore;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.ClusterHistory.Member;
 import dev.mpp.core.model.ClusterHistory.Standing;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;

@@ -1,11 +1,11 @@
 package dev.mpp.core.cluster;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.ObserverContext;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;

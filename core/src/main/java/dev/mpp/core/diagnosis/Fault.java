@@ -4,6 +4,9 @@ import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.FaultCode.Category;
+import dev.mpp.core.model.FaultCode.Condition;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -34,6 +37,7 @@ import java.util.Set;
  *
  * @param server empty if the fault concerns the whole site
  * @param displayName the subject of the description
+ * @param condition the rest of the description, without the detail
  * @param detail the message from the server or operating system; may be empty
  * @param remedy what to do; empty if the fault clears by itself
  * @param needsLocalCommand whether the remedy includes a server command, which only the node at the
@@ -42,111 +46,27 @@ import java.util.Set;
 public record Fault(
     SiteId site,
     Optional<ServerAddress> server,
-    FaultType type,
+    FaultCode code,
     String displayName,
+    Condition condition,
     String detail,
     String remedy,
     boolean needsLocalCommand) {
 
-  /**
-   * The type of fault, most severe first, with one wording for a new fault and one for a lasting
-   * fault.
-   */
-  public enum FaultType {
-    SITE_UNREACHABLE("is unreachable", "has been unreachable"),
-    UNEXPECTEDLY_WRITABLE("is unexpectedly writable", "has been unexpectedly writable"),
-    CLUSTER_OUTDATED("has outdated data", "has had outdated data"),
-    FLOW_CONTROL(
-        "is blocking commits through flow control",
-        "has been blocking commits through flow control"),
-    MEMBER_STALLED("is not committing", "has not been committing"),
-    DOWN("is down", "has been down"),
-    UNREACHABLE("is unreachable", "has been unreachable"),
-    FAILED("has failed", "has been failing"),
-    OUTSIDE_CLUSTER("is outside the service's cluster", "has been outside the service's cluster"),
-    NOT_PRIMARY("has no Galera quorum", "has had no Galera quorum"),
-    NOT_SYNCED("is not Synced and ready", "has not been Synced and ready"),
-    ASYNC_REPLICA("is an asynchronous replica", "has been an asynchronous replica"),
-    COMMITS_FAILING("cannot commit", "has been unable to commit"),
-    LOGIN_REFUSED("refuses MPP's login", "has refused MPP's login"),
-    BINLOG_UNUSABLE("has no usable binary log", "has had no usable binary log"),
-    CONNECTIONS_EXHAUSTED("is rejecting new connections", "has been rejecting new connections"),
-    NOT_REPLICATING("is not replicating", "has not been replicating"),
-    ERRANT_TRANSACTIONS("has errant transactions", "has had errant transactions"),
-    DISABLED_BY_OPERATOR("is disabled by an operator", "has been disabled by an operator"),
-    SEEDING("is being seeded", "has been seeding"),
-    DRAINED("is drained", "has been drained"),
-    IN_MAINTENANCE("is in maintenance", "has been in maintenance"),
-    LACKS_ROWS("is missing rows", "has been missing rows"),
-    MAY_DIFFER("may differ from the ACTIVE server", "may have differed from the ACTIVE server"),
-    CANNOT_WRITE("cannot accept writes", "has been unable to accept writes"),
-    SPLIT_BRAIN("had a split brain", "has had an unresolved split brain"),
-    ISOLATED("is isolated", "has been isolated"),
-    ADDRESS_FAILING("is failing", "has been failing"),
-    UNREACHABLE_BUT_SERVING(
-        "is serving clients but failing MPP's polls",
-        "has been serving clients but failing MPP's polls"),
-    COMMITS_SLOW("commits slowly", "has been committing slowly"),
-    WAITING_FOR_ACK("is waiting for a semi-sync ACK", "has been waiting for a semi-sync ACK"),
-    NO_DEAD_MAN("has no working dead-man switch", "has had no working dead-man switch"),
-    ISOLATION_HOLD_DOWN("is recovering from isolation", "has been recovering from isolation"),
-    ADDRESS_PARTLY_FAILING("is partly unreachable", "has been partly unreachable"),
-    ADDRESS_HOLD_DOWN("is recovering", "has been recovering"),
-    CATCHING_UP("is catching up", "has been catching up"),
-    RECOVERING("is recovering", "has been recovering"),
-    NOT_READY("is not eligible for failover", "has not been eligible for failover"),
-    INDEPENDENT_PATH_DOWN(
-        "has no working independent path to its peer",
-        "has had no working independent path to its peer"),
-    NEEDS_ATTENTION("needs attention", "has needed attention");
+  /** Creates a fault with the code's usual wording. */
+  public Fault(
+      SiteId site,
+      Optional<ServerAddress> server,
+      FaultCode code,
+      String displayName,
+      String detail,
+      String remedy,
+      boolean needsLocalCommand) {
+    this(site, server, code, displayName, code.condition(), detail, remedy, needsLocalCommand);
+  }
 
-    private final String presentText;
-    private final String ongoingText;
-
-    FaultType(String presentText, String ongoingText) {
-      this.presentText = presentText;
-      this.ongoingText = ongoingText;
-    }
-
-    /** Returns the public code. Types that share a runbook share a code. */
-    public FaultCode code() {
-      return switch (this) {
-        case SITE_UNREACHABLE -> FaultCode.SITE_UNREACHABLE;
-        case UNEXPECTEDLY_WRITABLE -> FaultCode.FENCE_FAILED;
-        case DOWN -> FaultCode.SERVER_DOWN;
-        case UNREACHABLE -> FaultCode.SERVER_UNREACHABLE;
-        case FAILED -> FaultCode.SERVER_FAILED;
-        case OUTSIDE_CLUSTER, ASYNC_REPLICA -> FaultCode.CLUSTER_MISMATCH;
-        case CLUSTER_OUTDATED -> FaultCode.CLUSTER_OUTDATED;
-        case FLOW_CONTROL, MEMBER_STALLED -> FaultCode.CLUSTER_STALLED;
-        case NOT_PRIMARY -> FaultCode.CLUSTER_NOT_PRIMARY;
-        case NOT_SYNCED -> FaultCode.CLUSTER_NOT_SYNCED;
-        case COMMITS_SLOW -> FaultCode.COMMITS_SLOW;
-        case COMMITS_FAILING -> FaultCode.COMMITS_FAILING;
-        case LOGIN_REFUSED -> FaultCode.LOGIN_REFUSED;
-        case BINLOG_UNUSABLE -> FaultCode.BINLOG_UNUSABLE;
-        case CONNECTIONS_EXHAUSTED -> FaultCode.CONNECTIONS_EXHAUSTED;
-        case NOT_REPLICATING -> FaultCode.REPLICATION_STOPPED;
-        case ERRANT_TRANSACTIONS -> FaultCode.ERRANT_TRANSACTIONS;
-        case DISABLED_BY_OPERATOR -> FaultCode.SERVER_OVERRIDE;
-        case SEEDING -> FaultCode.SERVER_SEEDING;
-        case DRAINED, IN_MAINTENANCE -> FaultCode.SITE_MAINTENANCE;
-        case LACKS_ROWS, MAY_DIFFER -> FaultCode.DATA_INCONSISTENT;
-        case CANNOT_WRITE -> FaultCode.CANNOT_PROMOTE;
-        case SPLIT_BRAIN -> FaultCode.SPLIT_BRAIN;
-        case ISOLATED, ISOLATION_HOLD_DOWN -> FaultCode.SITE_ISOLATED;
-        case ADDRESS_FAILING, ADDRESS_PARTLY_FAILING, ADDRESS_HOLD_DOWN ->
-            FaultCode.ADDRESS_FAILING;
-        case UNREACHABLE_BUT_SERVING -> FaultCode.POLLS_FAILING;
-        case WAITING_FOR_ACK -> FaultCode.WAITING_FOR_ACK;
-        case NO_DEAD_MAN -> FaultCode.NO_DEAD_MAN_SWITCH;
-        case CATCHING_UP -> FaultCode.REPLICATION_LAG;
-        case RECOVERING -> FaultCode.RECOVERING;
-        case NOT_READY -> FaultCode.SITE_NOT_ELIGIBLE;
-        case INDEPENDENT_PATH_DOWN -> FaultCode.INDEPENDENT_PATH_DOWN;
-        case NEEDS_ATTENTION -> FaultCode.NEEDS_ATTENTION;
-      };
-    }
+  private Fault withCondition(Condition wording) {
+    return new Fault(site, server, code, displayName, wording, detail, remedy, needsLocalCommand);
   }
 
   /**
@@ -180,24 +100,32 @@ public record Fault(
 
   /** Like {@link #describe}, but omits the detail. */
   public String summarize(OptionalLong durationMillis) {
-    if (type == FaultType.SPLIT_BRAIN) {
+    if (code == FaultCode.SPLIT_BRAIN) {
       return "split brain";
     }
     boolean showDuration = !isHeadline() && durationMillis.orElse(0) >= 1_000;
     return displayName
         + " "
         + (showDuration
-            ? type.ongoingText + " for " + ElapsedTime.formatWholeUnits(durationMillis.getAsLong())
-            : type.presentText);
+            ? condition.ongoing()
+                + " for "
+                + ElapsedTime.formatWholeUnits(durationMillis.getAsLong())
+            : condition.present());
   }
 
-  public FaultCode code() {
-    return type.code();
+  /** Returns whether the server or site works, and is only not ready for the next failure. */
+  public boolean affectsOnlyReadiness() {
+    return code.category() == Category.READINESS;
+  }
+
+  /** Returns whether the server or site has failed, as opposed to being impaired or disabled. */
+  public boolean isFailure() {
+    return code.category() == Category.FAILURE;
   }
 
   /** Whether the status line starts with this fault, because other faults follow from it. */
   public boolean isHeadline() {
-    return type == FaultType.SPLIT_BRAIN || type == FaultType.ISOLATED;
+    return code == FaultCode.SPLIT_BRAIN || code == FaultCode.SITE_ISOLATED;
   }
 
   /** Returns the remedy worded for an operator at the given site. */
@@ -218,45 +146,41 @@ public record Fault(
    * prepared.
    */
   public boolean appliesWhenObserved() {
-    return type.compareTo(FaultType.NO_DEAD_MAN) < 0
-        || type == FaultType.ADDRESS_PARTLY_FAILING
-        || (type == FaultType.CATCHING_UP && server.isPresent());
+    return !affectsOnlyReadiness() || (code == FaultCode.REPLICATION_LAG && server.isPresent());
   }
 
   /**
-   * Identifies the affected server or site. The key stays the same when the fault changes its type.
+   * Identifies the affected server, site or service address. The key stays the same when the fault
+   * changes its code.
    */
   public String subjectKey() {
-    if (code() == FaultCode.ADDRESS_FAILING) {
-      return "address of " + site;
-    }
-
-    return server.map(s -> "server " + s + " of ").orElse("") + site;
+    return server.map(s -> "server " + s + " of " + site).orElse(displayName);
   }
 
   public static Fault ofUnreachableSite(SiteId site, boolean witness) {
     String displayName =
         !witness ? site.name() : site.name().equals("witness") ? "the witness" : "witness " + site;
-    String remedy = "start MPP at " + site + ", or restore the network connection to that site";
+    String remedy = FaultCode.SITE_UNREACHABLE.remedyFor(site);
     return new Fault(
-        site, Optional.empty(), FaultType.SITE_UNREACHABLE, displayName, "", remedy, false);
+        site, Optional.empty(), FaultCode.SITE_UNREACHABLE, displayName, "", remedy, false);
   }
 
   /** Returns the fault for a site that is drained or in maintenance. */
   public static Fault ofMaintenance(SiteId site, SiteMaintenance maintenance) {
-    FaultType type =
-        maintenance.mode() == SiteMaintenance.Mode.DRAIN
-            ? FaultType.DRAINED
-            : FaultType.IN_MAINTENANCE;
+
     String detail =
         "by "
             + maintenance.requestedBy()
             + (maintenance.reason().isEmpty() ? "" : ": " + maintenance.reason());
-    return ofSite(site, type, detail, "mpp site return " + site);
+    FaultCode code = FaultCode.SITE_MAINTENANCE;
+    Fault fault = ofSite(site, code, detail, code.remedyFor(site));
+    return maintenance.mode() == SiteMaintenance.Mode.DRAIN
+        ? fault.withCondition(Condition.is("drained"))
+        : fault;
   }
 
-  private static Fault ofSite(SiteId site, FaultType type, String detail, String remedy) {
-    return new Fault(site, Optional.empty(), type, site.name(), detail, remedy, false);
+  private static Fault ofSite(SiteId site, FaultCode code, String detail, String remedy) {
+    return new Fault(site, Optional.empty(), code, site.name(), detail, remedy, false);
   }
 
   /**
@@ -272,9 +196,8 @@ public record Fault(
           pool.servers().size() == 1 ? site + "'s database" : view.address() + " at " + site;
       new ServerDiagnosis(site, view, displayName).findFault().ifPresent(faults::add);
     }
-    faults.sort(Comparator.comparing(Fault::type));
-    boolean hasServerFault =
-        faults.stream().anyMatch(fault -> fault.type.compareTo(FaultType.NO_DEAD_MAN) < 0);
+    faults.sort(Comparator.comparing(Fault::code));
+    boolean hasServerFault = faults.stream().anyMatch(fault -> !fault.affectsOnlyReadiness());
     // The blockers would only repeat that the poll of a busy server failed.
     hasServerFault |=
         pool.servers().stream()
@@ -282,7 +205,7 @@ public record Fault(
     if (!isActiveSite && !pool.eligible() && !hasServerFault) {
       // In that case the site has no server that could join the in-sync set.
       boolean allServersFaulty =
-          faults.stream().filter(fault -> fault.type != FaultType.NEEDS_ATTENTION).count()
+          faults.stream().filter(fault -> fault.code != FaultCode.NEEDS_ATTENTION).count()
               == pool.servers().size();
       // Report only the first blocker, because the others follow from it.
       pool.blockers().stream()
@@ -298,35 +221,41 @@ public record Fault(
 
   /** Returns the faults for a pool's network alerts. A few failed probes are not a fault yet. */
   public static List<Fault> ofNetwork(SiteId site, PoolView pool) {
-    List<Fault> faults = new ArrayList<>();
-    for (NetworkAlert alert : pool.alerts()) {
-      FaultType type =
-          switch (alert.kind()) {
-            case SPLIT_BRAIN -> FaultType.SPLIT_BRAIN;
-            case ISOLATED -> FaultType.ISOLATED;
-            case ISOLATION_HOLD_DOWN -> FaultType.ISOLATION_HOLD_DOWN;
-            case INDEPENDENT_PATH_DOWN -> FaultType.INDEPENDENT_PATH_DOWN;
-            case OTHER -> FaultType.NEEDS_ATTENTION;
-            case ADDRESS_FAILING -> FaultType.ADDRESS_FAILING;
-            case ADDRESS_PARTLY_FAILING -> FaultType.ADDRESS_PARTLY_FAILING;
-            case ADDRESS_HOLD_DOWN -> FaultType.ADDRESS_HOLD_DOWN;
-            case CHECKPOINTS_FAILING, ADDRESS_NOT_CHECKED -> null;
-          };
-      if (type != null) {
-        faults.add(
-            new Fault(
-                site,
-                Optional.empty(),
-                type,
-                type.code() == FaultCode.ADDRESS_FAILING
-                    ? site + "'s service address"
-                    : site.name(),
-                alert.detail(),
-                alert.remedy(),
-                type == FaultType.SPLIT_BRAIN));
-      }
-    }
-    return faults;
+    return pool.alerts().stream().flatMap(alert -> ofAlert(site, alert).stream()).toList();
+  }
+
+  private static Optional<Fault> ofAlert(SiteId site, NetworkAlert alert) {
+    String address = site + "'s service address";
+    return switch (alert.kind()) {
+      case SPLIT_BRAIN -> ofAlert(site, alert, FaultCode.SPLIT_BRAIN, site.name());
+      case ISOLATED -> ofAlert(site, alert, FaultCode.SITE_ISOLATED, site.name());
+      case ISOLATION_HOLD_DOWN ->
+          ofAlert(site, alert, FaultCode.RECOVERING, site.name())
+              .map(fault -> fault.withCondition(Condition.is("recovering from isolation")));
+      case INDEPENDENT_PATH_DOWN ->
+          ofAlert(site, alert, FaultCode.INDEPENDENT_PATH_DOWN, site.name());
+      case OTHER -> ofAlert(site, alert, FaultCode.NEEDS_ATTENTION, site.name());
+      case ADDRESS_FAILING -> ofAlert(site, alert, FaultCode.ADDRESS_FAILING, address);
+      case ADDRESS_PARTLY_FAILING ->
+          ofAlert(site, alert, FaultCode.ADDRESS_FAILING, address)
+              .map(fault -> fault.withCondition(Condition.is("partly unreachable")));
+      case ADDRESS_HOLD_DOWN -> ofAlert(site, alert, FaultCode.RECOVERING, address);
+      case CHECKPOINTS_FAILING, ADDRESS_NOT_CHECKED -> Optional.empty();
+    };
+  }
+
+  private static Optional<Fault> ofAlert(
+      SiteId site, NetworkAlert alert, FaultCode code, String displayName) {
+    boolean needsLocalCommand = code == FaultCode.SPLIT_BRAIN;
+    return Optional.of(
+        new Fault(
+            site,
+            Optional.empty(),
+            code,
+            displayName,
+            alert.detail(),
+            alert.remedy(),
+            needsLocalCommand));
   }
 
   /**
@@ -342,7 +271,7 @@ public record Fault(
     return server.state().isFailed()
         && new ServerDiagnosis(site, server, "")
             .findFault()
-            .filter(fault -> fault.type() == FaultType.RECOVERING)
+            .filter(fault -> fault.code() == FaultCode.RECOVERING)
             .isPresent();
   }
 
@@ -353,15 +282,15 @@ public record Fault(
         yield pool.servers().stream()
                 .flatMap(view -> view.facts().stream())
                 .anyMatch(ServerFacts::isReplicating)
-            ? ofSite(site, FaultType.CATCHING_UP, describeLag(pool), remedy)
+            ? ofSite(site, FaultCode.REPLICATION_LAG, describeLag(pool), remedy)
             : ofSite(
                 site,
-                FaultType.NOT_READY,
+                FaultCode.SITE_NOT_ELIGIBLE,
                 "it is not replicating and may be missing acknowledged commits",
                 remedy);
       }
       case HOLD_DOWN ->
-          ofSite(site, FaultType.RECOVERING, withoutHost(blocker.description()), blocker.remedy());
+          ofSite(site, FaultCode.RECOVERING, withoutHost(blocker.description()), blocker.remedy());
       default -> {
         // The remedies of other blockers already name the site.
         boolean hasConsistencyRisk = blocker.kind() == Kind.INCOMPLETE_DATA;
@@ -369,7 +298,7 @@ public record Fault(
         yield new Fault(
             site,
             Optional.empty(),
-            FaultType.NOT_READY,
+            FaultCode.SITE_NOT_ELIGIBLE,
             site.name(),
             detail,
             blocker.remedy(),
@@ -413,27 +342,26 @@ public record Fault(
       // Polls report missing privileges only if read_only is off.
       if (view.isForcedFailed()
           && view.pollFailure().equals(Optional.of(PollFailure.MISSING_PRIVILEGES))) {
-        return serverFault(
-            FaultType.UNEXPECTEDLY_WRITABLE,
-            "MPP lacks the privileges to fence it",
-            "run SET GLOBAL read_only = 1 on {}, and add read_only to its my.cnf");
+        return serverFault(FaultCode.FENCE_FAILED, "MPP lacks the privileges to fence it");
       }
       // A member blocks the cluster's commits even if an operator has taken it out of service.
       if (view.galeraAssessment().bottleneck()) {
         GaleraStatus.Progress progress = view.galera().orElseThrow().progress();
-        return serverFault(
-            progress.flowControlRequested() ? FaultType.FLOW_CONTROL : FaultType.MEMBER_STALLED,
-            "",
-            "check the disk and SHOW PROCESSLIST on {}; if its disk hangs, kill that server so that the other members continue");
+        return serverFault(FaultCode.CLUSTER_STALLED, "")
+            .map(
+                fault ->
+                    progress.flowControlRequested()
+                        ? fault.withCondition(Condition.is("blocking commits through flow control"))
+                        : fault);
       }
       if (view.isForcedFailed()) {
         String reason = view.override().get().reason();
         return faultNeedingLocalCommand(
-            view.isSeeding() ? FaultType.SEEDING : FaultType.DISABLED_BY_OPERATOR,
+            view.isSeeding() ? FaultCode.SERVER_SEEDING : FaultCode.SERVER_OVERRIDE,
             reason,
             view.holdPurpose()
                 .map(Fault::resumeRemedy)
-                .orElse("when the work is finished: mpp server unset {}"));
+                .orElse(usualRemedy(FaultCode.SERVER_OVERRIDE)));
       }
       if (view
           .isServingUnpolled()) { // Prefer the remedy for the server's own error, if it sent one.
@@ -442,9 +370,9 @@ public record Fault(
                 .filter(PollFailure::provesServerAlive)
                 .flatMap(this::diagnosePollFailure)
                 .map(Fault::remedy)
-                .orElse("mpp mysql check {}");
+                .orElse(usualRemedy(FaultCode.POLLS_FAILING));
         return serverFault(
-            FaultType.UNREACHABLE_BUT_SERVING,
+            FaultCode.POLLS_FAILING,
             view.pollFailure().map(PollFailure::summary).orElse(""),
             remedy);
       }
@@ -467,7 +395,7 @@ public record Fault(
       if (view.facts().filter(facts -> facts.integrity().isBinlogOff()).isPresent()) {
         BinlogProblem problem = view.facts().get().integrity().binlogProblem().orElseThrow();
         return serverFault(
-            FaultType.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy());
+            FaultCode.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy());
       }
       Optional<ServerFacts> failingFacts =
           view.facts().filter(facts -> failing && view.state() != ServerState.FAILED_ONLINE);
@@ -498,30 +426,24 @@ public record Fault(
           && view.consecutiveFailures() == 0
           && (view.hasFailedPromotion() || view.cause().equals(HealthCause.NONE))) {
         String detail = "it responds again, and MPP is waiting for it to stay healthy";
-        return diagnoseRisks()
-            .or(
-                () ->
-                    faultNeedingLocalCommand(
-                        FaultType.RECOVERING,
-                        detail,
-                        "wait, or skip the wait with mpp recover {}"));
+        return diagnoseRisks().or(() -> faultNeedingLocalCommand(FaultCode.RECOVERING, detail));
       }
       // A server that is back keeps this state for a few polls, during which its replication may
       // fail.
       if (view.state() == ServerState.FAILED_OFFLINE && view.cause().equals(HealthCause.NONE)) {
-        return serverFault(FaultType.DOWN, withoutHost(view.message()), startRemedy());
+        return serverFault(FaultCode.SERVER_DOWN, withoutHost(view.message()), startRemedy());
       }
       if (view.state().isFailed() || view.hasFailedPromotion()) {
         return diagnoseCause(view.cause());
       }
       if (view.state() == ServerState.ACTIVE && failing) {
         return serverFault(
-            FaultType.UNREACHABLE, withoutHost(view.message()), "restart the server at {}");
+            FaultCode.SERVER_UNREACHABLE, withoutHost(view.message()), "restart the server at {}");
       }
       // Existing sessions keep working and hide a login problem.
       String loginProblem = view.facts().map(facts -> facts.vitals().login().problem()).orElse("");
       if (view.facts().filter(facts -> facts.vitals().login().refused()).isPresent()) {
-        return serverFault(FaultType.LOGIN_REFUSED, loginProblem, passwordRemedy());
+        return serverFault(FaultCode.LOGIN_REFUSED, loginProblem);
       }
       return view.facts()
           .flatMap(
@@ -530,7 +452,7 @@ public record Fault(
           .or(
               () ->
                   serverFault(
-                          FaultType.NEEDS_ATTENTION,
+                          FaultCode.NEEDS_ATTENTION,
                           loginProblem,
                           "follow the message for {} in mpp status --all")
                       .filter(_ -> !loginProblem.isEmpty()));
@@ -551,52 +473,53 @@ public record Fault(
           .flatMap(
               problem ->
                   serverFault(
-                      FaultType.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy()));
+                      FaultCode.BINLOG_UNUSABLE, problem.cause(), "on {}: " + problem.remedy()));
     }
 
     /** Diagnoses a Galera member that answered its last poll. */
     private Optional<Fault> diagnoseClusterMember(GaleraStatus status) {
       if (status.assessment().outdated()) {
-        return serverFault(
-            FaultType.CLUSTER_OUTDATED,
-            view.message(),
-            "stop {}, and join it to a cluster that was started from the most advanced member");
+        return serverFault(FaultCode.CLUSTER_OUTDATED, view.message());
       }
       if (!status.isEnabled() || view.isOutsideCluster()) {
-        return serverFault(
-            FaultType.OUTSIDE_CLUSTER,
-            view.message(),
-            "join {} to the cluster, or remove it from mpp.yml");
+        return serverFault(FaultCode.CLUSTER_MISMATCH, view.message());
       }
       if (!status.primary()) {
-        return serverFault(
-            FaultType.NOT_PRIMARY,
-            status.describeState(),
-            "restore the connection between {} and the other members");
+        return serverFault(FaultCode.CLUSTER_NOT_PRIMARY, status.describeState());
       }
       if (!status.isUsable() || status.isDonor()) {
-        return serverFault(
-            FaultType.NOT_SYNCED,
-            status.describeState(),
-            "wait for the state transfer or backup, or reset wsrep_desync and wsrep_reject_queries on {}");
+        return serverFault(FaultCode.CLUSTER_NOT_SYNCED, status.describeState());
       }
       if (status.asyncReplica()) {
         return serverFault(
-            FaultType.ASYNC_REPLICA,
-            "MPP does not support asynchronous replication into a cluster",
-            "stop and remove the replication channel on {}");
+                FaultCode.CLUSTER_MISMATCH,
+                "MPP does not support asynchronous replication into a cluster",
+                "stop and remove the replication channel on {}")
+            .map(fault -> fault.withCondition(Condition.is("an asynchronous replica")));
       }
       return view.state().isFailed()
-          ? faultNeedingLocalCommand(FaultType.RECOVERING, view.message(), "mpp recover {}")
+          ? faultNeedingLocalCommand(FaultCode.RECOVERING, view.message(), "mpp recover {}")
           : Optional.empty();
     }
 
-    private Optional<Fault> serverFault(FaultType type, String detail, String remedy) {
-      return createFault(type, detail, remedy, false);
+    private String usualRemedy(FaultCode code) {
+      return code.remedyFor(site, view.address());
     }
 
-    private Optional<Fault> faultNeedingLocalCommand(FaultType type, String detail, String remedy) {
-      return createFault(type, detail, remedy, true);
+    private Optional<Fault> serverFault(FaultCode code, String detail) {
+      return serverFault(code, detail, usualRemedy(code));
+    }
+
+    private Optional<Fault> serverFault(FaultCode code, String detail, String remedy) {
+      return createFault(code, detail, remedy, false);
+    }
+
+    private Optional<Fault> faultNeedingLocalCommand(FaultCode code, String detail) {
+      return faultNeedingLocalCommand(code, detail, usualRemedy(code));
+    }
+
+    private Optional<Fault> faultNeedingLocalCommand(FaultCode code, String detail, String remedy) {
+      return createFault(code, detail, remedy, true);
     }
 
     /**
@@ -605,27 +528,17 @@ public record Fault(
      * @param remedy may contain {@code {}} as a placeholder for the server's address
      */
     private Optional<Fault> createFault(
-        FaultType type, String detail, String remedy, boolean needsLocalCommand) {
+        FaultCode code, String detail, String remedy, boolean needsLocalCommand) {
       String filled = remedy.replace("{}", view.address().toString());
       return Optional.of(
           new Fault(
               site,
               Optional.of(view.address()),
-              type,
+              code,
               displayName,
               detail,
               filled,
               needsLocalCommand));
-    }
-
-    /**
-     * Suggests checking the password file first: running prepare with an outdated file would lock
-     * out the other hosts.
-     */
-    private String passwordRemedy() {
-      return "check MPP's password file at "
-          + site
-          + "; if the password is correct: mpp mysql prepare {}";
     }
 
     /** Returns advice on how to start this database server. */
@@ -644,61 +557,56 @@ public record Fault(
       String shortDescription = failure.summary();
       String privilegeRemedy = "restore the privileges of MPP's account: mpp mysql prepare {}";
       return switch (failure) {
-        case REFUSED, SHUTTING_DOWN -> serverFault(FaultType.DOWN, shortDescription, startRemedy());
+        case REFUSED, SHUTTING_DOWN ->
+            serverFault(FaultCode.SERVER_DOWN, shortDescription, startRemedy());
         case FIREWALLED ->
             serverFault(
-                FaultType.UNREACHABLE,
+                FaultCode.SERVER_UNREACHABLE,
                 shortDescription,
                 "allow the MPP hosts in the firewall of {}, or start the server if it has stopped");
         case UNRESOLVED ->
             serverFault(
-                FaultType.UNREACHABLE,
+                FaultCode.SERVER_UNREACHABLE,
                 shortDescription,
                 "fix the DNS record of " + view.address().host());
         case UNREACHABLE, CONNECT_TIMEOUT ->
-            serverFault(
-                FaultType.UNREACHABLE,
-                shortDescription,
-                "start the host of {}, or restore the network connection to it");
+            serverFault(FaultCode.SERVER_UNREACHABLE, shortDescription);
         case NO_GREETING, NO_ANSWER, RESET, INTERNAL, KILLED ->
             serverFault(
-                FaultType.UNREACHABLE,
+                FaultCode.SERVER_UNREACHABLE,
                 shortDescription,
                 "check the load and disk of {}, or restart the server");
         case APPLIER_BUSY ->
             serverFault(
-                FaultType.CATCHING_UP,
+                FaultCode.REPLICATION_LAG,
                 "it is applying a large transaction or long statement",
                 "wait, because a restart would repeat that work; SHOW PROCESSLIST at {} shows what the applier is doing");
-        case TOO_MANY_CONNECTIONS ->
-            serverFault(
-                FaultType.CONNECTIONS_EXHAUSTED,
-                shortDescription,
-                "close connections on {}, or raise its max_connections");
+        case TOO_MANY_CONNECTIONS -> serverFault(FaultCode.CONNECTIONS_EXHAUSTED, shortDescription);
         case ACCOUNT_LIMIT ->
             serverFault(
-                FaultType.CONNECTIONS_EXHAUSTED,
+                FaultCode.CONNECTIONS_EXHAUSTED,
                 shortDescription,
                 "raise MAX_USER_CONNECTIONS of MPP's account at {}");
-        case AUTHENTICATION ->
-            serverFault(FaultType.LOGIN_REFUSED, shortDescription, passwordRemedy());
+        case AUTHENTICATION -> serverFault(FaultCode.LOGIN_REFUSED, shortDescription);
         case MISSING_PRIVILEGES ->
-            serverFault(FaultType.LOGIN_REFUSED, shortDescription, privilegeRemedy);
+            serverFault(FaultCode.LOGIN_REFUSED, shortDescription, privilegeRemedy);
         case HOST_DENIED ->
             serverFault(
-                FaultType.LOGIN_REFUSED,
+                FaultCode.LOGIN_REFUSED,
                 shortDescription,
                 "run mariadb-admin flush-hosts (MySQL: mysqladmin) on {}; then " + privilegeRemedy);
         case TLS, UNENCRYPTED, IDENTITY_UNVERIFIED ->
             serverFault(
-                FaultType.LOGIN_REFUSED,
+                FaultCode.LOGIN_REFUSED,
                 shortDescription,
                 "fix the TLS setup of {} (see mpp mysql check)");
         case OFFLINE_MODE ->
             serverFault(
-                FaultType.FAILED, shortDescription, "run SET GLOBAL offline_mode = OFF on {}");
+                FaultCode.SERVER_FAILED,
+                shortDescription,
+                "run SET GLOBAL offline_mode = OFF on {}");
         case QUERY_FAILED, UNSUPPORTED ->
-            serverFault(FaultType.FAILED, withoutHost(view.message()), "mpp mysql check {}");
+            serverFault(FaultCode.SERVER_FAILED, withoutHost(view.message()));
       };
     }
 
@@ -706,16 +614,10 @@ public record Fault(
     private Optional<Fault> diagnoseCause(HealthCause cause) {
       String detail = withoutHost(cause.detail().isEmpty() ? view.message() : cause.detail());
       return switch (cause.kind()) {
-        case ERRANT_TRANSACTIONS ->
-            faultNeedingLocalCommand(
-                FaultType.ERRANT_TRANSACTIONS,
-                detail,
-                "review the transactions: mpp server errant {} --admin root; re-apply those you"
-                    + " need on the ACTIVE server, then discard them: mpp rejoin {}"
-                    + " --discard-errant --out discarded.sql --admin root");
+        case ERRANT_TRANSACTIONS -> faultNeedingLocalCommand(FaultCode.ERRANT_TRANSACTIONS, detail);
         case REPLICATION_LAG ->
             serverFault(
-                FaultType.CATCHING_UP,
+                FaultCode.REPLICATION_LAG,
                 detail,
                 view.facts()
                         .filter(
@@ -726,80 +628,61 @@ public record Fault(
                                     .isEmpty())
                         .isPresent()
                     ? "on {}: " + ConsistencyRisk.REPLICATION_DELAY.remedy()
-                    : "wait; if the lag keeps growing, check the load and disk of {}");
+                    : usualRemedy(FaultCode.REPLICATION_LAG));
         case PROMOTION_FAILED ->
             faultNeedingLocalCommand(
-                FaultType.CANNOT_WRITE,
+                FaultCode.CANNOT_PROMOTE,
                 detail,
                 "fix the reported error, unless the promotion was only slow; then run mpp recover {}");
-        case HOLD_DOWN ->
-            faultNeedingLocalCommand(
-                FaultType.RECOVERING, detail, "wait, or skip the wait with mpp recover {}");
+        case HOLD_DOWN -> faultNeedingLocalCommand(FaultCode.RECOVERING, detail);
         case MANUAL_RECOVERY ->
-            faultNeedingLocalCommand(FaultType.RECOVERING, detail, "mpp recover {}");
+            faultNeedingLocalCommand(FaultCode.RECOVERING, detail, "mpp recover {}");
         case REJOIN_REQUIRED ->
             faultNeedingLocalCommand(
-                FaultType.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
+                FaultCode.REPLICATION_STOPPED, detail, "mpp rejoin {} --admin root");
         case SOURCE_UNREACHABLE ->
             faultNeedingLocalCommand(
-                FaultType.NOT_REPLICATING,
+                FaultCode.REPLICATION_STOPPED,
                 detail,
                 "make sure that {} can connect and log in to its source, then run mpp recover {}");
         case OTHER, UNREACHABLE_BUT_SERVING, UNEXPECTED_ACK, COMMITS_STALLED ->
-            faultNeedingLocalCommand(
-                FaultType.NOT_REPLICATING,
-                detail,
-                "fix the reported error, then run mpp recover {}; or reseed the server: mpp"
-                    + " rejoin {} --reseed --admin root");
+            faultNeedingLocalCommand(FaultCode.REPLICATION_STOPPED, detail);
       };
     }
 
     private Optional<Fault> diagnoseActive(ServerFacts facts) {
       CommitProbe probe = facts.commitProbe();
       if (probe.outcome() == CommitProbe.Outcome.DONE && probe.delay() == CommitDelay.SLOW) {
-        return serverFault(
-            FaultType.COMMITS_SLOW,
-            probe.detail(),
-            "check the disk and load of {}, and the link to its semi-sync replica");
+        return serverFault(FaultCode.COMMITS_SLOW, probe.detail());
       }
       return switch (probe.outcome()) {
         case STALLED, FAILED ->
             serverFault(
-                FaultType.COMMITS_FAILING,
+                FaultCode.COMMITS_FAILING,
                 probe.detail(),
                 switch (probe.delay()) {
                   case LOCK -> "end the session that holds the lock on {}";
                   case LARGE_TRANSACTION -> "wait for the large transaction on {}";
                   case SLOW -> "wait, and check the disk and load of {}";
                   case DATA_VOLUME_HUNG, BINLOG_VOLUME_HUNG -> "repair the storage of {}";
-                  case UNKNOWN -> "check {} for a full or stalled disk and for blocking locks";
+                  case UNKNOWN -> usualRemedy(FaultCode.COMMITS_FAILING);
                 });
-        case WAITS_FOR_REPLICA ->
-            serverFault(
-                FaultType.WAITING_FOR_ACK,
-                "",
-                "start the standby server, or restart its replication");
+        case WAITS_FOR_REPLICA -> serverFault(FaultCode.WAITING_FOR_ACK, "");
         case UNKNOWN, DONE ->
             view.isActiveWithoutDeadMan()
                 ? serverFault(
-                    FaultType.NO_DEAD_MAN,
-                    "it would stay writable if its MPP node died",
-                    "stop any backup that holds a lock on {}; otherwise run SET GLOBAL"
-                        + " event_scheduler = ON there, or mpp mysql prepare {}")
+                    FaultCode.NO_DEAD_MAN_SWITCH, "it would stay writable if its MPP node died")
                 : Optional.empty();
       };
     }
 
     private Optional<Fault> diagnoseStandby(ServerFacts facts) {
       if (!facts.vitals().unwritableReason().isEmpty()) {
-        return serverFault(
-            FaultType.CANNOT_WRITE,
-            facts.vitals().unwritableReason(),
-            "free disk space on {}, or remove the reported cause");
+        return serverFault(FaultCode.CANNOT_PROMOTE, facts.vitals().unwritableReason());
       }
       if (view.state() == ServerState.UNKNOWN
           && view.consecutiveFailures() >= 0) { // Its facts may predate a repair.
-        return serverFault(FaultType.RECOVERING, withoutHost(view.message()), "");
+        return serverFault(FaultCode.RECOVERING, withoutHost(view.message()), "");
       }
       return diagnoseRisks();
     }
@@ -819,19 +702,20 @@ public record Fault(
       String remedy = risk.remedyFor(view.address());
       return switch (risk) {
         case FILTERING_CHANGES, SKIPPED_CHANGES, GTID_REUSE, FORCED_RECOVERY, OTHER ->
-            faultNeedingLocalCommand(
-                FaultType.LACKS_ROWS,
-                integrity.missingRowCauses(),
-                "revert the reported setting, if any, then run mpp rejoin {} --reseed"
-                    + " --admin root; or, if you have verified that its tables match the ACTIVE"
-                    + " server's, run mpp recover {} --data-complete");
+            faultNeedingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.missingRowCauses());
         case BINLOG_GAP ->
             faultNeedingLocalCommand(
-                FaultType.BINLOG_UNUSABLE,
+                FaultCode.BINLOG_UNUSABLE,
                 "applied transactions are missing from the log: " + integrity.causeOf(risk),
                 remedy);
         case GTID_STRICT_MODE_OFF, RECOVERED_XA ->
-            faultNeedingLocalCommand(FaultType.MAY_DIFFER, integrity.causeOf(risk), remedy);
+            faultNeedingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.causeOf(risk), remedy)
+                .map(
+                    fault ->
+                        fault.withCondition(
+                            new Condition(
+                                "may differ from the ACTIVE server",
+                                "may have differed from the ACTIVE server")));
         // Reported as a blocker of the site.
         case REPLICATION_DELAY, OLDER_COPY -> Optional.empty();
       };

@@ -35,7 +35,7 @@ public record SiteView(
     String instance,
     boolean passive,
     TrafficView traffic,
-    List<NodeProblem> problems) {
+    List<NodeFault> problems) {
 
   public SiteView {
     problems = List.copyOf(problems);
@@ -55,7 +55,7 @@ public record SiteView(
   public SiteView withPoolsAndNodeState(
       List<PoolView> newPools,
       Optional<LeaseStoreReplicaView> leaseStoreStatus,
-      List<NodeProblem> nodeProblems) {
+      List<NodeFault> nodeProblems) {
     return new SiteView(
         site,
         incarnation,

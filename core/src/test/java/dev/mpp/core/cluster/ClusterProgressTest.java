@@ -122,7 +122,7 @@ class ClusterProgressTest {
     assertTrue(isWriterStalled());
     cluster.assertWriters("a1");
     assertTrue(isWriterStalled());
-    assertEquals(List.of("c FLOW_CONTROL"), faults());
+    assertEquals(List.of("c is blocking commits through flow control"), faults());
     form(131, ORIGINAL, 3, "a1", "b1", "c1");
     cluster.runSeconds(1);
     assertFalse(isWriterStalled());
@@ -134,7 +134,7 @@ class ClusterProgressTest {
     cluster.setProgress(progress(102, ORIGINAL, 3), "b1", "c1");
     cluster.assertWriters("a1");
     assertTrue(isWriterStalled());
-    assertEquals(List.of("a MEMBER_STALLED"), faults());
+    assertEquals(List.of("a is not committing"), faults());
   }
 
   @Test
@@ -190,7 +190,7 @@ class ClusterProgressTest {
   private List<String> faults() {
     return SITES.stream()
         .flatMap(site -> Fault.ofPool(new SiteId(site), cluster.view(site), true).stream())
-        .map(fault -> fault.site() + " " + fault.type())
+        .map(fault -> fault.site() + " " + fault.condition().present())
         .toList();
   }
 }

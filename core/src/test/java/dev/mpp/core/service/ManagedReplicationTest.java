@@ -19,6 +19,7 @@ import dev.mpp.core.event.SiteCommand.StopReplication;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.DataDeclaration;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -154,8 +155,7 @@ final class ManagedReplicationTest extends ControllerFixture {
     release(nextOriginOfB());
     receiveViewOfB(false, ServerState.FAILED_OFFLINE, stopped("0-9-80"));
     repeat(8, () -> pollAfter(1_000, errant));
-    assertEquals(
-        Fault.FaultType.ERRANT_TRANSACTIONS, Fault.ofPool(A, view(), false).getFirst().type());
+    assertEquals(FaultCode.ERRANT_TRANSACTIONS, Fault.ofPool(A, view(), false).getFirst().code());
 
     recover(FIRST_SERVER, DataDeclaration.NONE);
     for (int i = 0; i < 60 && state() != ServerState.ACTIVE; i++) {

@@ -274,7 +274,7 @@ final class OperatorAccessIT extends LoopbackSitesTestBase {
                       .run("status")
                       .unwrapped()
                       .out()
-                      .contains("b's certificate expires within 7 days")
+                      .contains("b has a certificate that expires within 7 days")
                   == (days == 6));
     }
   }

@@ -2,11 +2,11 @@ package dev.mpp.node;
 
 import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.CheckpointResult;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.CheckpointProbeResult;
@@ -38,7 +38,7 @@ import dev.mpp.node.loop.StaleClientEvictor;
 import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.monitor.CertificateMonitor;
 import dev.mpp.node.monitor.FailoverMetrics;
-import dev.mpp.node.monitor.NodeProblemMonitor;
+import dev.mpp.node.monitor.NodeFaultMonitor;
 import dev.mpp.node.monitor.PeerConfigTracker;
 import dev.mpp.node.monitor.RejectionRecorder;
 import dev.mpp.node.mysql.server.MySqlServers;
@@ -409,7 +409,7 @@ final class NodeProcess implements AutoCloseable {
           all.addAll(SnapshotWarnings.of(node.requireSnapshot(), time.nanos()));
           return all;
         };
-    registerForClose(new NodeProblemMonitor(node, tls, warnings)).start();
+    registerForClose(new NodeFaultMonitor(node, tls, warnings)).start();
     LocalNodeControl control =
         new LocalNodeControl(
             node,
@@ -505,7 +505,7 @@ final class NodeProcess implements AutoCloseable {
     if (leaseStore.pendingDiskWriteTime().toSeconds() >= LeaseStore.DISK_STALL_SECONDS) {
       return Optional.of(
           new NodeWarning(
-              WarningCode.DISK_STALLED,
+              FaultCode.DISK_FAILING,
               "disk writes to %s are stalled, so this site cannot vote or take over; see dmesg"
                   .formatted(dataDir)));
     }
@@ -513,7 +513,7 @@ final class NodeProcess implements AutoCloseable {
     if (!disk.isEmpty()) {
       return Optional.of(
           new NodeWarning(
-              WarningCode.DISK_FAILING,
+              FaultCode.DISK_FAILING,
               "this site " + disk + ", and cannot vote: see df -i, dmesg, ulimit -n"));
     }
     try {
@@ -522,14 +522,14 @@ final class NodeProcess implements AutoCloseable {
           ? Optional.empty()
           : Optional.of(
               new NodeWarning(
-                  WarningCode.DISK_NEARLY_FULL,
+                  FaultCode.DISK_NEARLY_FULL,
                   ("only %d MB are left for MPP's data in %s: free some space. If the disk"
                           + " fills up, MPP fences its servers and exits")
                       .formatted(freeBytes >> 20, dataDir)));
     } catch (IOException e) {
       return Optional.of(
           new NodeWarning(
-              WarningCode.DISK_FAILING,
+              FaultCode.DISK_FAILING,
               "the disk of " + dataDir + " cannot be read: " + e.getMessage()));
     }
   }
@@ -722,7 +722,8 @@ final class NodeProcess implements AutoCloseable {
           ? Optional.empty()
           : Optional.of(
               new NodeWarning(
-                  WarningCode.JOURNAL_UNWRITABLE,
+                  FaultCode.DISK_FAILING,
+                  "mpp.db",
                   "mpp.db cannot be written (see the log and dmesg): this site may fail to"
                       + " take over, and a restart would lose overrides and recorded consistency risks"));
     }

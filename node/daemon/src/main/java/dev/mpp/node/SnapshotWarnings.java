@@ -1,7 +1,7 @@
 package dev.mpp.node;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence.UnverifiedRevert;
 import dev.mpp.core.model.PromotionBlocker;
@@ -32,12 +32,12 @@ public final class SnapshotWarnings {
     if (snapshot.otherInstance().filter(t -> !t.up()).isPresent()) {
       warnings.add(
           new NodeWarning(
-              WarningCode.INSTANCE_UNREACHABLE,
+              FaultCode.INSTANCE_NOT_READY,
               "this site's other MPP instance is unreachable, so there is no standby instance."));
     } else if (snapshot.otherInstance().filter(t -> t.notReady()).isPresent()) {
       warnings.add(
           new NodeWarning(
-              WarningCode.INSTANCE_NOT_READY,
+              FaultCode.INSTANCE_NOT_READY,
               "this site's other MPP instance is not ready to take over; run mpp status"
                   + " --all on its host."));
     }
@@ -68,7 +68,7 @@ public final class SnapshotWarnings {
               problem ->
                   warnings.add(
                       new NodeWarning(
-                          WarningCode.NODE_NOT_VOTING,
+                          FaultCode.NODE_NOT_VOTING,
                           view.site().name(),
                           view.site()
                               + " "
@@ -78,7 +78,7 @@ public final class SnapshotWarnings {
           && view.pools().stream().noneMatch(SiteView.PoolView::hasLostQuorum)) {
         warnings.add(
             new NodeWarning(
-                WarningCode.LEASE_STORE_NOT_REPLICATING,
+                FaultCode.LEASE_STORE_NOT_REPLICATING,
                 view.site().name(),
                 view.site()
                     + " is reachable, but its lease store is not replicating: "
@@ -87,14 +87,14 @@ public final class SnapshotWarnings {
       if (!view.configHash().equals(snapshot.localView().configHash())) {
         warnings.add(
             new NodeWarning(
-                WarningCode.CONFIGURATION_DIFFERS,
+                FaultCode.CONFIGURATION_DIFFERS,
                 view.site().name(),
                 view.site() + " runs a different configuration: mpp config diff"));
       }
     }
     new FailoverTargets(snapshot)
         .noTargetWarning()
-        .map(message -> new NodeWarning(WarningCode.MAINTENANCE_BLOCKS_FAILOVER, message))
+        .map(message -> new NodeWarning(FaultCode.SITE_MAINTENANCE, message))
         .ifPresent(warnings::add);
     currentViews.forEach(view -> addCheckpointWarning(view, warnings));
     snapshot.lastKnownViews().forEach(view -> addUnreviewedLossWarnings(view, warnings));
@@ -112,7 +112,7 @@ public final class SnapshotWarnings {
       String first = failing.getFirst().spec() + ": " + failing.getFirst().message();
       warnings.add(
           new NodeWarning(
-              WarningCode.CHECKPOINT_FAILING,
+              FaultCode.CHECKPOINT_FAILING,
               view.site().name(),
               view.site() + " checkpoint " + first + more));
     }
@@ -133,7 +133,7 @@ public final class SnapshotWarnings {
         if (localPool.servers().stream().anyMatch(n -> n.address().equals(other.address()))) {
           warnings.add(
               new NodeWarning(
-                  WarningCode.DUPLICATE_SERVER,
+                  FaultCode.DUPLICATE_SERVER,
                   other.address().toString(),
                   ("%s: %s is configured at both this site and %s: correct mpp.yml and restart"
                           + " the affected node")
@@ -152,7 +152,7 @@ public final class SnapshotWarnings {
       if (prediction.backlog().persistent()) {
         warnings.add(
             new NodeWarning(
-                WarningCode.SLOW_FAILOVER,
+                FaultCode.SLOW_FAILOVER,
                 prediction.server().toString(),
                 service.name() + ": " + prediction.describe() + "; " + prediction.remedy()));
       }
@@ -166,7 +166,7 @@ public final class SnapshotWarnings {
       if (n.isActiveWithoutDeadMan()) {
         warnings.add(
             new NodeWarning(
-                WarningCode.NO_DEAD_MAN_SWITCH,
+                FaultCode.NO_DEAD_MAN_SWITCH,
                 n.address().toString(),
                 ("%s: %s is ACTIVE without a working dead-man switch and would stay writable"
                         + " if this node failed; set event_scheduler=ON on the server and check the"
@@ -188,7 +188,7 @@ public final class SnapshotWarnings {
         (server, reverts) ->
             warnings.add(
                 new NodeWarning(
-                    WarningCode.LOSS_NOT_REVIEWED,
+                    FaultCode.LOSS_NOT_REVIEWED,
                     server.toString(),
                     ("data loss is unknown: MPP could not observe whether %s acknowledged %s, which"
                             + " automatic rejoin discards. Review %s at %s%s, then run mpp recover %1$s --acknowledge-loss")

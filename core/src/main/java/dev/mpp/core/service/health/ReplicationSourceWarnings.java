@@ -1,7 +1,7 @@
 package dev.mpp.core.service.health;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -44,7 +44,7 @@ public final class ReplicationSourceWarnings {
                 warning ->
                     warnings.add(
                         new NodeWarning(
-                            WarningCode.REPLICATION_SOURCE_WRONG,
+                            FaultCode.REPLICATION_SOURCE_WRONG,
                             server.address().toString(),
                             "%s: %s".formatted(service, warning))));
       }

@@ -25,6 +25,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.PersistentServerState;
@@ -336,7 +337,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     refusePolls(FIRST_SERVER, 4);
     repeat(12, () -> poll(inSyncReplica().withRisk(ConsistencyRisk.GTID_REUSE)));
     assertTrue(state().isFailed());
-    assertEquals(Fault.FaultType.LACKS_ROWS, Fault.ofPool(A, view(), false).getFirst().type());
+    assertEquals(FaultCode.DATA_INCONSISTENT, Fault.ofPool(A, view(), false).getFirst().code());
   }
 
   @Test

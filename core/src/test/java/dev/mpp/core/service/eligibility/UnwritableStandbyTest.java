@@ -15,6 +15,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.DataDeclaration;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerFacts;
@@ -77,11 +78,10 @@ final class UnwritableStandbyTest extends ControllerFixture {
     completePendingFences(true);
     pollAfter(100, stopped());
     Fault fault = Fault.ofPool(A, view(), false).getFirst();
-    assertEquals(
-        List.of(Fault.FaultType.CANNOT_WRITE, FULL), List.of(fault.type(), fault.detail()));
+    assertEquals(List.of(FaultCode.CANNOT_PROMOTE, FULL), List.of(fault.code(), fault.detail()));
     recover(FIRST_SERVER, DataDeclaration.NONE);
     pollAfter(100, stopped());
-    assertTrue(Fault.ofPool(A, view(), false).stream().noneMatch(f -> f.type() == fault.type()));
+    assertTrue(Fault.ofPool(A, view(), false).stream().noneMatch(f -> f.code() == fault.code()));
   }
 
   @ParameterizedTest
@@ -170,7 +170,7 @@ final class UnwritableStandbyTest extends ControllerFixture {
     assertContains(poolServer(FIRST_SERVER).message(), "busy");
     assertEquals(ServerState.STANDBY, state());
     assertFalse(view().eligible(), "its position is unknown");
-    assertEquals(Fault.FaultType.CATCHING_UP, only(Fault.ofPool(A, view(), false)).type());
+    assertEquals(FaultCode.REPLICATION_LAG, only(Fault.ofPool(A, view(), false)).code());
 
     repeat(20, blockedPoll);
     assertTrue(state().isFailed());

@@ -12,6 +12,7 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.core.model.ServerState;
@@ -30,7 +31,7 @@ final class FullDiskTest extends ControllerFixture {
   void reportsDisabledBinlogBeforeReplicaReseeds() {
     becomeActive();
     poll(writable("0-1-10").withBinlogOff());
-    assertEquals(Fault.FaultType.BINLOG_UNUSABLE, fault().type());
+    assertEquals(FaultCode.BINLOG_UNUSABLE, fault().code());
     assertContains(fault().remedy(), "restart that server");
   }
 
@@ -40,11 +41,11 @@ final class FullDiskTest extends ControllerFixture {
     becomeActive();
     pollWithVitals(UNABLE.withCommitProbe(new CommitProbe(outcome, 2000, FULL, true)), 5000, true);
     assertEquals(ServerState.FAILED_OFFLINE, state());
-    assertEquals(Fault.FaultType.COMMITS_FAILING, fault().type());
+    assertEquals(FaultCode.COMMITS_FAILING, fault().code());
 
     completePendingFences(true);
     poll(stopped().with(UNABLE));
-    assertEquals(Fault.FaultType.CANNOT_WRITE, fault().type());
+    assertEquals(FaultCode.CANNOT_PROMOTE, fault().code());
     assertTrue(commitAndCheckFor(LeaseCommand.Release.class));
     for (int i = 0; i < 32; i++) {
       receiveViewOfB(true, ServerState.STANDBY, replica());

@@ -17,6 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerFacts.ReplicationStatus.ErrorKind;
@@ -115,13 +116,7 @@ final class ReplicaHealthEvaluatorTest {
   void remedyNamesSiteWhenShownElsewhere() {
     Fault f =
         new Fault(
-            A,
-            Optional.of(FIRST_SERVER),
-            Fault.FaultType.RECOVERING,
-            "it",
-            "",
-            "mpp recover H",
-            true);
+            A, Optional.of(FIRST_SERVER), FaultCode.RECOVERING, "it", "", "mpp recover H", true);
     assertEquals("mpp recover H", f.remedyAt(A));
     assertEquals("on the MPP host of a: mpp recover H", f.remedyAt(B));
   }

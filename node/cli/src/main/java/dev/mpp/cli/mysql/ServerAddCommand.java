@@ -3,7 +3,7 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.AuditOptions;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;

@@ -14,7 +14,8 @@ import dev.mpp.cli.CliTestBase;
 import dev.mpp.cli.OperatorQueriesTest;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ApplyBacklog;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
@@ -259,12 +260,14 @@ final class ReadyCommandTest extends CliTestBase {
 
   @Test
   void degradedServiceIsNotReady() {
-    var problem = new NodeProblem(NodeProblem.Kind.CERTIFICATE_EXPIRED, Optional.empty());
+    var problem =
+        new NodeFault(
+            FaultCode.CERTIFICATE_EXPIRING, "has an expired certificate", Optional.empty());
     control.snapshot =
         with(
             control.snapshot,
             "localView",
             with(control.snapshot.localView(), "problems", List.of(problem)));
-    mpp("ready").assertExit(4).unwrapped().assertOutContains("certificate has expired");
+    mpp("ready").assertExit(4).unwrapped().assertOutContains("has an expired certificate");
   }
 }

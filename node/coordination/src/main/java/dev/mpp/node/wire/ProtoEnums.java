@@ -15,7 +15,6 @@ import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
-import dev.mpp.core.model.NodeProblem;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
@@ -40,20 +39,6 @@ import dev.mpp.proto.v1.ReplicationErrorKind;
  * compile until it has a protobuf value.
  */
 final class ProtoEnums {
-  static final WireEnum<NodeProblem.Kind, dev.mpp.proto.v1.NodeProblem.Kind> NODE_PROBLEM =
-      new WireEnum<>(
-          NodeProblem.Kind.OTHER,
-          dev.mpp.proto.v1.NodeProblem.Kind.KIND_UNSPECIFIED,
-          kind ->
-              switch (kind) {
-                case TARGET_OUT_OF_DATE -> dev.mpp.proto.v1.NodeProblem.Kind.TARGET_OUT_OF_DATE;
-                case CERTIFICATE_EXPIRED -> dev.mpp.proto.v1.NodeProblem.Kind.CERTIFICATE_EXPIRED;
-                case DISK_FAILING -> dev.mpp.proto.v1.NodeProblem.Kind.DISK_FAILING;
-                case DNSSEC_FAILING -> dev.mpp.proto.v1.NodeProblem.Kind.DNSSEC_FAILING;
-                case DUPLICATE_SERVER -> dev.mpp.proto.v1.NodeProblem.Kind.DUPLICATE_SERVER;
-                case CERTIFICATE_EXPIRING -> dev.mpp.proto.v1.NodeProblem.Kind.CERTIFICATE_EXPIRING;
-                case OTHER -> dev.mpp.proto.v1.NodeProblem.Kind.KIND_UNSPECIFIED;
-              });
 
   static final WireEnum<FailsafeState, dev.mpp.proto.v1.FailsafeState> FAILSAFE_STATE =
       new WireEnum<>(

@@ -11,6 +11,7 @@ import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FailsafeStatus;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -20,7 +21,7 @@ import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NetworkAlert;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
@@ -204,10 +205,11 @@ public final class ViewCodec {
     }
     view.pools().forEach(pool -> builder.addPools(poolEncoder.apply(pool)));
     TrafficCodec.encode(view.traffic(), builder);
-    for (NodeProblem problem : view.problems()) {
+    for (NodeFault problem : view.problems()) {
       builder
           .addProblemsBuilder()
-          .setKind(ProtoEnums.NODE_PROBLEM.encode(problem.kind()))
+          .setCode(problem.code().externalName())
+          .setSummary(problem.summary())
           .setService(problem.service().map(ServiceName::name).orElse(""));
     }
     for (LinkView l : view.links()) {
@@ -269,9 +271,11 @@ public final class ViewCodec {
         view.getProblemsList().stream().map(ViewCodec::decode).toList());
   }
 
-  private static NodeProblem decode(dev.mpp.proto.v1.NodeProblem problem) {
-    return new NodeProblem(
-        ProtoEnums.NODE_PROBLEM.decode(problem.getKind()),
+  private static NodeFault decode(dev.mpp.proto.v1.NodeFault problem) {
+    return new NodeFault(
+        // A newer version may report a code that this version does not know.
+        FaultCode.fromExternalName(problem.getCode()).orElse(FaultCode.NEEDS_ATTENTION),
+        problem.getSummary(),
         Optional.of(problem.getService()).filter(name -> !name.isEmpty()).map(ServiceName::new));
   }
 

@@ -13,6 +13,7 @@ import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.FailsafeStatus;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
@@ -23,7 +24,7 @@ import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NetworkAlert;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
@@ -91,8 +92,9 @@ final class RandomViews {
             randomList(this::hold), randomList(this::routers), randomList(this::addresses)),
         randomList(
             () ->
-                new NodeProblem(
-                    randomElement(NodeProblem.Kind.values()),
+                new NodeFault(
+                    randomElement(FaultCode.values()),
+                    text(),
                     randomOptional(() -> new ServiceName("db.example.org")))));
   }
 

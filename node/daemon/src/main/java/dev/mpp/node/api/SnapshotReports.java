@@ -4,11 +4,11 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.diagnosis.Fault;
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
@@ -388,7 +388,8 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     }
     List<Fault> serverFaults =
         OutageHistory.findFaults(snapshot, service, site, nowNanos).stream()
-            .filter(f -> f.server().isPresent() && f.type().compareTo(Fault.FaultType.SEEDING) <= 0)
+            .filter(f -> f.server().isPresent())
+            .filter(f -> f.isFailure() || f.code().category() == FaultCode.Category.OPERATION)
             .toList();
     List<PromotionBlocker> causes = new ArrayList<>();
     for (Fault f : serverFaults) {

@@ -1,7 +1,7 @@
 package dev.mpp.node.dns;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -92,11 +92,11 @@ final class TransferZonePublisher extends OutboundDnsWorker {
   @Override
   Optional<NodeWarning> warning() {
     if (serialStuck) {
-      return Optional.of(new NodeWarning(WarningCode.DNS_TRANSFERS_DISABLED, STUCK_SERIAL_WARNING));
+      return Optional.of(new NodeWarning(FaultCode.DNS_TRANSFERS_DISABLED, STUCK_SERIAL_WARNING));
     }
     return Optional.of(signingError)
         .filter(error -> !error.isEmpty())
-        .map(error -> new NodeWarning(WarningCode.DNSSEC_SIGNING_FAILED, error));
+        .map(error -> new NodeWarning(FaultCode.DNSSEC_SIGNING_FAILED, error));
   }
 
   /**

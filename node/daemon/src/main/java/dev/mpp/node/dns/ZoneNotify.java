@@ -2,7 +2,7 @@ package dev.mpp.node.dns;
 
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -134,7 +134,7 @@ public final class ZoneNotify extends OutboundDnsWorker {
   Optional<NodeWarning> warning() {
     return acknowledgedSerial != latestSerial && !lastError.isEmpty()
         ? Optional.of(
-            new NodeWarning(WarningCode.DNS_NOTIFY_FAILING, formatServer(server), statusLine()))
+            new NodeWarning(FaultCode.DNS_NOTIFY_FAILING, formatServer(server), statusLine()))
         : Optional.empty();
   }
 }

@@ -1,11 +1,11 @@
 package dev.mpp.node.hook;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
@@ -404,7 +404,7 @@ public final class RoleHooks extends PeriodicWorker {
         failureWarnings.put(
             service,
             new NodeWarning(
-                WarningCode.HOOK_FAILED,
+                FaultCode.HOOK_FAILED,
                 service.name(),
                 ("%s: the hook %s failed at %s (mpp journal --kind hook): run it manually,"
                         + " then run mpp reload at that site to clear this warning")

@@ -1,8 +1,7 @@
 package dev.mpp.node.http;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -66,16 +65,20 @@ public record HealthSource(
     }
   }
 
-  /** Emits one series per code and subject, and a zero for each code without a warning. */
+  /**
+   * Emits one series per code and subject, and a zero for each of a node's codes without a warning.
+   */
   private void collectWarningMetrics(MetricSamples samples) {
-    Map<WarningCode, Map<String, Long>> counts =
+    Map<FaultCode, Map<String, Long>> counts =
         nodeWarnings.get().stream()
             .collect(
                 Collectors.groupingBy(
                     NodeWarning::code,
                     Collectors.groupingBy(NodeWarning::subject, Collectors.counting())));
-    for (WarningCode code : WarningCode.values()) {
-      for (var count : counts.getOrDefault(code, Map.of("", 0L)).entrySet()) {
+    for (FaultCode code : FaultCode.values()) {
+      Map<String, Long> none =
+          code.category() == FaultCode.Category.NODE ? Map.of("", 0L) : Map.of();
+      for (var count : counts.getOrDefault(code, none).entrySet()) {
         samples
             .withLabel("code", code.externalName())
             .withLabel("subject", count.getKey())

@@ -1,9 +1,9 @@
 package dev.mpp.node.http;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ClusterView;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;

@@ -9,7 +9,7 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -295,7 +295,7 @@ public final class FailoverWarmUp {
     }
 
     @Override
-    public List<NodeProblem> nodeProblems() {
+    public List<NodeFault> nodeProblems() {
       return List.of();
     }
   }

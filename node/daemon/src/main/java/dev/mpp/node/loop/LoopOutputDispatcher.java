@@ -4,7 +4,7 @@ import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.JournalThrottle;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LeaseCommand;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
@@ -289,7 +289,7 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
   }
 
   @Override
-  public List<NodeProblem> nodeProblems() {
+  public List<NodeFault> nodeProblems() {
     return node.problems();
   }
 

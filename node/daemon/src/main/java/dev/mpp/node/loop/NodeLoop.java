@@ -8,7 +8,7 @@ import dev.mpp.core.instance.InstanceElection;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.HealthLevel;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.QuorumConnectivity;
 import dev.mpp.core.model.ServerAddress;
@@ -104,7 +104,7 @@ public final class NodeLoop implements AutoCloseable {
     LeaseStore.Health leaseStoreHealth();
 
     /** Returns the problems to report in this node's view. Must not block. */
-    List<NodeProblem> nodeProblems();
+    List<NodeFault> nodeProblems();
   }
 
   private final SiteController controller;

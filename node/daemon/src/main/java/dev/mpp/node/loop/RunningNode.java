@@ -2,7 +2,7 @@ package dev.mpp.node.loop;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -100,7 +100,7 @@ public final class RunningNode {
   private final SystemTime time = new SystemTime();
   private final RouterRegistry routers;
   private volatile Settings settings;
-  private volatile List<NodeProblem> problems = List.of();
+  private volatile List<NodeFault> problems = List.of();
   private volatile @Nullable NodeSnapshot snapshot;
   private volatile @Nullable LoopOutputDispatcher output;
   private volatile @Nullable NodeLoop loop;
@@ -123,12 +123,12 @@ public final class RunningNode {
     settings = next;
   }
 
-  List<NodeProblem> problems() {
+  List<NodeFault> problems() {
     return problems;
   }
 
   /** Sets the problems that the following views of this node report. */
-  public void replaceProblems(List<NodeProblem> next) {
+  public void replaceProblems(List<NodeFault> next) {
     problems = List.copyOf(next);
   }
 

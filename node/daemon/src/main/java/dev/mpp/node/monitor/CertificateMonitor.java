@@ -1,9 +1,9 @@
 package dev.mpp.node.monitor;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.node.config.HttpsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.metrics.MetricSamples;
@@ -148,12 +148,12 @@ public final class CertificateMonitor extends PeriodicWorker {
     List<NodeWarning> warnings = new ArrayList<>();
     tls.reloadProblem()
         .map(problem -> "the new certificate files were rejected: " + problem)
-        .ifPresent(text -> warnings.add(new NodeWarning(WarningCode.CERTIFICATE_REJECTED, text)));
+        .ifPresent(text -> warnings.add(new NodeWarning(FaultCode.CERTIFICATE_REJECTED, text)));
     Duration remaining = Duration.between(clock.instant(), tls.expiresAt());
     if (remaining.compareTo(EXPIRY_WARNING_THRESHOLDS.getLast()) <= 0) {
       warnings.add(
           new NodeWarning(
-              WarningCode.CERTIFICATE_EXPIRING, expiryMessage(remaining, tls.expiresAt())));
+              FaultCode.CERTIFICATE_EXPIRING, expiryMessage(remaining, tls.expiresAt())));
     }
     return warnings;
   }
@@ -163,10 +163,10 @@ public final class CertificateMonitor extends PeriodicWorker {
     return Stream.of(
             certificate
                 .reloadWarning()
-                .map(text -> new NodeWarning(WarningCode.HTTPS_CERTIFICATE_REJECTED, text)),
+                .map(text -> new NodeWarning(FaultCode.CERTIFICATE_REJECTED, "https", text)),
             certificate
                 .expiryWarning()
-                .map(text -> new NodeWarning(WarningCode.HTTPS_CERTIFICATE_EXPIRING, text)))
+                .map(text -> new NodeWarning(FaultCode.CERTIFICATE_EXPIRING, "https", text)))
         .flatMap(Optional::stream)
         .toList();
   }

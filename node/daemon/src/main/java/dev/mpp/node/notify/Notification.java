@@ -1,7 +1,6 @@
 package dev.mpp.node.notify;
 
-import dev.mpp.core.diagnosis.FaultCode;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
@@ -47,19 +46,7 @@ record Notification(
       Optional<ServiceName> service,
       List<SiteId> senderSites,
       String diagnosticCommand,
-      Optional<FaultCode> faultCode,
-      Optional<WarningCode> warningCode) {
-
-    /** Creates a topic that is not about a node warning. */
-    Topic(
-        String subject,
-        Event event,
-        Optional<ServiceName> service,
-        List<SiteId> senderSites,
-        String diagnosticCommand,
-        Optional<FaultCode> faultCode) {
-      this(subject, event, service, senderSites, diagnosticCommand, faultCode, Optional.empty());
-    }
+      Optional<FaultCode> faultCode) {
 
     /** Creates a topic with the event's general fault code. */
     Topic(
@@ -72,32 +59,24 @@ record Notification(
     }
 
     /** Returns the topic of a node warning, which only the node that has the warning reports. */
-    static Topic ofWarning(String subject, WarningCode code, SiteId site) {
+    static Topic ofWarning(String subject, FaultCode code, SiteId site) {
       Event event =
           switch (code) {
             case CERTIFICATE_EXPIRING, CERTIFICATE_REJECTED -> Event.CERTIFICATE;
-            case DISK_FAILING, DISK_NEARLY_FULL, DISK_STALLED, JOURNAL_UNWRITABLE -> Event.DISK;
+            case DISK_FAILING, DISK_NEARLY_FULL -> Event.DISK;
             default -> Event.WARNING;
           };
-      String command =
-          switch (event) {
-            case CERTIFICATE -> "mpp certs check /etc/mpp/tls";
-            case DISK -> "df -h; dmesg";
-            default -> "mpp status";
-          };
-      return new Topic(
-          subject,
-          event,
-          Optional.empty(),
-          List.of(site),
-          command,
-          faultCodeOf(event),
-          Optional.of(code));
+      String command = event == Event.DISK ? "df -h; dmesg" : "mpp status";
+      return new Topic(subject, event, Optional.empty(), List.of(site), command, Optional.of(code));
+    }
+
+    private boolean isNodeWarning() {
+      return event == Event.CERTIFICATE || event == Event.DISK || event == Event.WARNING;
     }
 
     private static Optional<FaultCode> faultCodeOf(Event event) {
       return switch (event) {
-        case FAILOVER, SWITCHOVER, WARNING -> Optional.empty();
+        case FAILOVER, SWITCHOVER, CERTIFICATE, DISK, WARNING -> Optional.empty();
         case DOWN -> Optional.of(FaultCode.NO_ACTIVE_SITE);
         case NO_FAILOVER_TARGET -> Optional.of(FaultCode.NO_FAILOVER_TARGET);
         case NOT_READY -> Optional.of(FaultCode.READINESS_CHECK_FAILED);
@@ -108,8 +87,6 @@ record Notification(
         case ADDRESS_FAILING -> Optional.of(FaultCode.ADDRESS_FAILING);
         case ISOLATED -> Optional.of(FaultCode.SITE_ISOLATED);
         case SPLIT_BRAIN -> Optional.of(FaultCode.SPLIT_BRAIN);
-        case CERTIFICATE -> Optional.of(FaultCode.CERTIFICATE_PROBLEM);
-        case DISK -> Optional.of(FaultCode.NODE_DISK_PROBLEM);
       };
     }
   }
@@ -284,21 +261,17 @@ record Notification(
     return topic.subject();
   }
 
-  /** Returns the fault code if this notification reports the start of a problem. */
+  /**
+   * Returns the code of a problem that starts, or of a node warning that ends. The code of another
+   * problem can change while the problem lasts.
+   */
   Optional<FaultCode> faultCode() {
-    return topic.faultCode().filter(_ -> phase == Phase.BEGINS);
-  }
-
-  /** Returns the external name of the node warning that starts or ends, if any. */
-  Optional<String> warningCode() {
-    return topic.warningCode().map(WarningCode::externalName);
+    return topic.faultCode().filter(_ -> phase == Phase.BEGINS || topic.isNodeWarning());
   }
 
   /** Returns the runbook if this notification reports the start of a problem. */
   Optional<String> runbook() {
-    return faultCode()
-        .map(FaultCode::runbook)
-        .or(() -> topic.warningCode().filter(_ -> phase == Phase.BEGINS).map(WarningCode::runbook));
+    return faultCode().filter(_ -> phase == Phase.BEGINS).map(FaultCode::runbook);
   }
 
   Optional<String> service() {
@@ -312,8 +285,9 @@ record Notification(
   boolean isCritical() {
     return phase == Phase.BEGINS
         && (topic.event() == Event.DOWN
-            || topic.event() == Event.NO_QUORUM
-            || topic.event() == Event.SPLIT_BRAIN);
+            || faultCode()
+                .filter(code -> code.severity() == FaultCode.Severity.CRITICAL)
+                .isPresent());
   }
 
   /** Returns the machine-readable event name. */

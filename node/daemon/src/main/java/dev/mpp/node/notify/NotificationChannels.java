@@ -2,6 +2,7 @@ package dev.mpp.node.notify;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.json.JsonText;
 import dev.mpp.node.config.NotifyConfig;
@@ -364,7 +365,7 @@ final class NotificationChannels implements AutoCloseable {
     env.put("MPP_TO", details.to().orElse(""));
     env.put("MPP_EPOCH", details.epoch().map(Object::toString).orElse(""));
     env.put("MPP_REASON", details.reason().orElse(""));
-    env.put("MPP_WARNING_CODE", first.warningCode().orElse(""));
+    env.put("MPP_FAULT_CODE", first.faultCode().map(FaultCode::externalName).orElse(""));
     env.replaceAll((name, value) -> PlainText.sanitizeLine(value));
     HookProcess.Result result =
         HookProcess.run(commandLine, env, message.toJson() + "\n", deadline);

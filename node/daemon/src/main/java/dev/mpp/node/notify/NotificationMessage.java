@@ -1,6 +1,6 @@
 package dev.mpp.node.notify;
 
-import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.json.JsonText;
 import dev.mpp.node.notify.Notification.Details;
@@ -60,7 +60,7 @@ record NotificationMessage(String deployment, String site, List<Notification> no
             Instant.ofEpochMilli(notification.wallMillis()).atZone(ZoneId.systemDefault())));
     facts.put("Diagnostic command", notification.topic().diagnosticCommand());
     notification.faultCode().ifPresent(code -> facts.put("Fault code", code.externalName()));
-    notification.warningCode().ifPresent(code -> facts.put("Warning code", code));
+
     notification.runbook().ifPresent(runbook -> facts.put("Runbook", runbook));
     return facts;
   }
@@ -103,7 +103,9 @@ record NotificationMessage(String deployment, String site, List<Notification> no
     json.put("service", notification.service());
     json.put("headline", notification.headline());
     json.put("fault_code", notification.faultCode().map(FaultCode::externalName));
-    json.put("warning_code", notification.warningCode());
+    json.put(
+        "severity",
+        notification.faultCode().map(code -> code.severity().name().toLowerCase(Locale.ROOT)));
     json.put("runbook", notification.runbook());
     json.put("from", notification.details().from());
     json.put("to", notification.details().to());

@@ -2,7 +2,7 @@ package dev.mpp.node.notify;
 
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -51,7 +51,7 @@ final class NotificationPlanner {
   private final Supplier<List<NodeWarning>> nodeWarnings;
 
   /** The code of each warning that this process has had or has found open, by topic subject. */
-  private final Map<String, WarningCode> knownWarnings = new LinkedHashMap<>();
+  private final Map<String, FaultCode> knownWarnings = new LinkedHashMap<>();
 
   private Map<String, ObservedCondition> observedBySubject = new HashMap<>();
   private List<ObservedCondition> stableConditions = List.of();
@@ -449,7 +449,7 @@ final class NotificationPlanner {
   private List<Condition> warningConditions(SiteId self, String host) {
     String prefix = "warning/" + host + "/";
     Map<String, List<String>> openSubjects = watermarks.openSubjectsByPrefix();
-    for (WarningCode code : WarningCode.values()) {
+    for (FaultCode code : FaultCode.values()) {
       openSubjects
           .getOrDefault(prefix + code.externalName(), List.of())
           .forEach(subject -> knownWarnings.put(subject, code));
@@ -493,7 +493,7 @@ final class NotificationPlanner {
                 Optional.of(name),
                 senderSites,
                 "mpp journal --kind split-brain"),
-            headline(name, faults, Fault.FaultType.SPLIT_BRAIN),
+            headline(name, faults, FaultCode.SPLIT_BRAIN),
             name + ": the split brain is resolved at " + site));
     // The incident stays open during the hold-down, so a flapping uplink is reported once.
     if (pool.hasAlert(NetworkAlert.Kind.ISOLATED)
@@ -507,7 +507,7 @@ final class NotificationPlanner {
                   Optional.of(name),
                   senderSites,
                   "mpp list checkpoint"),
-              headline(name, faults, Fault.FaultType.ISOLATED),
+              headline(name, faults, FaultCode.SITE_ISOLATED),
               name + ": " + site + " is no longer isolated"));
     }
     if (!pool.hasAlert(NetworkAlert.Kind.ADDRESS_HOLD_DOWN)
@@ -520,18 +520,19 @@ final class NotificationPlanner {
                   Optional.of(name),
                   senderSites,
                   "mpp status"),
-              headline(name, faults, Fault.FaultType.ADDRESS_FAILING)
-                  .or(() -> headline(name, faults, Fault.FaultType.ADDRESS_PARTLY_FAILING)),
+              headline(name, faults, FaultCode.ADDRESS_FAILING),
               name + ": " + site + "'s service address is no longer failing"));
     }
     return conditions;
   }
 
-  /** Describes the first fault of this type with its remedy, or returns empty if there is none. */
+  /**
+   * Describes the first fault with this code with its remedy, or returns empty if there is none.
+   */
   private static Optional<String> headline(
-      ServiceName service, List<Fault> faults, Fault.FaultType faultKind) {
+      ServiceName service, List<Fault> faults, FaultCode code) {
     return faults.stream()
-        .filter(fault -> fault.type() == faultKind)
+        .filter(fault -> fault.code() == code)
         .findFirst()
         .map(
             fault ->
@@ -712,8 +713,7 @@ final class NotificationPlanner {
             .filter(
                 fault ->
                     serverView.state().isFailed()
-                        || (serverView.state() == ServerState.UNKNOWN
-                            && fault.type().compareTo(Fault.FaultType.DISABLED_BY_OPERATOR) < 0))
+                        || (serverView.state() == ServerState.UNKNOWN && fault.isFailure()))
             .findFirst();
     return new Condition(
         new Topic(

@@ -1,9 +1,9 @@
 package dev.mpp.node.notify;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -200,7 +200,7 @@ public final class Notifier extends PeriodicWorker {
       if (targetNames.contains(failure.getKey())) {
         warnings.add(
             new NodeWarning(
-                WarningCode.NOTIFICATION_FAILING,
+                FaultCode.NOTIFICATION_FAILING,
                 failure.getKey(),
                 ("notify: this node cannot deliver to %s (%s); fix the problem, then run: mpp"
                         + " config test-notify %1$s")
@@ -340,7 +340,7 @@ public final class Notifier extends PeriodicWorker {
 
   /** Updates the disk problem and journals changes, while there is still space to do so. */
   private void checkDisk() {
-    List<WarningCode> before = diskWarnings.stream().map(NodeWarning::code).toList();
+    List<FaultCode> before = diskWarnings.stream().map(NodeWarning::code).toList();
     diskWarnings = dependencies.diskWarnings().get();
     if (!diskWarnings.stream().map(NodeWarning::code).toList().equals(before)) {
       Optional<String> diskProblem =

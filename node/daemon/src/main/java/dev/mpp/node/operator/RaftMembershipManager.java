@@ -1,9 +1,9 @@
 package dev.mpp.node.operator;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.control.NodeControl;
@@ -108,7 +108,7 @@ public record RaftMembershipManager(
     if (isWaitingToJoin()) {
       return List.of(
           new NodeWarning(
-              WarningCode.LEASE_STORE_LOST,
+              FaultCode.LEASE_STORE_LOST,
               self.name(),
               ("%s has a new lease store and does not vote yet. At %s: %s (for a new site:"
                       + " mpp node add %s)")
@@ -123,11 +123,9 @@ public record RaftMembershipManager(
             .map(
                 s ->
                     new NodeWarning(
-                        WarningCode.LEASE_STORE_LOST,
-                        s.name(),
-                        s + instruction + replaceCommand(s)));
+                        FaultCode.LEASE_STORE_LOST, s.name(), s + instruction + replaceCommand(s)));
     return quorumLostWarning()
-        .map(text -> List.of(new NodeWarning(WarningCode.LEASE_STORE_QUORUM_LOST, text)))
+        .map(text -> List.of(new NodeWarning(FaultCode.LEASE_STORE_QUORUM_LOST, text)))
         .orElseGet(perSite::toList);
   }
 

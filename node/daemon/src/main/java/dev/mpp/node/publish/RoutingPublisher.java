@@ -1,10 +1,9 @@
 package dev.mpp.node.publish;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.PublishConfig;
 import dev.mpp.node.metrics.MetricSamples;
@@ -247,7 +246,7 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
     return holdObstacle.map(
         reason ->
             new NodeWarning(
-                WarningCode.TARGET_CANNOT_HOLD,
+                FaultCode.TARGET_CANNOT_HOLD,
                 warningSubject(),
                 config.name() + " cannot hold traffic during a switchover: " + reason));
   }

@@ -1,7 +1,7 @@
 package dev.mpp.node.reconcile;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.logging.LogSanitizer;
 import dev.mpp.node.metrics.MetricSamples;
@@ -278,7 +278,7 @@ public abstract class Reconciler<D> extends PeriodicWorker {
             : " would fail here after a failover";
     return Optional.of(
         new NodeWarning(
-            WarningCode.TARGET_OUT_OF_DATE,
+            FaultCode.TARGET_OUT_OF_DATE,
             warningSubject(),
             description() + state + current.errorSuffix()));
   }

@@ -1,11 +1,11 @@
 package dev.mpp.node.reload;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.settings.SiteSettings;
@@ -236,7 +236,7 @@ public final class ConfigReloader implements ConfigControl {
       rejection =
           Optional.of(
               new NodeWarning(
-                  WarningCode.RELOAD_REJECTED,
+                  FaultCode.RELOAD_REJECTED,
                   "mpp.yml was rejected on reload; correct it before restarting MPP: " + first));
       LOG.error("reload rejected, nothing was changed: {} problems", problems.size());
       return "ERROR: configuration reload rejected, nothing was changed: " + first + more;
@@ -257,7 +257,7 @@ public final class ConfigReloader implements ConfigControl {
     pendingRestart =
         deferred.isEmpty()
             ? Optional.empty()
-            : Optional.of(new NodeWarning(WarningCode.RESTART_PENDING, remedy));
+            : Optional.of(new NodeWarning(FaultCode.RESTART_PENDING, remedy));
     LOG.info(
         "configuration reloaded: {} keys changed, {} require a restart",
         immediate.size(),

@@ -1,10 +1,10 @@
 package dev.mpp.node.replica;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
@@ -85,7 +85,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
         .map(
             attempt ->
                 new NodeWarning(
-                    WarningCode.AUTO_REJOIN_FAILED,
+                    FaultCode.AUTO_REJOIN_FAILED,
                     attempt.getKey().server().toString(),
                     attempt.getValue().problem()))
         .sorted(Comparator.comparing(NodeWarning::message))

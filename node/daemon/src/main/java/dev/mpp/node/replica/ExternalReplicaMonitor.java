@@ -1,9 +1,9 @@
 package dev.mpp.node.replica;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -46,7 +46,7 @@ public final class ExternalReplicaMonitor extends PeriodicWorker {
           ? Stream.of()
           : Stream.of(
               new NodeWarning(
-                  WarningCode.EXTERNAL_REPLICA_FAILING,
+                  FaultCode.EXTERNAL_REPLICA_FAILING,
                   server.toString(),
                   service + ": external replica " + server + ": " + warning));
     }

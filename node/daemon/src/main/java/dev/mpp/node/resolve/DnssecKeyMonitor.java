@@ -2,9 +2,9 @@ package dev.mpp.node.resolve;
 
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.resolve.DnsServerOptions.Server;
@@ -123,7 +123,7 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
         result.put(
             "keys of " + other.getKey(),
             new NodeWarning(
-                WarningCode.DNSSEC_KEYS_DIFFER,
+                FaultCode.DNSSEC_KEYS_INVALID,
                 other.getKey(),
                 ("%s publishes the DNSSEC keys %s for %s, but this site publishes %s: copy"
                         + " the key directory to every site, and compare the clocks")
@@ -144,7 +144,8 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
     Optional.ofNullable(signer.clockProblem())
         .ifPresent(
             problem ->
-                result.put("clock", new NodeWarning(WarningCode.DNSSEC_CLOCK_WRONG, problem)));
+                result.put(
+                    "clock", new NodeWarning(FaultCode.DNSSEC_SIGNING_FAILED, "clock", problem)));
     String filesPrefix = "changed DNSSEC keys of " + signer.zone() + " are not used: ";
     signer
         .reloadProblem()
@@ -152,7 +153,7 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
             problem ->
                 result.put(
                     "files",
-                    new NodeWarning(WarningCode.DNSSEC_KEYS_REJECTED, filesPrefix + problem)));
+                    new NodeWarning(FaultCode.DNSSEC_KEYS_INVALID, filesPrefix + problem)));
     long endEpochSeconds = signer.ring().projectedZskSeriesEnd().orElse(Long.MAX_VALUE);
     long remainingSeconds = endEpochSeconds - wallClock.instant().getEpochSecond();
     if (remainingSeconds <= SERIES_END_WARNING.toSeconds()) {
@@ -161,7 +162,7 @@ public final class DnssecKeyMonitor extends PeriodicWorker {
       result.put(
           verb,
           new NodeWarning(
-              WarningCode.DNSSEC_ROLLOVER_ENDING,
+              FaultCode.DNSSEC_ROLLOVER_ENDING,
               ("the ZSK rollover schedule of %s %s on %s, and the last key keeps signing:"
                       + " generate more keys (mpp dns keygen %s --dir DIR --zsk --count N) and copy"
                       + " them to every site")

@@ -1,8 +1,8 @@
 package dev.mpp.node.snapshot;
 
 import dev.mpp.core.diagnosis.Fault;
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.diagnosis.GaleraQuorum;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;

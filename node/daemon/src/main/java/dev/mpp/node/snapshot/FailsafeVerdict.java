@@ -1,7 +1,7 @@
 package dev.mpp.node.snapshot;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.SiteId;
 import java.util.List;

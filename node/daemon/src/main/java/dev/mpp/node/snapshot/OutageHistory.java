@@ -7,6 +7,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
@@ -397,7 +398,7 @@ public final class OutageHistory {
       service
           .addresses()
           .forEach(a -> found.addAll(findFaults(snapshot, service, a.site(), nowNanos)));
-      found.sort(Comparator.comparing(Fault::type));
+      found.sort(Comparator.comparing(Fault::code));
       snapshot.peers().stream()
           .filter(p -> p.witness() && !p.isFresh(nowNanos))
           .forEach(p -> found.add(Fault.ofUnreachableSite(p.site(), true)));
@@ -416,11 +417,18 @@ public final class OutageHistory {
     snapshot
         .freshPool(site, service.name(), nowNanos)
         .ifPresent(p -> found.addAll(Fault.ofPool(site, p, isActiveSite)));
-    snapshot
-        .freshPool(site, service.name(), nowNanos)
-        .ifPresent(p -> found.addAll(Fault.ofNetwork(site, p)));
+    List<Fault> networkFaults =
+        snapshot
+            .freshPool(site, service.name(), nowNanos)
+            .map(p -> Fault.ofNetwork(site, p))
+            .orElse(List.of());
+    if (networkFaults.stream().anyMatch(fault -> fault.code() == FaultCode.RECOVERING)) {
+      // The network alert describes the pool's hold-down more precisely than its blocker does.
+      found.removeIf(fault -> fault.code() == FaultCode.RECOVERING && fault.server().isEmpty());
+    }
+    found.addAll(networkFaults);
     if (snapshot.siteRestrictions().containsKey(site)) {
-      found.removeIf(fault -> fault.type() == Fault.FaultType.NOT_READY);
+      found.removeIf(fault -> fault.code() == FaultCode.SITE_NOT_ELIGIBLE);
       found.add(Fault.ofMaintenance(site, snapshot.siteRestrictions().get(site)));
     }
     return found;
@@ -430,7 +438,7 @@ public final class OutageHistory {
     Map<FaultKey, FaultPeriod> next = new LinkedHashMap<>();
     for (Service service : snapshot.services()) {
       for (Fault fault : findFaults(snapshot, service, nowNanos)) {
-        if (fault.type() == Fault.FaultType.SPLIT_BRAIN) {
+        if (fault.code() == FaultCode.SPLIT_BRAIN) {
           retractLossEstimate(service.name());
         }
         FaultKey key = faultKey(service.name(), fault);
@@ -462,8 +470,8 @@ public final class OutageHistory {
       if (period.journaled() && !next.containsKey(before.getKey())) {
         long durationNanos = nowNanos - period.startedAtNanos();
         String ending =
-            switch (period.fault().type()) {
-              case ISOLATED -> " no longer reports isolation after ";
+            switch (period.fault().code()) {
+              case SITE_ISOLATED -> " no longer reports isolation after ";
               case SPLIT_BRAIN -> " no longer reports a split brain after ";
               default -> " recovered after ";
             };
@@ -548,15 +556,15 @@ public final class OutageHistory {
   }
 
   private static boolean shouldJournal(Fault fault) {
-    return fault.type().compareTo(Fault.FaultType.WAITING_FOR_ACK) < 0
-        && fault.type() != Fault.FaultType.DRAINED
-        && fault.type() != Fault.FaultType.IN_MAINTENANCE;
+    return !fault.affectsOnlyReadiness()
+        && fault.code() != FaultCode.WAITING_FOR_ACK
+        && fault.code() != FaultCode.SITE_MAINTENANCE;
   }
 
   private static FaultKey faultKey(ServiceName service, Fault fault) {
     // A headline fault gets its own journal entries, even if the site was already unreachable.
     return new FaultKey(
-        service, fault.isHeadline() ? fault.subjectKey() + " " + fault.type() : fault.subjectKey());
+        service, fault.isHeadline() ? fault.subjectKey() + " " + fault.code() : fault.subjectKey());
   }
 
   /** Returns when a new fault began: the last contact for an unreachable site, otherwise now. */
@@ -592,7 +600,7 @@ public final class OutageHistory {
           new Fault(
               site,
               Optional.of(serverView.address()),
-              Fault.FaultType.RECOVERING,
+              FaultCode.RECOVERING,
               subject,
               "",
               "",
@@ -624,10 +632,10 @@ public final class OutageHistory {
    */
   private static boolean isSameOngoingFault(Fault before, Fault fault) {
     Predicate<Fault> isServerFailure =
-        x -> x.type().compareTo(Fault.FaultType.NOT_REPLICATING) <= 0;
-    return before.type() == fault.type()
+        x -> x.isFailure() && x.code() != FaultCode.ERRANT_TRANSACTIONS;
+    return (before.code() == fault.code() && before.condition().equals(fault.condition()))
         || (isServerFailure.test(fault)
-            && (isServerFailure.test(before) || before.type() == Fault.FaultType.RECOVERING));
+            && (isServerFailure.test(before) || before.code() == FaultCode.RECOVERING));
   }
 
   // Outages
@@ -950,7 +958,7 @@ public final class OutageHistory {
     if (history.activeLocation != null) {
       findFaults(snapshot, service, history.activeLocation.site(), nowNanos).stream()
           .findFirst()
-          .filter(fault -> fault.type().compareTo(Fault.FaultType.CATCHING_UP) < 0)
+          .filter(fault -> !fault.affectsOnlyReadiness())
           .ifPresent(
               fault ->
                   history.cause =

@@ -2,10 +2,10 @@ package dev.mpp.node.snapshot;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.Fault;
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.CommitDelay;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
@@ -158,7 +158,7 @@ public record ServiceVerdict(
         evaluator.withUntestedSeries(
             evaluator.withHeadlines(evaluator.withFailingAddress(evaluator.evaluate())));
     return VerdictCaveats.withSkippedChecks(
-        VerdictCaveats.withNodeProblems(verdict, snapshot, service.name(), nowNanos), readiness);
+        VerdictCaveats.withNodeFaults(verdict, snapshot, service.name(), nowNanos), readiness);
   }
 
   /** Applies the decision table to one service at one instant. */
@@ -181,7 +181,7 @@ public record ServiceVerdict(
             VerdictText.of(
                 "status unknown: the event loop of %s has been stalled for %d s"
                     .formatted(localSite, ageNanos / 1_000_000_000L)),
-            "query another node, and restart MPP at " + localSite);
+            FaultCode.NODE_STALLED.remedyFor(snapshot.localView().site()));
       }
       return switch (snapshot.kindOf(service)) {
         case FAILOVER ->
@@ -214,7 +214,7 @@ public record ServiceVerdict(
                     degradedVerdict(
                         FaultCode.ADOPTION_PENDING,
                         text,
-                        "if this persists, run mpp ready --blockers " + service.name()));
+                        FaultCode.ADOPTION_PENDING.remedyFor(service.name())));
       }
       Optional<ServiceVerdict> failsafe = FailsafeVerdict.of(snapshot, service, nowNanos);
       if (failsafe.isPresent()) {
@@ -264,9 +264,16 @@ public record ServiceVerdict(
       }
       Optional<Fault> failing =
           networkFaults()
-              .filter(fault -> fault.type() == Fault.FaultType.ADDRESS_FAILING)
+              .filter(fault -> fault.code() == FaultCode.ADDRESS_FAILING)
               .filter(
                   fault -> snapshot.writerSite(service, nowNanos).equals(Optional.of(fault.site())))
+              // An address that fails only some probes leaves the service writable.
+              .filter(
+                  fault ->
+                      snapshot
+                          .freshPool(fault.site(), service.name(), nowNanos)
+                          .filter(pool -> pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING))
+                          .isPresent())
               .findFirst();
       if (failing.isPresent()) {
         Fault fault = failing.get();
@@ -294,7 +301,7 @@ public record ServiceVerdict(
       List<Fault> headlines =
           networkFaults()
               .filter(Fault::isHeadline)
-              .sorted(Comparator.comparing(Fault::type))
+              .sorted(Comparator.comparing(Fault::code))
               .toList();
       if (headlines.isEmpty()
           || nowNanos - snapshot.takenAtNanos() > NodeSnapshot.STALE_AFTER_NANOS) {
@@ -302,7 +309,7 @@ public record ServiceVerdict(
       }
       Fault first = headlines.getFirst();
       VerdictText text = faultText(headlines).withDetail(base.text().description());
-      boolean splitBrain = first.type() == Fault.FaultType.SPLIT_BRAIN;
+      boolean splitBrain = first.code() == FaultCode.SPLIT_BRAIN;
       boolean down = base.level() == Level.DOWN;
       // The usual remedy for errant transactions is already part of the split-brain remedy.
       boolean both = !base.remedy().isEmpty() && (down || !splitBrain);
@@ -345,8 +352,8 @@ public record ServiceVerdict(
     /** Whether a headline already states this fault, or its cause. */
     private boolean isCoveredByHeadline(Fault fault) {
       Stream<SiteId> isolated =
-          networkFaults().filter(f -> f.type() == Fault.FaultType.ISOLATED).map(Fault::site);
-      return switch (fault.type()) {
+          networkFaults().filter(f -> f.code() == FaultCode.SITE_ISOLATED).map(Fault::site);
+      return switch (fault.code()) {
         case INDEPENDENT_PATH_DOWN -> isolated.findAny().isPresent();
         case SITE_UNREACHABLE ->
             service.findAddress(fault.site()).isEmpty()
@@ -399,9 +406,7 @@ public record ServiceVerdict(
               ? "observe mode: MPP makes no changes"
               : "observe mode is unconfirmed until this node reaches quorum";
       String inspectionHint =
-          leaseStoreLoaded
-              ? "check each server with mpp status --all"
-              : "if this persists, run mpp list site";
+          leaseStoreLoaded ? FaultCode.NO_PRIMARY.remedy() : "if this persists, run mpp list site";
       List<Fault> faults = new ArrayList<>();
       for (var siteAddress : service.addresses()) {
         faults.addAll(OutageHistory.findFaults(snapshot, service, siteAddress.site(), nowNanos));
@@ -422,7 +427,7 @@ public record ServiceVerdict(
                         VerdictText.of(
                                 "primary" + describeLocation(a.site(), Optional.of(a.server())))
                             .withDetail(modeClause));
-      } else if (faults.removeIf(f -> f.type() == Fault.FaultType.LOGIN_REFUSED)) {
+      } else if (faults.removeIf(f -> f.code() == FaultCode.LOGIN_REFUSED)) {
         subject =
             subject.map(
                 r -> r.withDetail("servers are shown as FAILED because they refuse MPP's login"));
@@ -604,10 +609,7 @@ public record ServiceVerdict(
                     localKnowledge
                         + ", but the other site may have accepted writes and may still be writable"),
             describeWritableLocalServer(),
-            "run mpp status at the other site; if that site is down, see mpp ready --blockers "
-                + service.name()
-                + " "
-                + localSite);
+            FaultCode.PEER_NOT_PROVEN_DOWN.remedyFor(service.name()) + " " + localSite);
       }
       if (snapshot.leaseStoreFreshAtNanos() == Long.MIN_VALUE
           || nowNanos - snapshot.leaseStoreFreshAtNanos() > NodeSnapshot.STALE_AFTER_NANOS) {
@@ -628,8 +630,7 @@ public record ServiceVerdict(
                     + findBlocker(snapshot.localView().site(), PromotionBlocker.Kind.NO_QUORUM)
                         .map(PromotionBlocker::remedy)
                         .orElse(PromotionBlocker.LEASE_STORE_PORT_REMEDY)
-                : "run mpp status at another site; start MPP or restore the network where a"
-                    + " site is unreachable");
+                : FaultCode.QUORUM_LOST.remedy());
       }
       boolean holderReachable =
           service
@@ -645,7 +646,7 @@ public record ServiceVerdict(
             FaultCode.NODE_STARTING,
             VerdictText.of("status unknown: " + localSite + " has just started")
                 .withDetail("the last ACTIVE site was " + service.entry().holder().orElseThrow()),
-            "run mpp status at another site");
+            FaultCode.NODE_STARTING.remedy());
       }
       List<Fault> faults =
           sortLastWriterFirst(nonHeadlineFaults()).stream()
@@ -869,7 +870,7 @@ public record ServiceVerdict(
       Optional<OperatorHold> hold = findOperatorHold();
       List<Fault> faults =
           nonHeadlineFaults().stream()
-              .filter(f -> f.type() != Fault.FaultType.RECOVERING || readyTargets.isEmpty())
+              .filter(f -> readyTargets.isEmpty() || !isServerRecovery(f))
               .toList();
       Optional<String> localFailoverProblem =
           isSingleSite() ? snapshot.explainNoFailoverTarget(service, nowNanos) : Optional.empty();
@@ -956,8 +957,13 @@ public record ServiceVerdict(
           FaultCode.NO_FAILOVER_TARGET,
           VerdictText.of(standby).withDetail(noFailoverReason.get()).withDetail(writableClause),
           readyTargets.isEmpty() || localFailoverProblem.isEmpty()
-              ? "mpp ready " + service.name()
+              ? FaultCode.NO_FAILOVER_TARGET.remedyFor(service.name())
               : "if this persists, run mpp mysql check");
+    }
+
+    /** Returns whether a server or pool is in its hold-down, as opposed to the site's network. */
+    private boolean isServerRecovery(Fault fault) {
+      return fault.code() == FaultCode.RECOVERING && networkFaults().noneMatch(fault::equals);
     }
 
     private String describeReadyTarget() {
@@ -1051,7 +1057,7 @@ public record ServiceVerdict(
                 FaultCode.SERVICE_PAUSED,
                 VerdictText.of("automatic failover is paused by " + p.requestedBy())
                     .withDetail("reason: " + p.reason()),
-                "mpp resume " + service.name()));
+                FaultCode.SERVICE_PAUSED.remedyFor(service.name())));
       }
       for (ServerView serverView :
           currentOrLastActiveSite().stream().flatMap(this::servers).toList()) {

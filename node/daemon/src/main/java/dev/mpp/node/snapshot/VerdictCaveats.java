@@ -1,8 +1,8 @@
 package dev.mpp.node.snapshot;
 
 import dev.mpp.core.check.CheckId;
-import dev.mpp.core.diagnosis.FaultCode;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.Readiness;
@@ -16,19 +16,9 @@ import java.util.stream.Stream;
 
 /** Adds to a verdict what polls do not show: the problems of nodes, and checks that did not run. */
 final class VerdictCaveats {
-  private record Report(SiteView node, NodeProblem.Kind kind) {
+  private record Report(SiteView node, NodeFault fault) {
     String describe() {
-      String problem =
-          switch (kind) {
-            case TARGET_OUT_OF_DATE -> " cannot update a proxy, key-value store or name server";
-            case CERTIFICATE_EXPIRED -> "'s certificate has expired";
-            case DISK_FAILING -> "'s node cannot write to its disk";
-            case DNSSEC_FAILING -> " cannot sign its DNS zone";
-            case DUPLICATE_SERVER -> " has a server that is also configured at another site";
-            case CERTIFICATE_EXPIRING -> "'s certificate expires within 7 days";
-            case OTHER -> "'s node needs attention";
-          };
-      return nodeName() + problem;
+      return nodeName() + " " + fault.summary();
     }
 
     String nodeName() {
@@ -36,18 +26,14 @@ final class VerdictCaveats {
     }
 
     FaultCode code() {
-      return switch (kind) {
-        case TARGET_OUT_OF_DATE -> FaultCode.TARGET_OUT_OF_DATE;
-        case CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRING -> FaultCode.CERTIFICATE_PROBLEM;
-        case DISK_FAILING -> FaultCode.NODE_DISK_PROBLEM;
-        case DNSSEC_FAILING, DUPLICATE_SERVER, OTHER -> FaultCode.NEEDS_ATTENTION;
-      };
+      return fault.code();
     }
 
     String remedy() {
-      return code() == FaultCode.CERTIFICATE_PROBLEM
-          ? "renew the certificate with mpp certs issue; a node with an expired certificate can neither reconnect nor restart"
-          : "follow the warning in mpp status on the MPP host of " + nodeName();
+      return code().remedyFor(node.site())
+          + " (details: mpp status on the MPP host of "
+          + nodeName()
+          + ")";
     }
   }
 
@@ -57,7 +43,7 @@ final class VerdictCaveats {
    * Makes a verdict without a fault DEGRADED if a node has a problem. Any other verdict keeps its
    * headline.
    */
-  static ServiceVerdict withNodeProblems(
+  static ServiceVerdict withNodeFaults(
       ServiceVerdict base, NodeSnapshot snapshot, ServiceName service, long nowNanos) {
     Stream<SiteView> localNodes =
         Stream.concat(
@@ -77,8 +63,8 @@ final class VerdictCaveats {
                 view ->
                     view.problems().stream()
                         .filter(problem -> problem.affects(service))
-                        .map(problem -> new Report(view, problem.kind())))
-            .sorted(Comparator.comparing(Report::kind))
+                        .map(problem -> new Report(view, problem)))
+            .sorted(Comparator.comparing(Report::code))
             .toList();
     List<String> descriptions = reports.stream().map(Report::describe).distinct().toList();
     if (reports.isEmpty() || base.code().isPresent()) {

@@ -6,7 +6,6 @@ import static dev.mpp.TextAssertions.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
@@ -14,6 +13,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -91,7 +91,7 @@ class RoleHooksIT {
       assertEquals(
           List.of(
               new NodeWarning(
-                  WarningCode.HOOK_FAILED,
+                  FaultCode.HOOK_FAILED,
                   "mysql.eraser.com",
                   "mysql.eraser.com: the hook /bin/sh failed at site1 (mpp journal --kind"
                       + " hook): run it manually, then run mpp reload at that site to clear this warning")),

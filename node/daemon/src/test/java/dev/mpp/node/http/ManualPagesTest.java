@@ -3,7 +3,7 @@ package dev.mpp.node.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.model.FaultCode;
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.CloseableStack;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -396,16 +396,16 @@ final class NodeHttpServerTest {
   void exposesWarningsInHealthAndMetrics() throws Exception {
     WARNINGS.set(
         List.of(
-            new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "site2", "withheld"),
-            new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "site3", "withheld"),
-            new NodeWarning(WarningCode.DISK_STALLED, "withheld")));
-    assertHealth(200, "\"warning_codes\":[\"configuration-differs\",\"disk-stalled\"]");
+            new NodeWarning(FaultCode.CONFIGURATION_DIFFERS, "site2", "withheld"),
+            new NodeWarning(FaultCode.CONFIGURATION_DIFFERS, "site3", "withheld"),
+            new NodeWarning(FaultCode.DISK_FAILING, "withheld")));
+    assertHealth(200, "\"warning_codes\":[\"configuration-differs\",\"disk-failing\"]");
     assertHealth(200, "\"warnings\":[\"there are active warnings");
     assertContains(
         get("/metrics").body(),
         "mpp_node_warnings{code=\"configuration-differs\",subject=\"site2\"} 1.0",
         "mpp_node_warnings{code=\"configuration-differs\",subject=\"site3\"} 1.0",
-        "mpp_node_warnings{code=\"disk-stalled\",subject=\"\"} 1.0",
+        "mpp_node_warnings{code=\"disk-failing\",subject=\"\"} 1.0",
         "mpp_node_warnings{code=\"hook-failed\",subject=\"\"} 0.0");
     assertFalse((get("/metrics").body() + get("/health").body()).contains("withheld"));
   }

@@ -7,7 +7,7 @@ import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -205,7 +205,7 @@ class BusyServicesTest {
     }
 
     @Override
-    public List<NodeProblem> nodeProblems() {
+    public List<NodeFault> nodeProblems() {
       return List.of();
     }
   }

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
@@ -448,10 +448,10 @@ class NotificationPlannerTest {
 
   @Test
   void lastingWarningDoesNotHideTheNext() {
-    warningsOfA.add(new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "b", "b differs"));
+    warningsOfA.add(new NodeWarning(FaultCode.CONFIGURATION_DIFFERS, "b", "b differs"));
     advanceSeconds(590);
     assertEquals(List.of(), events());
-    warningsOfA.add(new NodeWarning(WarningCode.CONFIGURATION_DIFFERS, "w", "w differs"));
+    warningsOfA.add(new NodeWarning(FaultCode.CONFIGURATION_DIFFERS, "w", "w differs"));
     advanceSeconds(610);
     warningsOfA.removeFirst();
     advanceSeconds(70);
@@ -464,13 +464,13 @@ class NotificationPlannerTest {
     assertContains(
         new NotificationMessage("demo", "a", List.of(deliveries.getFirst().notice())).toJson(),
         "\"event\":\"warning\"",
-        "\"warning_code\":\"configuration-differs\"",
+        "\"fault_code\":\"configuration-differs\"",
         "node-warnings.md#configuration-differs");
   }
 
   @Test
   void reportsEndOfWarningThatClearedDuringRestart() {
-    warningsOfA.add(new NodeWarning(WarningCode.CERTIFICATE_EXPIRING, "expires"));
+    warningsOfA.add(new NodeWarning(FaultCode.CERTIFICATE_EXPIRING, "expires"));
     advanceSeconds(15);
     warningsOfA.clear();
     restartAllSites();
@@ -481,7 +481,7 @@ class NotificationPlannerTest {
   @Test
   void passiveInstanceReportsOnlyLocalProblemsAndDiskImmediately() {
     passive = true;
-    warningsOfA.add(new NodeWarning(WarningCode.DISK_NEARLY_FULL, "full"));
+    warningsOfA.add(new NodeWarning(FaultCode.DISK_NEARLY_FULL, "full"));
     advanceSeconds(1);
     assertEquals(List.of("a: a.two: full"), headlines());
     downSites.addAll(Set.of(B, W));

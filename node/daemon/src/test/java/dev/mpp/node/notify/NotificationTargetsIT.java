@@ -16,8 +16,8 @@ import com.sun.net.httpserver.HttpsServer;
 import dev.mpp.CloseableStack;
 import dev.mpp.TestProcesses;
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -114,7 +114,7 @@ class NotificationTargetsIT {
   void reportsFullNodeDiskInStatusAndJournal() throws Exception {
     snapshot = SnapshotFixtures.standard();
     diskWarnings =
-        List.of(new NodeWarning(WarningCode.DISK_NEARLY_FULL, "only 3 MB are left for MPP's data"));
+        List.of(new NodeWarning(FaultCode.DISK_NEARLY_FULL, "only 3 MB are left for MPP's data"));
     Notifier notifier = notifier("[]").start(d -> {}, List::of);
     SiteCommand.AppendJournal entry;
     do { // Skip the unrelated problems that the snapshot contains.

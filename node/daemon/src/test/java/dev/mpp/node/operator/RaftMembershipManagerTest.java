@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
@@ -163,7 +163,7 @@ final class RaftMembershipManagerTest {
     assertEquals(
         List.of(
             new NodeWarning(
-                WarningCode.LEASE_STORE_LOST,
+                FaultCode.LEASE_STORE_LOST,
                 "site3",
                 "site3 lost its lease store and does not vote. At site1: mpp node replace"
                     + " site3 --reason \"disk lost\"")),

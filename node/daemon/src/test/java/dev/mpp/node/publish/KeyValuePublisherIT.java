@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.CloseableStack;
 import dev.mpp.TestProcesses;
-import dev.mpp.core.diagnosis.WarningCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.node.publish.KeyValueServer.Software;
 import dev.mpp.node.reconcile.Reconciler;
 import java.io.BufferedReader;
@@ -89,7 +89,7 @@ final class KeyValuePublisherIT {
     node.recheck();
     assertEquals(Optional.empty(), node.publisher.warning());
     node.advance(Duration.ofSeconds(6)).route(8, 1, SECOND).run();
-    assertEquals(WarningCode.TARGET_OUT_OF_DATE, node.publisher.warning().orElseThrow().code());
+    assertEquals(FaultCode.TARGET_OUT_OF_DATE, node.publisher.warning().orElseThrow().code());
 
     server.start();
     node.confirm();

@@ -20,7 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.FailoverPlan;
-import dev.mpp.core.diagnosis.FaultCode;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerState;

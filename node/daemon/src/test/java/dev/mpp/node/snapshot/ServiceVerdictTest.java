@@ -4,7 +4,6 @@ import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.core.diagnosis.FaultCode;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.ApplyBacklog;
@@ -12,12 +11,13 @@ import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FailoverPhase;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
-import dev.mpp.core.model.NodeProblem;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -230,26 +230,26 @@ public class ServiceVerdictTest {
         with(snapshot, "localView", catchingUp));
   }
 
-  private static NodeSnapshot withWitnessProblem(
-      NodeProblem.Kind kind, Optional<ServiceName> service) {
+  private static NodeSnapshot withWitnessFault(NodeFault fault) {
     Peer witness = healthySnapshot().peers().getLast();
-    SiteView view =
-        with(witness.view().orElseThrow(), "problems", List.of(new NodeProblem(kind, service)));
+    SiteView view = with(witness.view().orElseThrow(), "problems", List.of(fault));
     return withWitness(healthySnapshot(), with(witness, "view", Optional.of(view)));
   }
 
   @Test
   void degradedByProblemOfAnotherNodeOnlyIfItAffectsTheService() {
     assertVerdict(
-        "DEGRADED mysql.eraser.com site3's certificate has expired; writable at site1 (10.1.0.1);"
-            + " site2 ready to take over -> renew the certificate with mpp certs issue; a node with"
-            + " an expired certificate can neither reconnect nor restart [certificate-problem]",
-        withWitnessProblem(NodeProblem.Kind.CERTIFICATE_EXPIRED, Optional.empty()));
+        "DEGRADED mysql.eraser.com site3 has an expired certificate; writable at site1 (10.1.0.1);"
+            + " site2 ready to take over -> renew the certificate and replace its files; no restart"
+            + " is needed (details: mpp status on the MPP host of site3) [certificate-expiring]",
+        withWitnessFault(
+            new NodeFault(
+                FaultCode.CERTIFICATE_EXPIRING, "has an expired certificate", Optional.empty())));
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
-        withWitnessProblem(
-            NodeProblem.Kind.TARGET_OUT_OF_DATE,
-            Optional.of(new ServiceName("other.example.org"))));
+        withWitnessFault(
+            new NodeFault(
+                FaultCode.TARGET_OUT_OF_DATE, Optional.of(new ServiceName("other.example.org")))));
   }
 
   private static Optional<FaultCode> faultWithActiveFacts(Object... changes) {

@@ -3,9 +3,9 @@ package dev.mpp.node.leasestore.ratis;
 import static dev.mpp.node.leasestore.LeaseStoreCodec.FORMAT;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.diagnosis.WarningCode;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.leasestore.LeaseStoreCodec;
@@ -402,7 +402,7 @@ public final class RatisLeaseStore implements LeaseStore {
             reason ->
                 warnings.add(
                     new NodeWarning(
-                        WarningCode.NODE_OUTDATED,
+                        FaultCode.NODE_OUTDATED,
                         "some operator commands are unavailable until all nodes are upgraded: "
                             + reason)));
 
@@ -415,7 +415,7 @@ public final class RatisLeaseStore implements LeaseStore {
     if (!agreed.isEmpty() && !agreed.equals(configured)) {
       warnings.add(
           new NodeWarning(
-              WarningCode.VOTING_NODES_DIFFER,
+              FaultCode.VOTING_NODES_DIFFER,
               "mpp.yml lists the voting nodes %s, but the Raft cluster has %s (mpp node --help)"
                   .formatted(configured, agreed)));
     }

@@ -1,8 +1,8 @@
 package dev.mpp.node.monitor;
 
 import dev.mpp.core.diagnosis.NodeWarning;
-import dev.mpp.core.model.NodeProblem;
-import dev.mpp.core.model.NodeProblem.Kind;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.PublishConfig;
@@ -16,10 +16,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Selects the node's warnings that contradict the status OK, and adds them to the node's view. Runs
- * on its own thread.
+ * Selects the node's warnings that contradict the status OK, and adds them to the node's view. The
+ * warning about an expiring certificate contradicts OK only in the last 7 days. Runs on its own
+ * thread.
  */
-public final class NodeProblemMonitor extends PeriodicWorker {
+public final class NodeFaultMonitor extends PeriodicWorker {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration MIN_CERTIFICATE_VALIDITY = Duration.ofDays(7);
 
@@ -30,9 +31,9 @@ public final class NodeProblemMonitor extends PeriodicWorker {
   /**
    * Creates a monitor without starting it; {@code tls} is empty for a node without certificates.
    */
-  public NodeProblemMonitor(
+  public NodeFaultMonitor(
       RunningNode node, Optional<SiteTls> tls, Supplier<List<NodeWarning>> warnings) {
-    super(Thread.ofVirtual().name("node-problems"));
+    super(Thread.ofVirtual().name("node-faults"));
     this.node = node;
     this.tls = tls;
     this.warnings = warnings;
@@ -42,38 +43,38 @@ public final class NodeProblemMonitor extends PeriodicWorker {
   protected Duration runOnce() {
     Optional<Duration> validity =
         tls.map(site -> Duration.between(node.time().instant(), site.expiresAt()));
-    node.replaceProblems(findProblems(node.config(), warnings.get(), validity));
+    node.replaceProblems(findFaults(node.config(), warnings.get(), validity));
     return INTERVAL;
   }
 
-  static List<NodeProblem> findProblems(
+  static List<NodeFault> findFaults(
       MppConfig config, List<NodeWarning> warnings, Optional<Duration> certificateValidity) {
-    Stream<NodeProblem> certificate =
+    Stream<NodeFault> certificate =
         certificateValidity.stream()
             .filter(remaining -> remaining.compareTo(MIN_CERTIFICATE_VALIDITY) <= 0)
-            .flatMap(
+            .map(
                 remaining ->
-                    forAllServices(
+                    new NodeFault(
+                        FaultCode.CERTIFICATE_EXPIRING,
                         remaining.isNegative()
-                            ? Kind.CERTIFICATE_EXPIRED
-                            : Kind.CERTIFICATE_EXPIRING));
+                            ? "has an expired certificate"
+                            : "has a certificate that expires within 7 days",
+                        Optional.empty()));
     return Stream.concat(
-            certificate, warnings.stream().flatMap(warning -> toProblems(config, warning)))
+            certificate,
+            warnings.stream()
+                .filter(warning -> warning.code().isNodeFault())
+                .map(warning -> toFault(config, warning)))
         .distinct()
         .toList();
   }
 
-  private static Stream<NodeProblem> toProblems(MppConfig config, NodeWarning warning) {
-    return switch (warning.code()) {
-      case DISK_FAILING, DISK_STALLED, JOURNAL_UNWRITABLE -> forAllServices(Kind.DISK_FAILING);
-      case DNSSEC_CLOCK_WRONG, DNSSEC_SIGNING_FAILED -> forAllServices(Kind.DNSSEC_FAILING);
-      case DUPLICATE_SERVER -> forAllServices(Kind.DUPLICATE_SERVER);
-      case TARGET_OUT_OF_DATE ->
-          Stream.of(
-              new NodeProblem(
-                  Kind.TARGET_OUT_OF_DATE, findPublishedService(config, warning.subject())));
-      default -> Stream.empty();
-    };
+  private static NodeFault toFault(MppConfig config, NodeWarning warning) {
+    return new NodeFault(
+        warning.code(),
+        warning.code() == FaultCode.TARGET_OUT_OF_DATE
+            ? findPublishedService(config, warning.subject())
+            : Optional.empty());
   }
 
   /** Returns empty for a name server, which several services may share. */
@@ -82,9 +83,5 @@ public final class NodeProblemMonitor extends PeriodicWorker {
         .filter(publisher -> publisher.name().equals(target))
         .map(PublishConfig::service)
         .findFirst();
-  }
-
-  private static Stream<NodeProblem> forAllServices(Kind kind) {
-    return Stream.of(new NodeProblem(kind, Optional.empty()));
   }
 }

@@ -1,0 +1,684 @@
+package dev.mpp.core.model;
+
+import static dev.mpp.core.model.FaultCode.Category.FAILURE;
+import static dev.mpp.core.model.FaultCode.Category.IMPAIRMENT;
+import static dev.mpp.core.model.FaultCode.Category.NODE;
+import static dev.mpp.core.model.FaultCode.Category.OPERATION;
+import static dev.mpp.core.model.FaultCode.Category.READINESS;
+import static dev.mpp.core.model.FaultCode.Category.SERVICE;
+import static dev.mpp.core.model.FaultCode.Condition.cannot;
+import static dev.mpp.core.model.FaultCode.Condition.has;
+import static dev.mpp.core.model.FaultCode.Condition.is;
+import static dev.mpp.core.model.FaultCode.Severity.CRITICAL;
+import static dev.mpp.core.model.FaultCode.Severity.ERROR;
+import static dev.mpp.core.model.FaultCode.Severity.WARNING;
+
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The catalogue of the problems that MPP reports in status output, the APIs, metrics, the journal
+ * and notifications. Each entry has a severity, a remedy and a runbook (ADR 63).
+ *
+ * <p>Problems share a code if they have the same severity and remedy. From {@link
+ * #SITE_UNREACHABLE} on, the order is the order in which status lists simultaneous faults.
+ * Operators alert on the external names, and nodes exchange them, so those names must not change.
+ */
+public enum FaultCode {
+  // Conditions of a whole service
+
+  NO_ACTIVE_SITE(
+      "no-active-site", CRITICAL, SERVICE, "no-active-site", "mpp ready --blockers SERVICE"),
+  QUORUM_LOST(
+      "quorum-lost",
+      CRITICAL,
+      SERVICE,
+      "quorum-lost",
+      "run mpp status at another site; start MPP or restore the network where a site is"
+          + " unreachable"),
+  PEER_NOT_PROVEN_DOWN(
+      "peer-not-proven-down",
+      CRITICAL,
+      SERVICE,
+      "pair-mode",
+      "run mpp status at the other site; if that site is down, see mpp ready --blockers"
+          + " SERVICE"),
+  WRITES_SUSPENDED(
+      "writes-suspended",
+      CRITICAL,
+      SERVICE,
+      "commits",
+      "start a replica or repair its replication"),
+  NO_PRIMARY(
+      "no-primary", CRITICAL, SERVICE, "operations", "check each server with mpp status --all"),
+  CLUSTER_NO_WRITER(
+      "cluster-no-writer",
+      CRITICAL,
+      SERVICE,
+      "galera",
+      "start the failed members, or restore the network"),
+  DATA_LOSS(
+      "data-loss",
+      CRITICAL,
+      SERVICE,
+      "data-loss",
+      "mpp server errant HOST:PORT --out errant.sql --admin root"),
+  NODE_STALLED(
+      "node-stalled", CRITICAL, SERVICE, "nodes", "query another node, and restart MPP at SITE"),
+  NODE_STARTING("node-starting", ERROR, SERVICE, "nodes", "run mpp status at another site"),
+  FAILOVER_IN_PROGRESS(
+      "failover-in-progress",
+      ERROR,
+      SERVICE,
+      "no-active-site",
+      "wait; if this persists, run mpp ready --blockers SERVICE"),
+  SWITCHOVER_IN_PROGRESS(
+      "switchover-in-progress", ERROR, SERVICE, "operations", "wait; mpp watch shows the progress"),
+  RELEASE_IN_PROGRESS(
+      "release-in-progress",
+      ERROR,
+      SERVICE,
+      "operations",
+      "wait; mpp status --all names the site that is not done"),
+  ADOPTION_PENDING(
+      "adoption-pending",
+      ERROR,
+      SERVICE,
+      "operations",
+      "if this persists, run mpp ready --blockers SERVICE"),
+  SERVICE_PAUSED("service-paused", ERROR, SERVICE, "operations", "mpp resume SERVICE"),
+  FAILSAFE_MODE(
+      "failsafe-mode",
+      ERROR,
+      SERVICE,
+      "failsafe-mode",
+      "start MPP or restore the network until a majority of the nodes is connected"),
+  NO_FAILOVER_TARGET("no-failover-target", ERROR, SERVICE, "readiness", "mpp ready SERVICE"),
+  READINESS_CHECK_FAILED(
+      "readiness-check-failed",
+      ERROR,
+      SERVICE,
+      "readiness",
+      "apply the remedy that mpp ready SERVICE prints"),
+
+  // Failures of a server or site
+
+  SITE_UNREACHABLE(
+      "site-unreachable",
+      ERROR,
+      FAILURE,
+      "nodes",
+      is("unreachable"),
+      "start MPP at SITE, or restore the network connection to that site"),
+  FENCE_FAILED(
+      "fence-failed",
+      CRITICAL,
+      FAILURE,
+      "fence-failed",
+      is("unexpectedly writable"),
+      "run SET GLOBAL read_only = 1 on HOST:PORT, and add read_only to its my.cnf"),
+  CLUSTER_OUTDATED(
+      "cluster-outdated",
+      CRITICAL,
+      FAILURE,
+      "galera",
+      has("outdated data"),
+      "stop HOST:PORT, and join it to a cluster that was started from the most advanced"
+          + " member"),
+  CLUSTER_STALLED(
+      "cluster-stalled",
+      ERROR,
+      FAILURE,
+      "galera",
+      is("not committing"),
+      "check the disk and SHOW PROCESSLIST on HOST:PORT; if its disk hangs, kill that"
+          + " server so that the other members continue"),
+  SERVER_DOWN(
+      "server-down", ERROR, FAILURE, "servers", is("down"), "start the database at HOST:PORT"),
+  SERVER_UNREACHABLE(
+      "server-unreachable",
+      ERROR,
+      FAILURE,
+      "servers",
+      is("unreachable"),
+      "start the host of HOST:PORT, or restore the network connection to it"),
+  SERVER_FAILED(
+      "server-failed",
+      ERROR,
+      FAILURE,
+      "servers",
+      new Condition("has failed", "has been failing"),
+      "mpp mysql check HOST:PORT"),
+  CLUSTER_MISMATCH(
+      "cluster-mismatch",
+      ERROR,
+      FAILURE,
+      "galera",
+      is("outside the service's cluster"),
+      "join HOST:PORT to the cluster, or remove it from mpp.yml"),
+  CLUSTER_NOT_PRIMARY(
+      "cluster-not-primary",
+      ERROR,
+      FAILURE,
+      "galera",
+      has("no Galera quorum"),
+      "restore the connection between HOST:PORT and the other members"),
+  CLUSTER_NOT_SYNCED(
+      "cluster-not-synced",
+      ERROR,
+      FAILURE,
+      "galera",
+      is("not Synced and ready"),
+      "wait for the state transfer or backup, or reset wsrep_desync and"
+          + " wsrep_reject_queries on HOST:PORT"),
+  COMMITS_FAILING(
+      "commits-failing",
+      CRITICAL,
+      FAILURE,
+      "commits",
+      cannot("commit"),
+      "check HOST:PORT for a full or stalled disk and for blocking locks"),
+  // The password file comes first: prepare with an outdated file would lock out the other hosts.
+  LOGIN_REFUSED(
+      "login-refused",
+      ERROR,
+      FAILURE,
+      "servers",
+      new Condition("refuses MPP's login", "has refused MPP's login"),
+      "check MPP's password file at SITE; if the password is correct: mpp mysql prepare"
+          + " HOST:PORT"),
+  BINLOG_UNUSABLE(
+      "binlog-unusable",
+      ERROR,
+      FAILURE,
+      "replica-data",
+      has("no usable binary log"),
+      "restore the binary log settings that mpp mysql check HOST:PORT reports"),
+  CONNECTIONS_EXHAUSTED(
+      "connections-exhausted",
+      ERROR,
+      FAILURE,
+      "servers",
+      is("rejecting new connections"),
+      "close connections on HOST:PORT, or raise its max_connections"),
+  REPLICATION_STOPPED(
+      "replication-stopped",
+      ERROR,
+      FAILURE,
+      "replication-stopped",
+      is("not replicating"),
+      "fix the reported error, then run mpp recover HOST:PORT; or reseed the server: mpp"
+          + " rejoin HOST:PORT --reseed --admin root"),
+  ERRANT_TRANSACTIONS(
+      "errant-transactions",
+      ERROR,
+      FAILURE,
+      "errant-transactions",
+      has("errant transactions"),
+      "review the transactions: mpp server errant HOST:PORT --admin root; re-apply those"
+          + " you need on the ACTIVE server, then discard them: mpp rejoin HOST:PORT"
+          + " --discard-errant --out discarded.sql --admin root"),
+
+  // Servers and sites that an operator has taken out of service
+
+  SERVER_OVERRIDE(
+      "server-override",
+      ERROR,
+      OPERATION,
+      "operations",
+      is("disabled by an operator"),
+      "when the work is finished: mpp server unset HOST:PORT"),
+  SERVER_SEEDING(
+      "server-seeding",
+      ERROR,
+      OPERATION,
+      "operations",
+      new Condition("is being seeded", "has been seeding"),
+      "wait for the command that copies the data, or run it again"),
+  SITE_MAINTENANCE(
+      "site-maintenance",
+      ERROR,
+      OPERATION,
+      "operations",
+      is("in maintenance"),
+      "mpp site return SITE"),
+
+  // Servers and sites that work only in part
+
+  DATA_INCONSISTENT(
+      "data-inconsistent",
+      ERROR,
+      IMPAIRMENT,
+      "replica-data",
+      is("missing rows"),
+      "revert the reported setting, if any, then run mpp rejoin HOST:PORT --reseed --admin"
+          + " root; or, if you have verified that its tables match the ACTIVE server's, run mpp"
+          + " recover HOST:PORT --data-complete"),
+  CANNOT_PROMOTE(
+      "cannot-promote",
+      ERROR,
+      IMPAIRMENT,
+      "servers",
+      cannot("accept writes"),
+      "free disk space on HOST:PORT, or remove the reported cause"),
+  SPLIT_BRAIN(
+      "split-brain",
+      CRITICAL,
+      IMPAIRMENT,
+      "pair-mode",
+      new Condition("had a split brain", "has had an unresolved split brain"),
+      "export the missing transactions with mpp server errant HOST:PORT, then rejoin the"
+          + " server"),
+  SITE_ISOLATED(
+      "site-isolated",
+      ERROR,
+      IMPAIRMENT,
+      "site-isolated",
+      is("isolated"),
+      "restore the network of SITE; see mpp list checkpoint"),
+  ADDRESS_FAILING(
+      "address-failing",
+      ERROR,
+      IMPAIRMENT,
+      "address-failing",
+      is("failing"),
+      "repair the load balancer of SITE, or the network path to it"),
+  POLLS_FAILING(
+      "polls-failing",
+      ERROR,
+      IMPAIRMENT,
+      "servers",
+      is("serving clients but failing MPP's polls"),
+      "mpp mysql check HOST:PORT"),
+  COMMITS_SLOW(
+      "commits-slow",
+      ERROR,
+      IMPAIRMENT,
+      "commits",
+      new Condition("commits slowly", "has been committing slowly"),
+      "check the disk and load of HOST:PORT, and the link to its semi-sync replica"),
+  WAITING_FOR_ACK(
+      "waiting-for-ack",
+      ERROR,
+      IMPAIRMENT,
+      "commits",
+      is("waiting for a semi-sync ACK"),
+      "start the standby server, or restart its replication"),
+
+  // Servers and sites that work, but are not ready for the next failure
+
+  NO_DEAD_MAN_SWITCH(
+      "no-dead-man-switch",
+      ERROR,
+      READINESS,
+      "servers",
+      has("no working dead-man switch"),
+      "stop any backup that holds a lock on HOST:PORT; otherwise run SET GLOBAL"
+          + " event_scheduler = ON there, or mpp mysql prepare HOST:PORT"),
+  REPLICATION_LAG(
+      "replication-lag",
+      ERROR,
+      READINESS,
+      "replication-lag",
+      is("catching up"),
+      "wait; if the lag keeps growing, check the load and disk of HOST:PORT"),
+  RECOVERING(
+      "recovering",
+      ERROR,
+      READINESS,
+      "servers",
+      is("recovering"),
+      "wait, or skip the wait with mpp recover HOST:PORT"),
+  SITE_NOT_ELIGIBLE(
+      "site-not-eligible",
+      ERROR,
+      READINESS,
+      "readiness",
+      is("not eligible for failover"),
+      "mpp ready --blockers SERVICE SITE"),
+  INDEPENDENT_PATH_DOWN(
+      "independent-path-down",
+      ERROR,
+      READINESS,
+      "pair-mode",
+      has("no working independent path to its peer"),
+      "restore the route, or configure another independent path"),
+  NEEDS_ATTENTION(
+      "needs-attention",
+      ERROR,
+      READINESS,
+      "servers",
+      "follow the message in mpp status --all at SITE"),
+
+  // Node warnings that make services DEGRADED
+
+  LEASE_STORE_QUORUM_LOST(
+      "lease-store-quorum-lost",
+      CRITICAL,
+      NODE,
+      "node-warnings",
+      new Condition(
+          "reports that too many nodes have lost their lease store",
+          "has reported that too many nodes have lost their lease store"),
+      "restore the original data directories, or bootstrap a new lease store"),
+  TARGET_OUT_OF_DATE(
+      "target-out-of-date",
+      ERROR,
+      NODE,
+      "target-out-of-date",
+      cannot("update a proxy, key-value store or name server"),
+      "check the connection and the credentials of the target"),
+  DISK_FAILING(
+      "disk-failing",
+      ERROR,
+      NODE,
+      "node-warnings",
+      cannot("write to its node's disk"),
+      "check dmesg, df -i and the limit on open files"),
+  DNSSEC_SIGNING_FAILED(
+      "dnssec-signing-failed",
+      ERROR,
+      NODE,
+      "node-warnings",
+      cannot("sign its DNS zone"),
+      "check the clock and the DNSSEC keys"),
+  DUPLICATE_SERVER(
+      "duplicate-server",
+      ERROR,
+      NODE,
+      "node-warnings",
+      has("a server that is also configured at another site"),
+      "correct mpp.yml and restart the affected node"),
+
+  // Other node warnings
+
+  AUTO_REJOIN_FAILED(
+      "auto-rejoin-failed",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "remove the reported cause, or run mpp rejoin HOST:PORT"),
+  CERTIFICATE_EXPIRING(
+      "certificate-expiring",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "renew the certificate and replace its files; no restart is needed"),
+  CERTIFICATE_REJECTED(
+      "certificate-rejected",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "correct the certificate files before the node restarts"),
+  CHECKPOINT_FAILING(
+      "checkpoint-failing",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "repair the network, or replace the target; see mpp list checkpoint"),
+  CONFIGURATION_DIFFERS(
+      "configuration-differs",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "run mpp config diff, correct mpp.yml, and run mpp reload --all"),
+  DISK_NEARLY_FULL(
+      "disk-nearly-full",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "free some space on the disk of MPP's data directory"),
+  DNS_NOTIFY_FAILING(
+      "dns-notify-failing",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "check that the secondary name server accepts NOTIFY from this node"),
+  DNS_TRANSFERS_DISABLED(
+      "dns-transfers-disabled",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "remove dns.secondaries, or run mpp service manage"),
+  DNSSEC_KEYS_INVALID(
+      "dnssec-keys-invalid",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "copy the same, valid key directory to every site"),
+  DNSSEC_ROLLOVER_ENDING(
+      "dnssec-rollover-ending",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "run mpp dns keygen, and copy the new keys to every site"),
+  EXTERNAL_REPLICA_FAILING(
+      "external-replica-failing",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "fix the reported error on HOST:PORT"),
+  HOOK_FAILED(
+      "hook-failed", WARNING, NODE, "node-warnings", "run the hook manually, then run mpp reload"),
+  INSTANCE_NOT_READY(
+      "instance-not-ready",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "start the other instance, or remove the cause that its mpp status --all shows"),
+  LEASE_STORE_LOST("lease-store-lost", WARNING, NODE, "node-warnings", "mpp node replace SITE"),
+  LEASE_STORE_NOT_REPLICATING(
+      "lease-store-not-replicating",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "open ports.lease-store between all sites"),
+  LOSS_NOT_REVIEWED(
+      "loss-not-reviewed",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "review the saved transactions, then run mpp recover HOST:PORT --acknowledge-loss"),
+  NODE_NOT_VOTING(
+      "node-not-voting",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "follow the warning in mpp status at SITE"),
+  NODE_OUTDATED(
+      "node-outdated", WARNING, NODE, "node-warnings", "finish the upgrade on every node"),
+  NOTIFICATION_FAILING(
+      "notification-failing",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "remove the reported cause, then run mpp config test-notify"),
+  RELOAD_REJECTED(
+      "reload-rejected", WARNING, NODE, "node-warnings", "correct mpp.yml, and run mpp reload"),
+  REPLICATION_SOURCE_WRONG(
+      "replication-source-wrong",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "point HOST:PORT at the ACTIVE server"),
+  RESTART_PENDING(
+      "restart-pending",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "restart MPP, or undo the changes and reload"),
+  SLOW_FAILOVER(
+      "slow-failover",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "enable parallel apply on HOST:PORT, or check its applier"),
+  TARGET_CANNOT_HOLD(
+      "target-cannot-hold",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "correct the configuration of the proxy as the message describes"),
+  VOTING_NODES_DIFFER(
+      "voting-nodes-differ",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "run mpp node list, then finish adding or removing the site");
+
+  /** How urgently a problem needs an operator, in increasing order. */
+  public enum Severity {
+    /** Needs attention soon. The status of services does not change. */
+    WARNING,
+    /** The service is DEGRADED, or DOWN if the problem leaves it without a writable server. */
+    ERROR,
+    /** Writes have stopped, or acknowledged commits are at risk. */
+    CRITICAL
+  }
+
+  /** What a problem affects. */
+  public enum Category {
+    /** A whole service, as opposed to one of its servers or sites. */
+    SERVICE,
+    /** A server or site that has failed. */
+    FAILURE,
+    /** A server or site that an operator has taken out of service. */
+    OPERATION,
+    /** A server or site that works only in part. */
+    IMPAIRMENT,
+    /** A server or site that works, but is not ready for the next failure. */
+    READINESS,
+    /** An MPP node, which reports the problem as a node warning. */
+    NODE
+  }
+
+  /**
+   * Describes a problem after the name of the affected server, site or node.
+   *
+   * @param present the wording for a new problem, such as "is down"
+   * @param ongoing the wording before a duration, such as "has been down"
+   */
+  public record Condition(String present, String ongoing) {
+    /** Returns the condition "is {@code state}". */
+    public static Condition is(String state) {
+      return state.startsWith("not ")
+          ? new Condition("is " + state, "has not been " + state.substring("not ".length()))
+          : new Condition("is " + state, "has been " + state);
+    }
+
+    static Condition has(String object) {
+      return new Condition("has " + object, "has had " + object);
+    }
+
+    static Condition cannot(String action) {
+      return new Condition("cannot " + action, "has been unable to " + action);
+    }
+  }
+
+  private final String externalName;
+  private final Severity severity;
+  private final Category category;
+  private final String page;
+  private final Condition condition;
+  private final String remedy;
+
+  /** Creates a code whose reporters describe the problem themselves. */
+  FaultCode(String externalName, Severity severity, Category category, String page, String remedy) {
+    this(
+        externalName,
+        severity,
+        category,
+        page,
+        new Condition("needs attention", "has needed attention"),
+        remedy);
+  }
+
+  /**
+   * Creates a code.
+   *
+   * @param page the runbook's file name without extension. Unless it equals the external name, the
+   *     page has a section with that name
+   */
+  FaultCode(
+      String externalName,
+      Severity severity,
+      Category category,
+      String page,
+      Condition condition,
+      String remedy) {
+    this.externalName = externalName;
+    this.severity = severity;
+    this.category = category;
+    this.page = page;
+    this.condition = condition;
+    this.remedy = remedy;
+  }
+
+  /** Returns the code with this external name, or empty if this version does not know the name. */
+  public static Optional<FaultCode> fromExternalName(String name) {
+    return Stream.of(values()).filter(code -> code.externalName.equals(name)).findFirst();
+  }
+
+  public String externalName() {
+    return externalName;
+  }
+
+  public Severity severity() {
+    return severity;
+  }
+
+  public Category category() {
+    return category;
+  }
+
+  /** Returns the usual wording. A reporter that knows more can use a more specific wording. */
+  public Condition condition() {
+    return condition;
+  }
+
+  /**
+   * Returns the usual remedy, with the placeholders {@code SERVICE}, {@code SITE} and {@code
+   * HOST:PORT}. A reporter that knows the cause can give a more specific remedy.
+   */
+  public String remedy() {
+    return remedy;
+  }
+
+  /** Returns the usual remedy for a problem of this service. */
+  public String remedyFor(ServiceName service) {
+    return remedy.replace("SERVICE", service.name());
+  }
+
+  /** Returns the usual remedy for a problem of this site or its node. */
+  public String remedyFor(SiteId site) {
+    return remedy.replace("SITE", site.name());
+  }
+
+  /** Returns the usual remedy for a problem of this server. */
+  public String remedyFor(SiteId site, ServerAddress server) {
+    return remedyFor(site).replace("HOST:PORT", server.toString());
+  }
+
+  /** Returns whether a node warning with this code makes services DEGRADED at every site. */
+  public boolean isNodeFault() {
+    return category == NODE && severity != WARNING;
+  }
+
+  /**
+   * Returns the path of the runbook, relative to the repository root, with any section as an
+   * anchor.
+   */
+  public String runbook() {
+    return "docs/runbooks/" + page + ".md" + (page.equals(externalName) ? "" : "#" + externalName);
+  }
+
+  /** Appends this code and its runbook to a one-line message. */
+  public String appendTo(String message) {
+    return message + " " + reference();
+  }
+
+  /** Returns this code and its runbook in brackets. */
+  public String reference() {
+    return "[" + externalName + ", " + runbook() + "]";
+  }
+}

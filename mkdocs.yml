@@ -223,3 +223,4 @@ nav:
           - decisions/0060-overlapping-checkpoint-probes.md
           - decisions/0061-shorter-write-pause.md
           - decisions/0063-one-diagnosis.md
+          - decisions/0064-protobuf-records.md

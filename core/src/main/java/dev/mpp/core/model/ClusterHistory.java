@@ -138,44 +138,4 @@ public record ClusterHistory(String uuid, long acceptedLosses, List<Member> memb
     return "confirm with mariadbd --wsrep-recover on every member that %s (last seen at position %d) is the most advanced, and bootstrap only that member"
         .formatted(best, highestPosition());
   }
-
-  /** Returns the stored form: a header line, and one line per member. */
-  public String serialize() {
-    return acceptedLosses
-        + " "
-        + uuid.replaceAll("\\R", " ")
-        + members.stream()
-            .map(
-                member ->
-                    "\n%s %s %s %s %s %s"
-                        .formatted(
-                            member.address(),
-                            member.position(),
-                            member.processId(),
-                            member.viewId(),
-                            member.standing().storedName(),
-                            member.restartPosition()))
-            .collect(Collectors.joining());
-  }
-
-  /** Parses the output of {@link #serialize}. */
-  public static ClusterHistory parse(String text) {
-    String[] header = text.lines().findFirst().orElseThrow().split(" ", 2);
-    return new ClusterHistory(
-        header[1],
-        Long.parseLong(header[0]),
-        text.lines()
-            .skip(1)
-            .map(line -> line.split(" ", -1))
-            .map(
-                fields ->
-                    new Member(
-                        ServerAddress.parse(fields[0]),
-                        Long.parseLong(fields[1]),
-                        Integer.parseInt(fields[2]),
-                        Long.parseLong(fields[3]),
-                        Standing.of(fields[4]),
-                        Long.parseLong(fields[5])))
-            .toList());
-  }
 }

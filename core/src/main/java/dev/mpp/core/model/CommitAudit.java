@@ -22,17 +22,11 @@ public record CommitAudit(
   /** Whether commits waited for a semi-sync ACK. */
   public enum Protection {
     /** Every commit provably waited. */
-    VERIFIED("verified"),
+    VERIFIED,
     /** Evidence is missing, but nothing indicates a commit without an ACK. */
-    UNVERIFIED("unverified"),
+    UNVERIFIED,
     /** Semi-sync was not in force, or the server counted a commit without an ACK. */
-    BROKEN("broken");
-
-    final String storedName;
-
-    Protection(String storedName) {
-      this.storedName = storedName;
-    }
+    BROKEN
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.mpp.core.model;
 
-import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -37,73 +36,53 @@ import java.util.stream.Collectors;
  */
 public enum ConsistencyRisk {
   FILTERING_CHANGES(
-      "FILTERING_CHANGES",
       "filters or rewrites replicated transactions (%s), so it is missing writes"
           + " from the ACTIVE server",
       "remove that setting, then reseed the server (mpp rejoin --reseed)"),
   SKIPPED_CHANGES(
-      "SKIPPED_CHANGES",
       "filtered or rewrote replicated transactions (%s), so it is missing writes"
           + " from the ACTIVE server",
       "compare its tables with the ACTIVE server, restore the missing rows, then"
           + " run mpp recover %s --data-complete"),
   GTID_REUSE(
-      "GTID_REUSE",
       "may have different data than the ACTIVE server under the same GTIDs: %s",
       "reseed the server (mpp rejoin --reseed)"),
   FORCED_RECOVERY(
-      "FORCED_RECOVERY",
       "was started with %s: its data may be damaged",
       "reseed the server (mpp rejoin --reseed), or check its tables and then run"
           + " mpp recover %s --data-complete"),
   BINLOG_GAP(
-      "BINLOG_GAP",
       "applied writes that are not in its binary log (%s): a lagging replica would"
           + " silently miss them",
       "fix the cause, wait until all other servers are running and have caught up,"
           + " then run mpp recover %s --data-complete"),
   GTID_STRICT_MODE_OFF(
-      "GTID_STRICT_MODE_OFF",
       "has replicated with %s: it may have transactions that its source lost in a crash",
       "turn that setting ON, also in my.cnf; if any server crashed while it was"
           + " off, compare this server's tables with the ACTIVE server; then run mpp recover %s --data-complete"),
   RECOVERED_XA(
-      "RECOVERED_XA",
       "has %s: a crash may have undone their commit or rollback",
       "never commit or roll them back on the standby. If XA RECOVER also lists"
           + " them on the ACTIVE server, they complete through replication (if this"
           + " warning persists, run mpp recover %s --data-complete); otherwise reseed the server"
           + " (mpp rejoin --reseed)"),
   REPLICATION_DELAY(
-      "REPLICATION_DELAY",
       "has a replication delay of %s s configured, which would delay a failover",
       "set its replication delay to 0"),
   OLDER_COPY(
-      "OLDER_COPY",
       "lacks %s transactions that it had when it was ACTIVE: its data was replaced by an older copy",
       "restore its latest data, or bring back a server that has that data"),
-  /** A risk reported by a newer version of MPP. */
+  /** A risk reported or stored by a newer version of MPP. */
   OTHER(
-      "OTHER",
       "may be missing writes from the ACTIVE server: %s",
       "check that server with the MPP version that runs at its site");
 
-  private final String storedName;
   private final String descriptionFormat;
   private final String remedyFormat;
 
-  ConsistencyRisk(String storedName, String descriptionFormat, String remedyFormat) {
-    this.storedName = storedName;
+  ConsistencyRisk(String descriptionFormat, String remedyFormat) {
     this.descriptionFormat = descriptionFormat;
     this.remedyFormat = remedyFormat;
-  }
-
-  /** Returns the risk with this name, or {@link #OTHER} for a name from a newer version. */
-  public static ConsistencyRisk of(String name) {
-    return Arrays.stream(values())
-        .filter(risk -> risk.storedName.equals(name))
-        .findFirst()
-        .orElse(OTHER);
   }
 
   /**
@@ -126,11 +105,6 @@ public enum ConsistencyRisk {
    */
   public boolean affectsOwnWrites() {
     return this == FORCED_RECOVERY || this == OLDER_COPY;
-  }
-
-  /** Returns the name used on disk. It must not change when the constant is renamed. */
-  public String storedName() {
-    return storedName;
   }
 
   public String remedy() {

@@ -1,10 +1,7 @@
 package dev.mpp.core.model;
 
-import dev.mpp.core.model.CommitAudit.Protection;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -38,17 +35,11 @@ public record LossEvidence(
   /** Which of the former ACTIVE server's commits its successor had. */
   public enum Basis {
     /** All commits up to a verified fence, as in a switchover. */
-    FINAL_POSITION("final-position"),
+    FINAL_POSITION,
     /** All commits that received an ACK, as in an automatic failover under {@code rpo: zero}. */
-    IN_SYNC("in-sync"),
+    IN_SYNC,
     /** The promotion was forced, or its server was not in sync. */
-    NOT_IN_SYNC("not-in-sync");
-
-    private final String storedName;
-
-    Basis(String storedName) {
-      this.storedName = storedName;
-    }
+    NOT_IN_SYNC
   }
 
   /**
@@ -104,100 +95,5 @@ public record LossEvidence(
 
   private static <T> List<T> concat(List<T> first, List<T> second) {
     return Stream.concat(first.stream(), second.stream()).toList();
-  }
-
-  /** Returns the stored form, with one line per item. */
-  List<String> serialize() {
-    List<String> lines = new ArrayList<>();
-    for (CommitAudit audit : audits) {
-      lines.add(
-          join(
-                  "audit",
-                  audit.server(),
-                  audit.unprotected(),
-                  audit.releasedCommits(),
-                  audit.lastInterval().storedName)
-              + audit
-                  .conclusion()
-                  .map(end -> join("", end.position(), end.protection().storedName))
-                  .orElse(""));
-    }
-    replacements.forEach(
-        item ->
-            lines.add(
-                join("replacement", item.former(), item.successor(), item.basis().storedName)));
-    unreviewed.forEach(
-        item ->
-            lines.add(
-                join(
-                    "revert",
-                    item.server(),
-                    item.errant().gtids(),
-                    item.errant().count(),
-                    item.file())));
-    return lines;
-  }
-
-  private static String join(Object... fields) {
-    return Stream.of(fields)
-        .map(field -> field.toString().replaceAll("[\\t\\r\\n]", " "))
-        .collect(Collectors.joining("\t"));
-  }
-
-  /**
-   * Parses one line of {@link #serialize}.
-   *
-   * @throws IllegalArgumentException if the line is malformed
-   */
-  static LossEvidence parse(String line) {
-    String[] fields = line.split("\t", -1);
-    try {
-      ServerAddress server = ServerAddress.parse(fields[1]);
-      return switch (fields[0]) {
-        case "audit" -> {
-          var audit =
-              new CommitAudit(
-                  server,
-                  GtidSet.parse(fields[2]),
-                  Long.parseLong(fields[3]),
-                  parseProtection(fields[4]),
-                  Optional.empty());
-          yield NONE.withAudits(
-              List.of(
-                  fields.length == 5
-                      ? audit
-                      : audit.conclude(GtidSet.parse(fields[5]), parseProtection(fields[6]))));
-        }
-        case "replacement" ->
-            NONE.withReplacements(
-                List.of(
-                    new Replacement(
-                        server, ServerAddress.parse(fields[2]), parseBasis(fields[3]))));
-        case "revert" ->
-            NONE.withUnreviewed(
-                List.of(
-                    new UnverifiedRevert(
-                        server,
-                        new Transactions(fields[2], Long.parseLong(fields[3])),
-                        fields[4])));
-        default -> throw new IllegalArgumentException("unknown loss evidence: " + line);
-      };
-    } catch (ArrayIndexOutOfBoundsException e) {
-      throw new IllegalArgumentException("incomplete loss evidence: " + line, e);
-    }
-  }
-
-  private static Protection parseProtection(String name) {
-    return Stream.of(Protection.values())
-        .filter(value -> value.storedName.equals(name))
-        .findFirst()
-        .orElse(Protection.BROKEN);
-  }
-
-  private static Basis parseBasis(String name) {
-    return Stream.of(Basis.values())
-        .filter(value -> value.storedName.equals(name))
-        .findFirst()
-        .orElse(Basis.NOT_IN_SYNC);
   }
 }

@@ -1,11 +1,9 @@
 package dev.mpp.core.model;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
@@ -36,7 +34,17 @@ public record PersistentServerState(
     boolean fencePending,
     Optional<String> splitBrain,
     LossEvidence losses) {
-  public static final PersistentServerState EMPTY = parse("");
+  public static final PersistentServerState EMPTY =
+      new PersistentServerState(
+          Map.of(),
+          "",
+          List.of(),
+          Optional.empty(),
+          false,
+          0,
+          false,
+          Optional.empty(),
+          LossEvidence.NONE);
 
   public PersistentServerState {
     risks = Collections.unmodifiableMap(new TreeMap<>(risks));
@@ -133,81 +141,5 @@ public record PersistentServerState(
         fencePending,
         splitBrain,
         evidence);
-  }
-
-  /** Returns the stored form, with one line per fact. It is empty for {@link #EMPTY}. */
-  public String serialize() {
-    StringJoiner lines = new StringJoiner("\n");
-    risks.forEach((risk, cause) -> lines.add(risk.storedName() + " " + cause.replace('\n', ' ')));
-    if (!harmlessGtids.isEmpty()) {
-      lines.add("harmless " + harmlessGtids);
-    }
-    if (fencePending) {
-      lines.add("fence-pending");
-    }
-    splitBrain.ifPresent(period -> lines.add("split-brain " + period));
-    unnotifiedServers.forEach(server -> lines.add("unnotified " + server));
-    lastActivePosition.ifPresent(
-        position ->
-            lines.add(
-                (positionDurable ? "durable-position " : "position ")
-                    + positionWallMillis
-                    + " "
-                    + position));
-    if (lastActivePosition.orElse(null) instanceof MariaDbGtidSet mariaDbSet) {
-      mariaDbSet.gaps().forEach(gap -> lines.add("gap " + gap));
-    }
-    losses.serialize().forEach(line -> lines.add("loss " + line));
-    return lines.toString();
-  }
-
-  /**
-   * Parses the output of {@link #serialize}.
-   *
-   * @throws IllegalArgumentException if the text is malformed
-   */
-  public static PersistentServerState parse(String text) {
-    Map<ConsistencyRisk, String> risks = new TreeMap<>();
-    List<GtidGap> gaps = new ArrayList<>();
-    List<ServerAddress> unnotifiedServers = new ArrayList<>();
-    String harmlessGtids = "";
-    GtidSet lastActivePosition = null;
-    boolean durable = false;
-    boolean fencePending = false;
-    Optional<String> splitBrain = Optional.empty();
-    long atWallMillis = 0;
-    LossEvidence losses = LossEvidence.NONE;
-    for (String line : text.lines().toList()) {
-      String[] parts = line.split(" ", 3);
-      String rest = line.substring(parts[0].length()).strip();
-      switch (parts[0]) {
-        case "harmless" -> harmlessGtids = rest;
-        case "fence-pending" -> fencePending = true;
-        case "split-brain" -> splitBrain = Optional.of(rest);
-        case "unnotified" -> unnotifiedServers.add(ServerAddress.parse(rest));
-        case "position", "durable-position" -> {
-          durable = parts[0].equals("durable-position");
-          atWallMillis = Long.parseLong(parts[1]);
-          lastActivePosition = GtidSet.parse(parts.length < 3 ? "" : parts[2]);
-        }
-        case "loss" -> losses = losses.plus(LossEvidence.parse(rest));
-        case "gap" -> gaps.add(GtidGap.parse(rest));
-        default -> risks.put(ConsistencyRisk.of(parts[0]), rest);
-      }
-    }
-    GtidSet positionWithGaps =
-        lastActivePosition instanceof MariaDbGtidSet mariaDbSet
-            ? mariaDbSet.withGaps(gaps)
-            : lastActivePosition;
-    return new PersistentServerState(
-        risks,
-        harmlessGtids,
-        unnotifiedServers,
-        Optional.ofNullable(positionWithGaps),
-        durable,
-        atWallMillis,
-        fencePending,
-        splitBrain,
-        losses);
   }
 }

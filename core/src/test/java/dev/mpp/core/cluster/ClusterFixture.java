@@ -57,7 +57,7 @@ final class ClusterFixture {
   private final Map<String, GaleraStatus> statuses = new HashMap<>();
   private final Set<SiteId> partitioned = new HashSet<>();
   private final Deque<LeaseCommand> proposals = new ArrayDeque<>();
-  private final Map<String, String> disks = new HashMap<>();
+  private final Map<String, ClusterHistory> disks = new HashMap<>();
   private final RoleRule.Cluster range;
   private final Map<SiteId, Boolean> loadBalancerWorks = new LinkedHashMap<>();
   private final List<String> names;
@@ -109,9 +109,7 @@ final class ClusterFixture {
         new SiteController(
             settings, new CheckpointTracker(List.of(), true), Map.of(), inherited, nowNanos));
     if (disks.containsKey(name)) {
-      send(
-          name,
-          new SiteEvent.ClusterHistoryRestored(SERVICE, ClusterHistory.parse(disks.get(name))));
+      send(name, new SiteEvent.ClusterHistoryRestored(SERVICE, disks.get(name)));
     }
     send(name, new SiteEvent.LeaseStoreRestored(store));
   }
@@ -231,8 +229,7 @@ final class ClusterFixture {
       switch (command) {
         case SiteCommand.Propose propose -> proposals.add(propose.command());
         case SiteCommand.ReplyToOperator reply -> results.addAll(reply.results());
-        case SiteCommand.PersistClusterHistory persist ->
-            disks.put(site, persist.history().serialize());
+        case SiteCommand.PersistClusterHistory persist -> disks.put(site, persist.history());
         case SiteCommand.PollWithin _,
             SiteCommand.ExitProcess _,
             SiteCommand.AppendJournal _,

@@ -14,6 +14,9 @@ import dev.mpp.node.mysql.ServerCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -287,6 +290,29 @@ final class ReloadIT {
         .atMost(Duration.ofSeconds(60))
         .until(() -> !added.readOnly);
     assertEquals(List.of(), violations);
+  }
+
+  /**
+   * The record may hold a consistency risk, so the server must not become a candidate without it.
+   */
+  @Test
+  void refusesServerWhoseStoredStateIsDamaged() throws Exception {
+    try (Connection store =
+            DriverManager.getConnection("jdbc:sqlite:" + dir.resolve("data/mpp.db"));
+        Statement statement = store.createStatement()) {
+      String key = "server " + SERVICE + " " + ADDED_SERVER;
+      statement.execute("INSERT INTO setting VALUES ('%s', x'0a7f')".formatted(key));
+      String lastMember = "secondary:" + SECONDARY;
+      editConfig(lastMember, lastMember + ";secondary:" + ADDED_SERVER);
+      mpp("reload").assertExit(1).assertOutContains("the stored state of the new servers");
+      mpp("status --all").assertOutOmits(ADDED_SERVER.toString());
+
+      statement.execute("DELETE FROM setting WHERE key = '%s'".formatted(key));
+      mpp("reload").assertExit(0);
+      awaitCondition(
+          "the server is listed",
+          () -> mpp("status --all").out().contains(ADDED_SERVER.toString()));
+    }
   }
 
   @Test

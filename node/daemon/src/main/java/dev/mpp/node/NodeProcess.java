@@ -59,6 +59,7 @@ import dev.mpp.node.replica.AutoRejoinWorker;
 import dev.mpp.node.replica.ExternalReplicaMonitor;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
+import dev.mpp.node.store.InheritedLeaseRecord;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.store.StoreListener;
@@ -453,7 +454,7 @@ final class NodeProcess implements AutoCloseable {
     Duration grace =
         config.peerInstance().isPresent() ? Duration.ZERO : config.lease().restartGrace();
     boolean solo = config.mode() == MppConfig.Mode.SOLO;
-    String inheritedLeases = InheritedLeaseStorage.read(store);
+    List<InheritedLeaseRecord> inheritedLeases = InheritedLeaseStorage.read(store);
     return new ShutdownCoordinator(
         grace,
         solo,

@@ -33,7 +33,7 @@ public final class Demo {
   private static final long NEEDED_BYTES = 1_500_000_000L;
 
   /** The content of the file {@code format} in a data directory that the nodes accept. */
-  private static final String NODE_DATA_FORMAT = "1";
+  private static final String NODE_DATA_FORMAT = "2";
 
   private Demo() {}
 

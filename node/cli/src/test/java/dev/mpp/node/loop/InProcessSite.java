@@ -245,7 +245,7 @@ public final class InProcessSite implements AutoCloseable {
                 Duration.ZERO,
                 false,
                 store,
-                "",
+                List.of(),
                 loop::submitRequest,
                 node::snapshot,
                 Optional::empty,

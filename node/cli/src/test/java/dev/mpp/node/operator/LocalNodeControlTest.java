@@ -13,7 +13,9 @@ import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.loop.InProcessSite;
 import dev.mpp.node.store.JournalEntry;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests operator commands against the production controller, through the CLI, gRPC and the store.
  */
 class LocalNodeControlTest {
+  private static final ServerOverride ZERO_WEIGHT = ServerOverride.parse("weight", "0");
   @TempDir Path dir;
 
   private InProcessSite site;
@@ -233,11 +236,9 @@ class LocalNodeControlTest {
   void dropsExpiredAndInvalidOverridesOnRestart() throws Exception {
     var service = site.config.services().getFirst().name();
     site.store.save(
-        new OverrideRecord(
-            service, SECONDARY, "weight=0", 1_000, "ann", "long ago", Optional.empty()));
+        new OverrideRecord(service, SECONDARY, override(ZERO_WEIGHT, 1_000, "long ago")));
     site.store.save(
-        new OverrideRecord(
-            service, PRIMARY, "mood=bad", 0, "ann", "from the future", Optional.empty()));
+        new OverrideRecord(service, PRIMARY, override(ServerOverride.NONE, 0, "from the future")));
     site.store.flush();
     restart();
     site.awaitServer(ServerState.STANDBY, SECONDARY);
@@ -247,8 +248,7 @@ class LocalNodeControlTest {
         journalReasons()
             .contains("the override expired while the node was down; set by ann: long ago"));
     assertTrue(
-        journalReasons().stream()
-            .anyMatch(r -> r.startsWith("the stored override is invalid: \"mood\"")));
+        journalReasons().stream().anyMatch(r -> r.startsWith("the stored override is invalid: ")));
   }
 
   @Test
@@ -266,8 +266,7 @@ class LocalNodeControlTest {
             ServerState.FAILED_OFFLINE,
             "",
             1));
-    site.store.save(
-        new OverrideRecord(service, old, "weight=0", 0, "ann", "slow", Optional.empty()));
+    site.store.save(new OverrideRecord(service, old, override(ZERO_WEIGHT, 0, "slow")));
     site.store.flush();
     runSuccessfully("list").assertOutContains("not in mpp.yml any more: mpp service forget closed");
     site.mpp("service forget eraser")
@@ -316,10 +315,17 @@ class LocalNodeControlTest {
         "OK: no server of pool eraser is FAILED\n", runSuccessfully("recover --pool eraser").out());
   }
 
+  private static OverrideView override(
+      ServerOverride settings, long untilWallMillis, String reason) {
+    return new OverrideView(settings, untilWallMillis, "ann", reason, Optional.empty());
+  }
+
   /** Flushes pending writes and returns the stored overrides. */
   private List<String> storedOverrides() throws Exception {
     site.store.flush();
-    return site.store.readOverrides().stream().map(OverrideRecord::overrideText).toList();
+    return site.store.readOverrides().stream()
+        .map(stored -> stored.override().settings().toString())
+        .toList();
   }
 
   private List<String> journalReasons() throws Exception {

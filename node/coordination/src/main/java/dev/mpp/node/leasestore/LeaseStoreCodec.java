@@ -20,6 +20,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.node.wire.ProtoMessages;
 import dev.mpp.proto.v1.FailsafeRecord;
 import dev.mpp.proto.v1.HeldLease;
 import dev.mpp.proto.v1.LeaseCommandOrigin;
@@ -41,7 +42,6 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Converts between the {@code core.lease} types and the bytes of log entries, replies and
@@ -614,7 +614,8 @@ public final class LeaseStoreCodec {
     try {
       M message = parser.parseFrom(bytes);
       int writtenFormat = format.applyAsInt(message);
-      String unknown = hasOnlyKnownFields(message) ? "" : "; it has fields unknown here";
+      String unknown =
+          ProtoMessages.hasOnlyKnownFields(message) ? "" : "; it has fields unknown here";
       if (writtenFormat > FORMAT || writtenFormat < 1 || !unknown.isEmpty()) {
         throw new UnreadableLeaseDataException.UnsupportedFormat(
             "a lease store %s was written by another version (format %d, this version reads %d%s)"
@@ -628,13 +629,6 @@ public final class LeaseStoreCodec {
       throw new UnreadableLeaseDataException(
           "a lease store " + messageKind + " is invalid: " + e.getMessage(), e);
     }
-  }
-
-  private static boolean hasOnlyKnownFields(Message message) {
-    return message.getUnknownFields().asMap().isEmpty()
-        && message.getAllFields().values().stream()
-            .flatMap(v -> v instanceof Collection<?> c ? c.stream() : Stream.of(v))
-            .allMatch(v -> !(v instanceof Message m) || hasOnlyKnownFields(m));
   }
 
   private static FailsafeRecord encodeFailsafe(FailsafeGrant grant) {

@@ -76,7 +76,7 @@ final class ClusterCodec {
             status.getOutdated()));
   }
 
-  private static dev.mpp.proto.v1.ClusterHistory encodeHistory(ClusterHistory history) {
+  static dev.mpp.proto.v1.ClusterHistory encodeHistory(ClusterHistory history) {
     var builder =
         dev.mpp.proto.v1.ClusterHistory.newBuilder()
             .setUuid(history.uuid())
@@ -94,7 +94,7 @@ final class ClusterCodec {
     return builder.build();
   }
 
-  private static ClusterHistory decodeHistory(dev.mpp.proto.v1.ClusterHistory history) {
+  static ClusterHistory decodeHistory(dev.mpp.proto.v1.ClusterHistory history) {
     return new ClusterHistory(
         history.getUuid(),
         history.getAcceptedLosses(),

@@ -61,6 +61,7 @@ import dev.mpp.proto.v1.ReplacementBasis;
 import dev.mpp.proto.v1.ReplicationErrorKind;
 import dev.mpp.proto.v1.ServerProfileSection;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -321,7 +322,12 @@ public final class ViewCodec {
             .setCandidateProgress(pool.progress())
             .setSwitchoverPhase(pool.phase());
     pool.failoverPhase().ifPresent(phase -> builder.setFailoverPhase(phase.code()));
-    pool.candidatePosition().ifPresent(blocker -> builder.setCandidateGtids(blocker.toString()));
+    pool.candidatePosition()
+        .ifPresent(
+            position ->
+                builder
+                    .setCandidateGtids(position.toString())
+                    .addAllCandidateGtidGaps(encodeGaps(position)));
     pool.servers().forEach(server -> builder.addServers(encode(server)));
     pool.blockers().forEach(blocker -> builder.addBlockers(encode(blocker)));
     for (NetworkAlert alert : pool.alerts()) {
@@ -360,7 +366,7 @@ public final class ViewCodec {
         pool.getEligible(),
         pool.getReason(),
         pool.hasCandidateGtids()
-            ? Optional.of(GtidSet.parse(pool.getCandidateGtids()))
+            ? Optional.of(decodeGtids(pool.getCandidateGtids(), pool.getCandidateGtidGapsList()))
             : Optional.empty(),
         pool.getCandidateProgress(),
         pool.getServersList().stream().map(ViewCodec::decode).toList(),
@@ -383,11 +389,12 @@ public final class ViewCodec {
         ProtoEnums.FAILSAFE_STATE.decode(pool.getFailsafe()));
   }
 
-  private static dev.mpp.proto.v1.CommitAudit encode(CommitAudit audit) {
+  static dev.mpp.proto.v1.CommitAudit encode(CommitAudit audit) {
     var builder =
         dev.mpp.proto.v1.CommitAudit.newBuilder()
             .setServer(audit.server().toString())
             .setUnprotected(audit.unprotected().toString())
+            .addAllUnprotectedGaps(encodeGaps(audit.unprotected()))
             .setReleasedCommits(audit.releasedCommits())
             .setLastInterval(PROTECTION.encode(audit.lastInterval()));
     audit
@@ -396,25 +403,27 @@ public final class ViewCodec {
             end ->
                 builder
                     .setFinalPosition(end.position().toString())
+                    .addAllFinalPositionGaps(encodeGaps(end.position()))
                     .setConclusion(PROTECTION.encode(end.protection())));
     return builder.build();
   }
 
-  private static CommitAudit decode(dev.mpp.proto.v1.CommitAudit audit) {
+  static CommitAudit decode(dev.mpp.proto.v1.CommitAudit audit) {
     var open =
         new CommitAudit(
             ServerAddress.parse(audit.getServer()),
-            GtidSet.parse(audit.getUnprotected()),
+            decodeGtids(audit.getUnprotected(), audit.getUnprotectedGapsList()),
             audit.getReleasedCommits(),
             PROTECTION.decode(audit.getLastInterval()),
             Optional.empty());
     return audit.hasFinalPosition()
         ? open.conclude(
-            GtidSet.parse(audit.getFinalPosition()), PROTECTION.decode(audit.getConclusion()))
+            decodeGtids(audit.getFinalPosition(), audit.getFinalPositionGapsList()),
+            PROTECTION.decode(audit.getConclusion()))
         : open;
   }
 
-  private static dev.mpp.proto.v1.Replacement encode(LossEvidence.Replacement replacement) {
+  static dev.mpp.proto.v1.Replacement encode(LossEvidence.Replacement replacement) {
     return dev.mpp.proto.v1.Replacement.newBuilder()
         .setFormer(replacement.former().toString())
         .setSuccessor(replacement.successor().toString())
@@ -422,14 +431,14 @@ public final class ViewCodec {
         .build();
   }
 
-  private static LossEvidence.Replacement decode(dev.mpp.proto.v1.Replacement replacement) {
+  static LossEvidence.Replacement decode(dev.mpp.proto.v1.Replacement replacement) {
     return new LossEvidence.Replacement(
         ServerAddress.parse(replacement.getFormer()),
         ServerAddress.parse(replacement.getSuccessor()),
         BASIS.decode(replacement.getBasis()));
   }
 
-  private static dev.mpp.proto.v1.UnverifiedRevert encode(LossEvidence.UnverifiedRevert revert) {
+  static dev.mpp.proto.v1.UnverifiedRevert encode(LossEvidence.UnverifiedRevert revert) {
     return dev.mpp.proto.v1.UnverifiedRevert.newBuilder()
         .setServer(revert.server().toString())
         .setErrant(revert.errant().gtids())
@@ -438,27 +447,28 @@ public final class ViewCodec {
         .build();
   }
 
-  private static LossEvidence.UnverifiedRevert decode(dev.mpp.proto.v1.UnverifiedRevert revert) {
+  static LossEvidence.UnverifiedRevert decode(dev.mpp.proto.v1.UnverifiedRevert revert) {
     return new LossEvidence.UnverifiedRevert(
         ServerAddress.parse(revert.getServer()),
         new Transactions(revert.getErrant(), revert.getErrantCount()),
         revert.getFile());
   }
 
-  private static dev.mpp.proto.v1.LossReport encode(LossReport report) {
+  static dev.mpp.proto.v1.LossReport encode(LossReport report) {
     return dev.mpp.proto.v1.LossReport.newBuilder()
         .setServer(report.server().toString())
         .setPosition(report.position().toString())
+        .addAllPositionGaps(encodeGaps(report.position()))
         .setErrant(report.errant().gtids())
         .setErrantCount(report.errant().count())
         .setVerdict(LOSS.encode(report.verdict()))
         .build();
   }
 
-  private static LossReport decode(dev.mpp.proto.v1.LossReport report) {
+  static LossReport decode(dev.mpp.proto.v1.LossReport report) {
     return new LossReport(
         ServerAddress.parse(report.getServer()),
-        GtidSet.parse(report.getPosition()),
+        decodeGtids(report.getPosition(), report.getPositionGapsList()),
         new Transactions(report.getErrant(), report.getErrantCount()),
         LOSS.decode(report.getVerdict()));
   }
@@ -627,14 +637,7 @@ public final class ViewCodec {
       source
           .unnotifiedServers()
           .forEach(server -> integrity.addUnnotifiedReplicas(server.toString()));
-      source
-          .risks()
-          .forEach(
-              (risk, cause) ->
-                  integrity
-                      .addConsistencyRisksBuilder()
-                      .setKind(RISK.encode(risk))
-                      .setCause(cause));
+      integrity.addAllConsistencyRisks(encodeRisks(source.risks()));
     }
     ReplicationStatus r = facts.replication().orElse(null);
     if (r != null) {
@@ -650,17 +653,12 @@ public final class ViewCodec {
 
       r.lagSeconds().ifPresent(builder.getReplicationBuilder()::setLagSeconds);
     }
-    if (facts.executed() instanceof MariaDbGtidSet m) {
-      m.gaps().forEach(g -> builder.addGtidGaps(g.toString()));
-    }
+    builder.addAllGtidGaps(encodeGaps(facts.executed()));
     return builder.build();
   }
 
   private static ServerFacts decode(dev.mpp.proto.v1.ServerFacts facts) {
-    GtidSet executed = GtidSet.parse(facts.getExecutedGtids());
-    if (executed instanceof MariaDbGtidSet m) {
-      executed = m.withGaps(facts.getGtidGapsList().stream().map(GtidGap::parse).toList());
-    }
+    GtidSet executed = decodeGtids(facts.getExecutedGtids(), facts.getGtidGapsList());
     return new ServerFacts(
         facts.getVersion(),
         facts.getReadOnly()
@@ -677,10 +675,7 @@ public final class ViewCodec {
   }
 
   private static ReplicationIntegrity decode(dev.mpp.proto.v1.ReplicationIntegrity integrity) {
-    Map<ConsistencyRisk, String> risks = new TreeMap<>();
-    integrity
-        .getConsistencyRisksList()
-        .forEach(d -> risks.put(RISK.decode(d.getKind()), d.getCause()));
+    Map<ConsistencyRisk, String> risks = decodeRisks(integrity.getConsistencyRisksList());
     RelayLogId log = RelayLogId.parse(integrity.getRelayLogId());
     var unnotifiedReplicas =
         integrity.getUnnotifiedReplicasList().stream().map(ServerAddress::parse).toList();
@@ -694,6 +689,41 @@ public final class ViewCodec {
         integrity.getHarmlessGtids(),
         unnotifiedReplicas,
         integrity.getNamedChannelsMap());
+  }
+
+  /** Returns the gaps of a MariaDB position, which its text form omits. */
+  static List<String> encodeGaps(GtidSet position) {
+    return position instanceof MariaDbGtidSet mariaDbSet
+        ? mariaDbSet.gaps().stream().map(GtidGap::toString).toList()
+        : List.of();
+  }
+
+  static GtidSet decodeGtids(String gtids, List<String> gaps) {
+    GtidSet position = GtidSet.parse(gtids);
+    return position instanceof MariaDbGtidSet mariaDbSet
+        ? mariaDbSet.withGaps(gaps.stream().map(GtidGap::parse).toList())
+        : position;
+  }
+
+  static List<dev.mpp.proto.v1.ConsistencyRisk> encodeRisks(Map<ConsistencyRisk, String> risks) {
+    return risks.entrySet().stream()
+        .map(
+            risk ->
+                dev.mpp.proto.v1.ConsistencyRisk.newBuilder()
+                    .setKind(RISK.encode(risk.getKey()))
+                    .setCause(risk.getValue())
+                    .build())
+        .toList();
+  }
+
+  /** Returns a mutable map in which all unknown risks are {@link ConsistencyRisk#OTHER}. */
+  static Map<ConsistencyRisk, String> decodeRisks(List<dev.mpp.proto.v1.ConsistencyRisk> encoded) {
+    Map<ConsistencyRisk, String> risks = new TreeMap<>();
+    for (dev.mpp.proto.v1.ConsistencyRisk risk : encoded) {
+      risks.merge(
+          RISK.decode(risk.getKind()), risk.getCause(), (first, next) -> first + "; " + next);
+    }
+    return risks;
   }
 
   private static dev.mpp.proto.v1.BinlogProblem encode(BinlogProblem problem) {
@@ -828,6 +858,28 @@ public final class ViewCodec {
 
   public static dev.mpp.proto.v1.ServerState encode(ServerState state) {
     return STATE.encode(state);
+  }
+
+  /**
+   * Decodes a health level without a fallback.
+   *
+   * @throws IllegalArgumentException if the level is unspecified or unknown
+   */
+  public static HealthLevel decodeKnown(dev.mpp.proto.v1.HealthLevel status) {
+    return HEALTH
+        .decodeIfKnown(status)
+        .orElseThrow(() -> new IllegalArgumentException("unknown health level"));
+  }
+
+  /**
+   * Decodes a server state without a fallback.
+   *
+   * @throws IllegalArgumentException if the state is unspecified or unknown
+   */
+  public static ServerState decodeKnown(dev.mpp.proto.v1.ServerState state) {
+    return STATE
+        .decodeIfKnown(state)
+        .orElseThrow(() -> new IllegalArgumentException("unknown server state"));
   }
 
   public static dev.mpp.proto.v1.HoldPurpose encode(HoldPurpose purpose) {

@@ -71,8 +71,9 @@ class MessageMemoryLimiterTest {
                     .build())
             .build();
     assertTrue(estimatedHeapBytes(unknownFields) > 100);
-    for (int seed = 0; seed < 50; seed++) {
-      Message view = ViewCodec.encode(new RandomViews(seed).view());
+    RandomRecords records = new RandomRecords();
+    for (int i = 0; i < 50; i++) {
+      Message view = ViewCodec.encode(records.next(dev.mpp.core.model.SiteView.class));
       assertTrue(
           estimatedHeapBytes(view) < 100L * view.getSerializedSize() + 2_000, "an honest one");
     }

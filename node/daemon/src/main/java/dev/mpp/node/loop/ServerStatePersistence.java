@@ -3,10 +3,8 @@ package dev.mpp.node.loop;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
-import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.node.config.MppConfig;
@@ -16,7 +14,9 @@ import dev.mpp.node.store.JournalEvent;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.OverrideRecord;
 import dev.mpp.node.store.StoreException;
+import dev.mpp.node.wire.PersistentStateCodec;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -56,46 +56,48 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
     var _ =
         command
             .override()
-            .map(override -> store.save(toRecord(command, override)))
+            .map(
+                override ->
+                    store.save(new OverrideRecord(command.service(), command.server(), override)))
             .orElseGet(() -> store.deleteOverride(command.service(), command.server()));
-  }
-
-  private static OverrideRecord toRecord(
-      SiteCommand.PersistOverride command, OverrideView override) {
-    String parts = override.settings().toString();
-    return new OverrideRecord(
-        command.service(),
-        command.server(),
-        parts,
-        override.untilWallMillis(),
-        override.requestedBy(),
-        override.reason(),
-        override.holdPurpose());
   }
 
   /** Never blocks. */
   void saveServerState(SiteCommand.PersistServerState command) {
     var unused =
-        store.put(serverStateKey(command.service(), command.server()), command.state().serialize());
+        store.put(
+            serverStateKey(command.service(), command.server()),
+            PersistentStateCodec.encode(command.state()));
   }
 
   /** Never blocks. */
   void saveClusterHistory(SiteCommand.PersistClusterHistory command) {
-    var _ = store.put(clusterHistoryKey(command.service()), command.history().serialize());
+    var _ =
+        store.put(
+            clusterHistoryKey(command.service()), PersistentStateCodec.encode(command.history()));
   }
 
-  /** Posts the stored state to the event loop. Call before the first poll. */
+  /**
+   * Posts the stored state to the event loop. Call before the first poll.
+   *
+   * @throws StoreException if a record cannot be read; the node must not start without it
+   */
   public void restore(MppConfig config, Consumer<SiteEvent> loop) throws StoreException {
     restore(config, anyServer -> true, loop);
   }
 
-  /** Posts the stored state of the servers that a reload adds. */
-  public void restore(MppConfig next, Set<ServerAddress> added, Consumer<SiteEvent> loop) {
-    try {
-      restore(next, added::contains, loop);
-    } catch (StoreException e) {
-      LOG.error("cannot read the stored state of {}: {}", added, e.getMessage());
+  /**
+   * Returns the events that restore the stored state of the servers that a reload adds.
+   *
+   * @throws StoreException if a record cannot be read; the servers must not be added without it
+   */
+  public List<SiteEvent> readAddedServers(MppConfig next, Set<ServerAddress> added)
+      throws StoreException {
+    List<SiteEvent> events = new ArrayList<>();
+    if (!added.isEmpty()) {
+      restore(next, added::contains, events::add);
     }
+    return events;
   }
 
   /**
@@ -116,11 +118,8 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
       // The state of the service itself matters only if the whole service is new.
       if (servers.stream().allMatch(isNew)) {
         store
-            .get(clusterHistoryKey(service.name()))
-            .map(
-                text ->
-                    new SiteEvent.ClusterHistoryRestored(
-                        service.name(), ClusterHistory.parse(text)))
+            .get(clusterHistoryKey(service.name()), PersistentStateCodec::decodeClusterHistory)
+            .map(history -> new SiteEvent.ClusterHistoryRestored(service.name(), history))
             .ifPresent(loop);
         for (String line :
             store.get(unmanagedWritesKey(service.name())).orElse("").lines().toList()) {
@@ -133,11 +132,12 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
         }
       }
       for (ServerAddress server : servers) {
-        String stored = store.get(serverStateKey(service.name(), server)).orElse("");
-        if (!stored.isEmpty() && isNew.test(server)) {
-          loop.accept(
-              new SiteEvent.ServerStateRestored(
-                  service.name(), server, PersistentServerState.parse(stored)));
+        if (isNew.test(server)) {
+          store
+              .get(serverStateKey(service.name(), server), PersistentStateCodec::decodeServerState)
+              .filter(state -> !state.equals(PersistentServerState.EMPTY))
+              .map(state -> new SiteEvent.ServerStateRestored(service.name(), server, state))
+              .ifPresent(loop);
         }
       }
     }
@@ -147,66 +147,53 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
    * Returns the event that restores an override. An expired or invalid override is deleted and
    * journaled. One for an unconfigured server is kept until {@code mpp service forget}.
    */
-  private Optional<SiteEvent> restoreOrDropOverride(MppConfig config, OverrideRecord override) {
+  private Optional<SiteEvent> restoreOrDropOverride(MppConfig config, OverrideRecord stored) {
     long wallMillis = time.wallMillis();
-    if (!isServerConfigured(config, override)) {
+    OverrideView override = stored.override();
+    if (!isServerConfigured(config, stored)) {
       LOG.warn(
           "{} has a stored override ({}) but is not configured; delete the override"
               + " with mpp service forget",
-          override.server(),
-          override.overrideText());
+          stored.server(),
+          override.settings());
     } else if (override.untilWallMillis() != 0 && override.untilWallMillis() <= wallMillis) {
-      dropOverride(override, "the override expired while the node was down", wallMillis);
+      dropOverride(stored, "the override expired while the node was down", wallMillis);
+    } else if (override.settings().isNone()) {
+      dropOverride(
+          stored,
+          "the stored override is invalid: this version of MPP cannot interpret its settings",
+          wallMillis);
     } else {
-      try {
-        return Optional.of(toRestoredEvent(override, wallMillis));
-      } catch (IllegalArgumentException e) {
-        dropOverride(override, "the stored override is invalid: " + e.getMessage(), wallMillis);
-      }
+      return Optional.of(toRestoredEvent(stored, wallMillis));
     }
     return Optional.empty();
   }
 
-  private static SiteEvent toRestoredEvent(OverrideRecord override, long wallMillis) {
-    ServerOverride parsed = ServerOverride.NONE;
-    for (String part : override.overrideText().split(" ")) {
-      int equals = part.indexOf('=');
-      String name = part.substring(0, Math.max(0, equals));
-      parsed = parsed.mergedWith(ServerOverride.parse(name, part.substring(equals + 1)));
-    }
+  private static SiteEvent toRestoredEvent(OverrideRecord stored, long wallMillis) {
+    long untilWallMillis = stored.override().untilWallMillis();
     long remainingMillis =
-        override.untilWallMillis() == 0
-            ? 0
-            : Math.min(override.untilWallMillis() - wallMillis, MAX_OVERRIDE_MILLIS);
-    OverrideView view =
-        new OverrideView(
-            parsed,
-            override.untilWallMillis(),
-            override.requestedBy(),
-            override.reason(),
-            override.holdPurpose());
+        untilWallMillis == 0 ? 0 : Math.min(untilWallMillis - wallMillis, MAX_OVERRIDE_MILLIS);
     return new SiteEvent.OverrideRestored(
-        override.service(),
-        override.server(),
-        view,
+        stored.service(),
+        stored.server(),
+        stored.override(),
         TimeUnit.MILLISECONDS.toNanos(remainingMillis));
   }
 
   /** Deletes a stored override, and logs and journals the reason. */
-  private void dropOverride(OverrideRecord override, String reason, long wallMillis) {
-    LOG.warn("override of {} dropped ({}): {}", override.server(), override.overrideText(), reason);
-    var _ = store.deleteOverride(override.service(), override.server());
-    String service = override.service().name();
-    String server = override.server().toString();
+  private void dropOverride(OverrideRecord stored, String reason, long wallMillis) {
+    OverrideView override = stored.override();
+    LOG.warn("override of {} dropped ({}): {}", stored.server(), override.settings(), reason);
+    var _ = store.deleteOverride(stored.service(), stored.server());
     String text = reason + "; set by " + override.requestedBy() + ": " + override.reason();
     var _ =
         store.append(
             new JournalEvent(
                 wallMillis,
-                service,
+                stored.service().name(),
                 JournalKind.OVERRIDE.storedName(),
-                server,
-                override.overrideText(),
+                stored.server().toString(),
+                override.settings().toString(),
                 "",
                 0,
                 text,

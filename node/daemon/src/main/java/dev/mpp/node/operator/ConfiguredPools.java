@@ -6,6 +6,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.MppConfig;
@@ -168,8 +169,9 @@ record ConfiguredPools(MppConfig config) {
         && override.server().equals(storedServer.address());
   }
 
-  private static String describeOverride(OverrideRecord override) {
-    return override.overrideText()
+  private static String describeOverride(OverrideRecord stored) {
+    OverrideView override = stored.override();
+    return override.settings()
         + " by "
         + override.requestedBy()
         + (override.reason().isEmpty() ? "" : ": " + override.reason());

@@ -8,9 +8,11 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.settings.SiteSettings;
+import dev.mpp.node.store.InheritedLeaseRecord;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.ServerRecord;
 import dev.mpp.node.store.StoreException;
+import dev.mpp.node.store.StoreRecordCodec;
 import dev.mpp.node.wiring.ServiceWiring;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,51 +22,60 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Stores the leases that a restarting process passes to its successor. One store value has a line
- * per service with the epoch, the grace period in nanoseconds and the ACTIVE servers. The value can
- * be consumed only once.
+ * Stores the leases that a restarting process passes to its successor. They can be consumed only
+ * once.
  */
 public final class InheritedLeaseStorage {
+  private static final Logger LOG = LoggerFactory.getLogger(InheritedLeaseStorage.class);
   private static final String KEY = "restart";
 
   private InheritedLeaseStorage() {}
 
-  /** Returns the raw value written by the previous process, or an empty string. */
-  public static String read(NodeStore store) throws StoreException {
-    return store.get(KEY).orElse("");
+  /**
+   * Returns the leases that the previous process left. A damaged record is logged and yields none,
+   * so that the node starts as after an unplanned exit.
+   */
+  public static List<InheritedLeaseRecord> read(NodeStore store) throws StoreException {
+    return store.get(KEY, InheritedLeaseStorage::decodeOrDiscard).orElse(List.of());
+  }
+
+  private static List<InheritedLeaseRecord> decodeOrDiscard(byte[] bytes) {
+    try {
+      return StoreRecordCodec.decodeInheritedLeases(bytes);
+    } catch (IllegalArgumentException e) {
+      LOG.error(
+          "the record of the planned restart cannot be read ({}), so this node resumes no lease",
+          e.getMessage());
+      return List.of();
+    }
   }
 
   /**
    * Stores the leases kept across the restart, including inherited ones that are still waiting to
    * be resumed.
    *
-   * @param previousValue what {@link #read} returned at startup
+   * @param inherited what {@link #read} returned at startup
    */
   static CompletableFuture<Void> write(
       NodeStore store,
       SiteCommand.ExitProcess end,
-      String previousValue,
+      List<InheritedLeaseRecord> inherited,
       Duration grace,
       Function<ServiceName, List<ServerAddress>> activeServers) {
-    List<String> lines = new ArrayList<>();
+    List<InheritedLeaseRecord> leases = new ArrayList<>();
     for (var held : end.keptLeases()) {
-      var servers =
-          activeServers.apply(held.service()).stream().map(ServerAddress::toString).toList();
-      lines.add(
-          "%s %d %d %s"
-              .formatted(held.service(), held.epoch(), grace.toNanos(), String.join(" ", servers)));
+      leases.add(
+          new InheritedLeaseRecord(
+              held.service(), held.epoch(), grace.toNanos(), activeServers.apply(held.service())));
     }
-    previousValue
-        .lines()
-        .filter(
-            line ->
-                end.unresumedServices().stream()
-                    .anyMatch(service -> line.startsWith(service.name() + " ")))
-        .forEach(lines::add);
-    return store.put(KEY, String.join("\n", lines));
+    inherited.stream()
+        .filter(lease -> end.unresumedServices().contains(lease.service()))
+        .forEach(leases::add);
+    return store.put(KEY, StoreRecordCodec.encodeInheritedLeases(leases));
   }
 
   /**
@@ -73,32 +84,26 @@ public final class InheritedLeaseStorage {
    */
   public static Map<ServiceName, InheritedLease> readAndClear(
       NodeStore store, List<SiteSettings.Service> services) throws StoreException {
-    String text = read(store);
-    if (text.isEmpty()) {
+    List<InheritedLeaseRecord> leases =
+        store.get(KEY, InheritedLeaseStorage::decodeOrDiscard).orElse(null);
+    if (leases == null) {
       return Map.of();
     }
-    var unused = store.put(KEY, "");
+    var _ = store.delete(KEY);
     store.flush();
     List<ServerRecord> records = store.readServers();
     Map<ServiceName, InheritedLease> inherited = new HashMap<>();
-    for (String line : text.split("\n", -1)) {
-      String[] fields = line.split(" ", -1);
-      Set<ServerAddress> activeServers =
-          List.of(fields).subList(3, fields.length).stream()
-              .filter(field -> !field.isEmpty())
-              .map(ServerAddress::parse)
-              .collect(Collectors.toSet());
+    for (InheritedLeaseRecord lease : leases) {
+      Set<ServerAddress> activeServers = Set.copyOf(lease.activeServers());
       for (SiteSettings.Service service : services) {
         boolean serversConfigured =
             !activeServers.isEmpty() && service.pool().addresses().containsAll(activeServers);
-        if (serversConfigured && service.name().name().equals(fields[0])) {
-          long epoch = Long.parseLong(fields[1]);
-          long graceNanos = Long.parseLong(fields[2]);
+        if (serversConfigured && service.name().equals(lease.service())) {
           inherited.put(
               service.name(),
               InheritedLease.of(
-                  epoch,
-                  graceNanos,
+                  lease.epoch(),
+                  lease.graceNanos(),
                   service.pool(),
                   restoreServers(service, activeServers, records)));
         }

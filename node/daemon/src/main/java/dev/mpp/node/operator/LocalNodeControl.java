@@ -11,6 +11,7 @@ import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.api.control.CheckpointControl;
 import dev.mpp.node.api.control.ConfigControl;
@@ -212,11 +213,8 @@ public record LocalNodeControl(
             new OverrideRecord(
                 set.service(),
                 set.server(),
-                settings,
-                0,
-                set.requestedBy(),
-                set.reason(),
-                set.holdPurpose()));
+                new OverrideView(
+                    set.override(), 0, set.requestedBy(), set.reason(), set.holdPurpose())));
     output.journal(
         AppendJournal.ofCommand(
             set.service().name(),

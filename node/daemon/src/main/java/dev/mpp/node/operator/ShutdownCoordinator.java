@@ -8,6 +8,7 @@ import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.store.InheritedLeaseRecord;
 import dev.mpp.node.store.NodeStore;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +49,7 @@ public final class ShutdownCoordinator {
   private final Duration grace;
   private final boolean solo;
   private final NodeStore store;
-  private final String inheritedLeases;
+  private final List<InheritedLeaseRecord> inheritedLeases;
   private final Function<SiteEvent, CompletableFuture<List<OperatorResult>>> loop;
   private final Supplier<@Nullable NodeSnapshot> snapshots;
   private final Supplier<Optional<String>> startupProblem;
@@ -70,7 +71,7 @@ public final class ShutdownCoordinator {
       Duration grace,
       boolean solo,
       NodeStore store,
-      String inheritedLeases,
+      List<InheritedLeaseRecord> inheritedLeases,
       Function<SiteEvent, CompletableFuture<List<OperatorResult>>> loop,
       Supplier<@Nullable NodeSnapshot> snapshots,
       Supplier<Optional<String>> startupProblem,

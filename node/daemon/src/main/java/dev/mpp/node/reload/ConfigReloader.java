@@ -25,6 +25,7 @@ import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.peers.PeerConfiguration;
 import dev.mpp.node.probe.RunningCheckpoints;
 import dev.mpp.node.publish.Publishers;
+import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.DnsSettings;
 import dev.mpp.proto.v1.CompareConfigurationsReply;
@@ -176,6 +177,16 @@ public final class ConfigReloader implements ConfigControl {
     RunningNode.Settings after = RunningNode.Settings.of(next, zone);
     // Open new servers first, because the controller sends them commands immediately.
     Set<ServerAddress> added = components.servers().openNewServers(next);
+    List<SiteEvent> storedState;
+    try {
+      storedState = components.persistence().readAddedServers(next, added);
+    } catch (StoreException e) {
+      components.servers().reconcile(node.config());
+      return List.of(
+          new OperatorResult.Refused(
+              "the stored state of the new servers cannot be read: " + e.getMessage(),
+              "see docs/runbooks/nodes.md#node-data-lost"));
+    }
     refused = submitToController(next, probes, false);
     if (!refused.isEmpty()) {
       components.servers().reconcile(node.config());
@@ -183,9 +194,7 @@ public final class ConfigReloader implements ConfigControl {
     }
     node.replaceSettings(after);
     components.updatePeers().accept(next);
-    if (!added.isEmpty()) {
-      components.persistence().restore(next, added, node::post);
-    }
+    storedState.forEach(node::post);
     components.servers().reconcile(next);
     if (changes.stream().anyMatch(ConfigReloader::affectsCheckpoints)) {
       components.checkpoints().replaceWith(probes);

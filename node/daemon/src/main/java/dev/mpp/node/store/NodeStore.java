@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.store.StoreWriter.Batch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,14 +16,17 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,7 +194,8 @@ public final class NodeStore implements AutoCloseable {
   /** Inserts or replaces a server's record. */
   public CompletableFuture<Void> save(ServerRecord server) {
     return put(
-        ServerRecord.key(server.service(), server.pool(), server.address()), server.serialize());
+        ServerRecord.key(server.service(), server.pool(), server.address()),
+        StoreRecordCodec.encode(server));
   }
 
   /**
@@ -204,7 +209,9 @@ public final class NodeStore implements AutoCloseable {
 
   /** Inserts or replaces a server's override. */
   public CompletableFuture<Void> save(OverrideRecord override) {
-    return put(OverrideRecord.key(override.service(), override.server()), override.serialize());
+    return put(
+        OverrideRecord.key(override.service(), override.server()),
+        StoreRecordCodec.encode(override));
   }
 
   /** Deletes a server's override, if any. */
@@ -212,13 +219,22 @@ public final class NodeStore implements AutoCloseable {
     return delete(OverrideRecord.key(service, server));
   }
 
-  /** Stores a setting. The future completes when the value is on disk. */
+  /** Stores a text setting. The future completes when the value is on disk. */
   public CompletableFuture<Void> put(String key, String value) {
+    return put(key, value.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Stores an encoded record. The future completes when the value is on disk.
+   *
+   * @param value must not be modified afterwards
+   */
+  public CompletableFuture<Void> put(String key, byte[] value) {
     return writer.enqueue(batch -> batch.add(key, Optional.of(value)));
   }
 
   /** Queues the deletion of the key. The future completes when the deletion is on disk. */
-  private CompletableFuture<Void> delete(String key) {
+  public CompletableFuture<Void> delete(String key) {
     return writer.enqueue(batch -> batch.add(key, Optional.empty()));
   }
 
@@ -265,17 +281,27 @@ public final class NodeStore implements AutoCloseable {
 
   /** Returns all server records, sorted by service, pool and address. */
   public List<ServerRecord> readServers() throws StoreException {
-    return readByPrefix(ServerRecord.KEY_PREFIX, ServerRecord::parse);
+    return readByPrefix(ServerRecord.KEY_PREFIX, StoreRecordCodec::decodeServer);
   }
 
   /** Returns all stored overrides, including expired ones, sorted by service and address. */
   public List<OverrideRecord> readOverrides() throws StoreException {
-    return readByPrefix(OverrideRecord.KEY_PREFIX, OverrideRecord::parse);
+    return readByPrefix(OverrideRecord.KEY_PREFIX, StoreRecordCodec::decodeOverride);
   }
 
-  /** Returns the committed value of a setting. */
+  /** Returns the committed value of a text setting. */
   public Optional<String> get(String key) throws StoreException {
-    return querySettings("key = ?", key, (name, value) -> value).stream().findFirst();
+    return get(key, value -> new String(value, StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Returns the committed record with that key.
+   *
+   * @param decoder throws {@link IllegalArgumentException} if the record is damaged
+   * @throws StoreException if the file cannot be read or the record is damaged
+   */
+  public <T> Optional<T> get(String key, Function<byte[], T> decoder) throws StoreException {
+    return querySettings("key = ?", key, decoder).stream().findFirst();
   }
 
   /** Commits pending writes and unlocks the data directory. */
@@ -292,33 +318,39 @@ public final class NodeStore implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the stored settings whose keys start with the prefix, in key order.
-   *
-   * @param parser converts a key and its value to a result
-   */
-  private <T> List<T> readByPrefix(String keyPrefix, BiFunction<String, String, T> parser)
+  /** Returns the stored settings whose keys start with the prefix, in key order. */
+  private <T> List<T> readByPrefix(String keyPrefix, Function<byte[], T> decoder)
       throws StoreException {
-    return querySettings("substr(key, 1, length(?1)) = ?1 ORDER BY key", keyPrefix, parser);
+    return querySettings("substr(key, 1, length(?1)) = ?1 ORDER BY key", keyPrefix, decoder);
   }
 
   /**
-   * Returns the stored settings that match the SQL condition.
+   * Decodes the stored settings that match the SQL condition.
    *
    * @param key the value bound to the condition's parameter
-   * @param parse converts a key and its value to a result
    */
-  private <T> List<T> querySettings(
-      String whereClause, String key, BiFunction<String, String, T> parse) throws StoreException {
+  private <T> List<T> querySettings(String whereClause, String key, Function<byte[], T> decoder)
+      throws StoreException {
     String sql = "SELECT key, value FROM setting WHERE " + whereClause;
+    List<T> decoded = new ArrayList<>();
+    for (Setting setting : reader.query(sql, Setting::read, key)) {
+      try {
+        decoded.add(decoder.apply(setting.value));
+      } catch (IllegalArgumentException e) {
+        String detail =
+            "the record \"%s\" cannot be read: %s".formatted(setting.key, e.getMessage());
+        throw reader.corruptionError(PlainText.sanitizeLine(detail), e);
+      }
+    }
+    return decoded;
+  }
 
-    try {
-      return reader.query(
-          sql,
-          r -> parse.apply(SqliteDatabase.stringOrEmpty(r, 1), SqliteDatabase.stringOrEmpty(r, 2)),
-          key);
-    } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
-      throw reader.toStoreException(new SQLException("a row is damaged: " + e.getMessage(), e));
+  /** A row of the table {@code setting}. */
+  private record Setting(String key, byte[] value) {
+    static Setting read(ResultSet row) throws SQLException {
+      return new Setting(
+          SqliteDatabase.stringOrEmpty(row, 1),
+          Objects.requireNonNullElse(row.getBytes(2), new byte[0]));
     }
   }
 

@@ -28,26 +28,4 @@ public record ServerRecord(
   static String key(ServiceName service, String pool, ServerAddress address) {
     return KEY_PREFIX + service + "\t" + pool + "\t" + address;
   }
-
-  /** Returns the tab-separated value to store under the key. */
-  String serialize() {
-    String states = String.join("\t", status.name(), floor.name(), state.name());
-    return consecutiveFailures + "\t" + states + "\t" + lastWallMillis + "\t" + message;
-  }
-
-  /** Decodes a server's state from its tab-separated storage key and value. */
-  static ServerRecord parse(String key, String text) {
-    String[] keyParts = key.split("\t", -1);
-    String[] fields = text.split("\t", 6);
-    return new ServerRecord(
-        new ServiceName(keyParts[1]),
-        keyParts[2],
-        ServerAddress.parse(keyParts[3]),
-        Integer.parseInt(fields[0]),
-        HealthLevel.valueOf(fields[1]),
-        HealthLevel.valueOf(fields[2]),
-        ServerState.valueOf(fields[3]),
-        fields[5],
-        Long.parseLong(fields[4]));
-  }
 }

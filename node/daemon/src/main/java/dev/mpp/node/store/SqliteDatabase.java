@@ -32,7 +32,7 @@ final class SqliteDatabase implements AutoCloseable {
           """
           CREATE TABLE setting (
             key TEXT PRIMARY KEY,
-            value TEXT NOT NULL
+            value BLOB NOT NULL
           ) STRICT, WITHOUT ROWID""",
           """
           CREATE TABLE journal (
@@ -228,7 +228,7 @@ final class SqliteDatabase implements AutoCloseable {
     };
   }
 
-  private StoreException corruptionError(String detail, @Nullable Throwable cause) {
+  StoreException corruptionError(String detail, @Nullable Throwable cause) {
     return new StoreException(
         ("%s is damaged (%s) and was not modified. Keep a copy, move it away with its"
                 + " -wal and -shm files, and start MPP again. Roles are safe in the lease"

@@ -22,7 +22,7 @@ final class StoreWriter implements AutoCloseable {
 
   /** Writes that are committed in one transaction. The last value for a key wins. */
   static final class Batch {
-    private final Map<String, Optional<String>> values = new LinkedHashMap<>();
+    private final Map<String, Optional<byte[]>> values = new LinkedHashMap<>();
     private final List<JournalEntry> entries = new ArrayList<>();
     final List<CompletableFuture<Void>> commitFutures = new ArrayList<>();
 
@@ -36,7 +36,7 @@ final class StoreWriter implements AutoCloseable {
     private @Nullable CompletableFuture<Void> valuesFuture;
 
     /** Sets a value, or deletes the key if {@code value} is empty. */
-    CompletableFuture<Void> add(String key, Optional<String> value) {
+    CompletableFuture<Void> add(String key, Optional<byte[]> value) {
       values.put(key, value);
       valuesFuture = Objects.requireNonNullElseGet(valuesFuture, this::newCommitFuture);
       return valuesFuture;

@@ -6,11 +6,14 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.node.store.InheritedLeaseRecord;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreFixtures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,23 +29,36 @@ class InheritedLeaseStorageTest {
     return List.of(new ServerAddress("10.1.0.1", service.equals(SHOP) ? 3306 : 3307));
   }
 
+  @Test
+  void damagedRecordYieldsNoLeaseAndIsDeleted() throws Exception {
+    try (NodeStore store = StoreFixtures.open(folder)) {
+      store.put("restart", "shop.example 7").join();
+      assertEquals(List.of(), InheritedLeaseStorage.read(store));
+      assertEquals(Map.of(), InheritedLeaseStorage.readAndClear(store, List.of()));
+      assertEquals(Optional.empty(), store.get("restart"));
+    }
+  }
+
   /** The first process leaves two leases. The second exits before resuming one of them. */
   @Test
   void secondRestartPreservesUnresumedLease() throws Exception {
     try (NodeStore store = StoreFixtures.open(folder)) {
       var both = List.of(new LeaseCommand.HeldLease(SHOP, 7), new LeaseCommand.HeldLease(BLOG, 3));
       SiteCommand.ExitProcess first = new SiteCommand.ExitProcess(both, List.of());
-      InheritedLeaseStorage.write(store, first, "", GRACE, InheritedLeaseStorageTest::activeServers)
+      InheritedLeaseStorage.write(
+              store, first, List.of(), GRACE, InheritedLeaseStorageTest::activeServers)
           .join();
-      String before = InheritedLeaseStorage.read(store);
-      assertEquals(2, before.lines().count());
+      List<InheritedLeaseRecord> before = InheritedLeaseStorage.read(store);
+      assertEquals(2, before.size());
       var second =
           new SiteCommand.ExitProcess(List.of(new LeaseCommand.HeldLease(BLOG, 4)), List.of(SHOP));
       InheritedLeaseStorage.write(
               store, second, before, GRACE, InheritedLeaseStorageTest::activeServers)
           .join();
       assertEquals(
-          "blog.example 4 30000000000 10.1.0.1:3307\nshop.example 7 30000000000 10.1.0.1:3306",
+          List.of(
+              new InheritedLeaseRecord(BLOG, 4, GRACE.toNanos(), activeServers(BLOG)),
+              new InheritedLeaseRecord(SHOP, 7, GRACE.toNanos(), activeServers(SHOP))),
           InheritedLeaseStorage.read(store));
     }
   }

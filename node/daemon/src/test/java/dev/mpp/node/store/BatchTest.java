@@ -11,7 +11,8 @@ class BatchTest {
   void coalescesPendingServerStates() {
     StoreWriter.Batch batch = new StoreWriter.Batch();
     for (int failures = 0; failures < 10_000; failures++) {
-      var unused = batch.add("node 10.0.0." + failures % 3, Optional.of("FAIL " + failures));
+      var unused =
+          batch.add("node 10.0.0." + failures % 3, Optional.of(new byte[] {(byte) failures}));
     }
     assertEquals(1, batch.commitFutures.size());
   }

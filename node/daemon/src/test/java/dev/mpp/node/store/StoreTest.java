@@ -13,8 +13,10 @@ import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView.OverrideView;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -69,6 +71,7 @@ class StoreTest {
       store.save(record("127.0.0.1", 3));
       store.put("color", "red");
       store.put("color", "blue");
+      store.put("empty", "");
       assertEquals(1, store.append(StoreFixtures.event("a")).sequence());
       assertEquals(2, store.append(StoreFixtures.event("b")).sequence());
       assertEquals(1, store.increment("incarnation"));
@@ -78,6 +81,7 @@ class StoreTest {
           List.of(record("127.0.0.1", 3), record("[2001:db8::1]:3307", 2)), store.readServers());
       assertEquals(Optional.of("blue"), store.get("color"));
       assertEquals(Optional.empty(), store.get("shape"));
+      assertEquals(Optional.of(""), store.get("empty"));
       assertEquals(2, store.lastSequence());
       assertEquals(2, store.lastCommittedSequence());
       assertEquals(3, store.append(StoreFixtures.event("c")).sequence());
@@ -118,23 +122,41 @@ class StoreTest {
     return store.readJournal(q).stream().map(JournalEntry::sequence).toList();
   }
 
-  private static OverrideRecord override(String address, String parts, long expiresAtMillis) {
+  private static OverrideRecord override(
+      String address, String key, String value, long expiresAtMillis) {
     return new OverrideRecord(
         new ServiceName("mysql.eraser.test"),
         ServerAddress.parse(address),
-        parts,
-        expiresAtMillis,
-        "ann",
-        "disk 'replaced'",
-        expiresAtMillis == 0 ? Optional.empty() : Optional.of(HoldPurpose.ADD_COPY));
+        new OverrideView(
+            ServerOverride.parse(key, value),
+            expiresAtMillis,
+            "ann",
+            "disk 'replaced'",
+            Optional.of(HoldPurpose.ADD_COPY)));
+  }
+
+  @Test
+  void damagedRecordIsReportedWithItsKeyAndKept() throws Exception {
+    try (NodeStore store = open()) {
+      store.put(ServerRecord.KEY_PREFIX + "a", "3\tOK").join();
+      store.put(OverrideRecord.KEY_PREFIX + "b", new byte[0]).join();
+      assertThrowsWithMessage(
+          StoreException.class,
+          store::readServers,
+          "is damaged",
+          "\"pool-server a\"",
+          "move it away");
+      assertThrowsWithMessage(StoreException.class, store::readOverrides, "\"override b\"");
+      assertEquals(Optional.of("3\tOK"), store.get(ServerRecord.KEY_PREFIX + "a"));
+    }
   }
 
   @Test
   void overridesAreKeptReplacedAndForgotten() throws Exception {
-    OverrideRecord kept = override("10.0.0.1", "state=STANDBY weight=0", 1_700_000_000_000L);
-    OverrideRecord lifted = override("10.0.0.2", "status=FAIL", 0);
+    OverrideRecord kept = override("10.0.0.1", "state", "FAILED_ONLINE", 1_700_000_000_000L);
+    OverrideRecord lifted = override("10.0.0.2", "status", "FAIL", 0);
     try (NodeStore store = open()) {
-      store.save(override("10.0.0.1", "weight=0", 0));
+      store.save(override("10.0.0.1", "weight", "0", 0));
       store.save(kept);
       store.save(lifted);
       store.save(record("10.0.0.1", 1));
@@ -154,8 +176,8 @@ class StoreTest {
   /** Covers a save and a delete within one batch, in both orders. */
   @Test
   void lastOverrideOperationWins() throws Exception {
-    OverrideRecord a = override("10.0.0.1", "weight=0", 0);
-    OverrideRecord b = override("10.0.0.2", "weight=1", 0);
+    OverrideRecord a = override("10.0.0.1", "weight", "0", 0);
+    OverrideRecord b = override("10.0.0.2", "weight", "1", 0);
     try (NodeStore store = open()) {
       store.save(a);
       store.deleteOverride(a.service(), a.server());

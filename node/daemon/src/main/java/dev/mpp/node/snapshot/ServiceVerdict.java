@@ -900,13 +900,26 @@ public record ServiceVerdict(
           noFailoverReason.isPresent()
               ? describeMissingTarget(active)
               : readyTargets + readinessClause;
+      // The most important problem is the headline, and the others follow it as details.
+      String failedChecks = describeFailedChecks(blockers);
+      // Confirming an isolation takes over 20 s, during which clients may already be cut off.
+      Optional<NetworkAlert> failingCheckpoints =
+          snapshot
+              .freshPool(active, service.name(), nowNanos)
+              .flatMap(pool -> pool.findAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING));
+      String possibleIsolation =
+          failingCheckpoints
+              .map(alert -> active + " may be isolated (" + alert.detail() + ")")
+              .orElse("");
       if (hold.isPresent()) {
         return degradedVerdict(
             hold.get().code(),
             hold.get()
                 .text()
                 .withDetail(writableClause)
-                .withDetail(describeRemainingFaults(faults, 0)),
+                .withDetail(describeRemainingFaults(faults, 0))
+                .withDetail(failedChecks)
+                .withDetail(possibleIsolation),
             hold.get().remedy());
       }
       if (!faults.isEmpty()) {
@@ -915,28 +928,22 @@ public record ServiceVerdict(
             faultText(worst)
                 .withDetail(writableClause)
                 .withDetail(standby)
-                .withDetail(describeRemainingFaults(faults, 1));
+                .withDetail(describeRemainingFaults(faults, 1))
+                .withDetail(failedChecks)
+                .withDetail(possibleIsolation);
         return writableVerdict(
             Optional.of(worst.code()), text, faultDurationMillis(worst), remedyFor(worst));
       }
       if (noFailoverReason.isEmpty() && !blockers.isEmpty()) {
-        Readiness.Blocker first = blockers.getFirst();
-        String more =
-            blockers.size() == 1 ? "" : " (and " + (blockers.size() - 1) + " more: mpp ready)";
         return degradedVerdict(
             FaultCode.READINESS_CHECK_FAILED,
             VerdictText.of("a readiness check failed")
-                .withDetail(first.problem() + more)
+                .withDetail(failedChecks)
                 .withDetail(writableClause)
-                .withDetail(standby),
-            first.finding().remedy());
+                .withDetail(standby)
+                .withDetail(possibleIsolation),
+            blockers.getFirst().finding().remedy());
       }
-      // Confirming an isolation takes over 20 s, during which clients may already be cut off.
-      Optional<NetworkAlert> failingCheckpoints =
-          snapshot.freshPool(active, service.name(), nowNanos).stream()
-              .flatMap(pool -> pool.alerts().stream())
-              .filter(alert -> alert.kind() == NetworkAlert.Kind.CHECKPOINTS_FAILING)
-              .findFirst();
       if (noFailoverReason.isEmpty() && failingCheckpoints.isPresent()) {
         return degradedVerdict(
             FaultCode.SITE_ISOLATED,
@@ -955,10 +962,21 @@ public record ServiceVerdict(
       }
       return degradedVerdict(
           FaultCode.NO_FAILOVER_TARGET,
-          VerdictText.of(standby).withDetail(noFailoverReason.get()).withDetail(writableClause),
+          VerdictText.of(standby)
+              .withDetail(noFailoverReason.get())
+              .withDetail(writableClause)
+              .withDetail(failedChecks)
+              .withDetail(possibleIsolation),
           readyTargets.isEmpty() || localFailoverProblem.isEmpty()
               ? FaultCode.NO_FAILOVER_TARGET.remedyFor(service.name())
               : "if this persists, run mpp mysql check");
+    }
+
+    /** Describes the first failed readiness check and counts the others; empty if none failed. */
+    private static String describeFailedChecks(List<Readiness.Blocker> blockers) {
+      String more =
+          blockers.size() > 1 ? " (and " + (blockers.size() - 1) + " more: mpp ready)" : "";
+      return blockers.isEmpty() ? "" : blockers.getFirst().problem() + more;
     }
 
     /** Returns whether a server or pool is in its hold-down, as opposed to the site's network. */

@@ -2,8 +2,7 @@ package dev.mpp.core.diagnosis;
 
 import static dev.mpp.core.text.ElapsedTime.formatNanosAsSeconds;
 
-import dev.mpp.core.event.SiteRanking;
-import dev.mpp.core.event.SiteRanking.Candidate;
+import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ApplyBacklog;
@@ -20,6 +19,7 @@ import dev.mpp.core.settings.RpoBound;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.text.ElapsedTime;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -323,32 +323,14 @@ public record FailoverPlan(
     }
 
     private List<SiteId> rankEligibleSites() {
-      List<Candidate> candidates = new ArrayList<>();
-      Optional<SiteId> preferred = entry.settings().preferredSite();
+      Map<SiteId, PoolView> eligible = new HashMap<>();
       for (SiteId site : settings.dataSites()) {
         if (!lostSites.contains(site) && findBlockers(site).isEmpty()) {
-          int priority = Objects.requireNonNull(settings.members().get(site)).priority();
-          long progress = pool(site).orElseThrow().progress();
-          boolean reachable = pool(site).orElseThrow().reachProblem().isEmpty();
-          ApplyBacklog backlog = pool(site).orElseThrow().candidateBacklog();
-          candidates.add(
-              new Candidate(
-                  site,
-                  progress,
-                  reachable,
-                  backlog,
-                  preferred.equals(Optional.of(site)),
-                  priority));
+          eligible.put(site, pool(site).orElseThrow());
         }
       }
-      List<SiteId> ranked = new ArrayList<>(SiteRanking.bestFirst(candidates));
-      // After a handover, the switchover's target claims first.
-      entry
-          .switchover()
-          .filter(
-              switchover -> switchover.position().isPresent() && ranked.remove(switchover.target()))
-          .ifPresent(switchover -> ranked.addFirst(switchover.target()));
-      return ranked;
+      return SuccessorRanking.forecastSites(
+          eligible, entry, site -> Objects.requireNonNull(settings.members().get(site)).priority());
     }
 
     private SiteForecast forecastSite(

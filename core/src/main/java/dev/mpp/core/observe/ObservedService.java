@@ -9,16 +9,17 @@ import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.RunningService;
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteRanking;
-import dev.mpp.core.event.SiteRanking.Candidate;
+import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.event.SuccessorRanking;
+import dev.mpp.core.event.SuccessorRanking.Drawbacks;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.ManagementState;
-import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
@@ -46,7 +47,6 @@ import dev.mpp.core.service.consistency.FirstActiveSelector;
 import dev.mpp.core.service.consistency.PositionComparison;
 import dev.mpp.core.service.consistency.WritableServers;
 import dev.mpp.core.service.eligibility.BlockerCollector;
-import dev.mpp.core.service.eligibility.PromotionCandidates.Drawbacks;
 import dev.mpp.core.service.health.ReplicaHealthEvaluator;
 import dev.mpp.core.service.health.ServerWarnings;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
@@ -59,15 +59,16 @@ import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.settings.StallPolicy;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,6 +94,7 @@ public final class ObservedService implements RunningService {
   private SiteSettings.Service service;
   private final LeaseClock lease;
   private final SiteConditions conditions;
+  private final SiteMaintenanceRegistry siteMaintenance;
   private final ServiceAddressMonitor addressMonitor;
   private final PersistentServerStates persistentStates;
   private final Map<ServerAddress, LocalServerState> localServers = new LinkedHashMap<>();
@@ -126,8 +128,10 @@ public final class ObservedService implements RunningService {
       PoolState restored,
       LeaseClock lease,
       PersistentServerStates persistentStates,
+      SiteMaintenanceRegistry siteMaintenance,
       SiteConditions conditions) {
     this.conditions = conditions;
+    this.siteMaintenance = siteMaintenance;
     this.addressMonitor = new ServiceAddressMonitor(siteSettings.localSite(), lease, conditions);
     this.siteSettings = siteSettings;
     this.service = service;
@@ -784,35 +788,46 @@ public final class ObservedService implements RunningService {
   private Optional<ServerObservation> chooseSuccessor(
       ServerObservation previousWriter, ObserverContext context, List<String> ineligibleReasons) {
     Map<SiteId, ServerObservation> candidateBySite = new HashMap<>();
-    List<Candidate> candidates = new ArrayList<>();
+    Map<SiteId, PoolView> eligible = new HashMap<>();
     for (SiteId site : service.pools().keySet().stream().sorted().toList()) {
       for (ServerObservation candidate :
           bestCandidateAt(site, previousWriter, context, ineligibleReasons).stream().toList()) {
+        // The writer's site keeps its lease, so its maintenance does not matter.
         Optional<String> blocker =
-            findRpoViolation(candidate, context).or(() -> findBlockingRisks(candidate));
+            findRpoViolation(candidate, context)
+                .or(() -> findBlockingRisks(candidate))
+                .or(
+                    () ->
+                        describeMaintenance(site).filter(_ -> !site.equals(previousWriter.site())));
         if (blocker.isPresent()) {
           ineligibleReasons.add(candidate + ": " + blocker.get());
-          continue;
+        } else {
+          candidateBySite.put(site, candidate);
+          eligible.put(site, poolView(site, context).orElseThrow());
         }
-        candidateBySite.put(site, candidate);
-        candidates.add(
-            new Candidate(
-                site,
-                progress(candidate.requireFacts()),
-                true,
-                poolView(site, context).stream()
-                    .flatMap(view -> view.servers().stream())
-                    .filter(view -> view.address().equals(candidate.address()))
-                    .map(ServerView::backlog)
-                    .findFirst()
-                    .orElse(ApplyBacklog.UNREPORTED),
-                false,
-                siteSettings.priority(site)));
       }
+    }
+    // MPP tries a server that appears unwritable only as a last resort.
+    if (!candidateBySite.values().stream().allMatch(ObservedService::isUnwritable)) {
+      candidateBySite.values().removeIf(ObservedService::isUnwritable);
+      eligible.keySet().retainAll(candidateBySite.keySet());
     }
     return candidateBySite.containsKey(previousWriter.site())
         ? Optional.ofNullable(candidateBySite.get(previousWriter.site()))
-        : SiteRanking.bestFirst(candidates).stream().findFirst().map(candidateBySite::get);
+        : SuccessorRanking.forecastSites(eligible, lease.entry(), siteSettings::priority).stream()
+            .findFirst()
+            .map(candidateBySite::get);
+  }
+
+  private Optional<String> describeMaintenance(SiteId site) {
+    return siteMaintenance
+        .find(site)
+        .filter(maintenance -> maintenance.blocksClaim(site, lease.entry()))
+        .map(maintenance -> SiteMaintenanceRegistry.describe(site, maintenance));
+  }
+
+  private static boolean isUnwritable(ServerObservation server) {
+    return !server.requireFacts().vitals().unwritableReason().isEmpty();
   }
 
   /**
@@ -836,31 +851,75 @@ public final class ObservedService implements RunningService {
       ineligibleReasons.add(site + reason);
       return Optional.empty();
     }
-    List<ServerObservation> ready = new ArrayList<>();
+    List<ServerView> ready = new ArrayList<>();
     for (ServerView server : poolView.servers()) {
       if (server.address().equals(previousWriter.address()) || !server.isPromotable()) {
         continue;
       }
-      if (server.state() == ServerState.STANDBY
-          && server.consecutiveFailures() == 0
-          && server.facts().isPresent()) {
-        ready.add(
-            new ServerObservation(site, server.address(), true, server.facts(), Optional.empty()));
+      if (isCandidate(server)) {
+        ready.add(server);
       } else {
         ineligibleReasons.add(
             "%s is %s: %s".formatted(server.address(), server.state(), server.message()));
       }
     }
-    Set<ServerAddress> behind = PositionComparison.findServersBehind(ready);
-    Function<ServerObservation, Drawbacks> flaws =
-        observation ->
-            new Drawbacks(
-                false, // If MPP managed the service, a replica would have acknowledged.
-                findRpoViolation(observation, context).isPresent(),
-                !observation.requireFacts().integrity().risks().isEmpty(),
-                behind.contains(observation.address()),
-                !observation.requireFacts().vitals().unwritableReason().isEmpty());
-    return ready.stream().min(Comparator.comparing(flaws, Drawbacks.BEST_FIRST));
+    Set<ServerAddress> behind =
+        service.managedReplication()
+            ? PositionComparison.findServersBehind(
+                ready.stream().map(server -> toObservation(site, server)).toList())
+            : Set.of();
+    return selectServer(
+        site, ready, behind, candidate -> findRpoViolation(candidate, context).isPresent());
+  }
+
+  private static boolean isCandidate(ServerView server) {
+    return server.isPromotable()
+        && server.state() == ServerState.STANDBY
+        && server.consecutiveFailures() == 0
+        && server.facts().isPresent();
+  }
+
+  private static ServerObservation toObservation(SiteId site, ServerView server) {
+    return new ServerObservation(site, server.address(), true, server.facts(), Optional.empty());
+  }
+
+  /**
+   * Returns the server that the site would promote, or empty if it has no candidate.
+   *
+   * @param candidates the site's candidates in order of pool priority
+   * @param behind the candidates that lack transactions of another candidate
+   */
+  private Optional<ServerObservation> selectServer(
+      SiteId site,
+      List<ServerView> candidates,
+      Set<ServerAddress> behind,
+      Predicate<ServerObservation> exceedsRpoBound) {
+    SequencedMap<ServerView, Drawbacks> drawbacks = new LinkedHashMap<>();
+    for (ServerView server : candidates) {
+      ServerObservation observation = toObservation(site, server);
+      drawbacks.put(
+          server,
+          new Drawbacks(
+              false, // If MPP managed the service, a replica would have acknowledged.
+              exceedsRpoBound.test(observation),
+              !observation.requireFacts().integrity().risks().isEmpty(),
+              behind.contains(server.address()),
+              isUnwritable(observation)));
+    }
+    return SuccessorRanking.selectServers(drawbacks, this::isFasterSubstitute).stream()
+        .findFirst()
+        .map(server -> toObservation(site, server));
+  }
+
+  /** Assumes that the servers are prepared, as they would be if MPP managed the service. */
+  private boolean isFasterSubstitute(ServerView substitute, ServerView preferred) {
+    return service.managedReplication()
+        && preferred.backlog().isClearlySlowerThan(substitute.backlog())
+        && substitute
+            .facts()
+            .orElseThrow()
+            .executedOrReceived()
+            .contains(preferred.facts().orElseThrow().significantTransactions());
   }
 
   /**
@@ -911,14 +970,6 @@ public final class ObservedService implements RunningService {
                 : "");
   }
 
-  /**
-   * Returns a number for ranking servers by the transactions they have executed or received; higher
-   * is more up to date.
-   */
-  private static long progress(ServerFacts facts) {
-    return facts.executedOrReceived().progress();
-  }
-
   // Views
 
   /** Returns the status line for observe mode, including which server is writable. */
@@ -952,15 +1003,22 @@ public final class ObservedService implements RunningService {
       long skips = skippedPolls.getOrDefault(server.address(), 0L);
       servers.add(localServer(server.address()).toView(server, skips, Optional.empty()));
     }
-    // The local server that would be promoted first: it is reachable and replicating.
-    Optional<ServerFacts> candidateFacts =
-        pool.byPriority().stream()
-            .filter(PoolState.Server::isCandidate)
-            .flatMap(server -> localServer(server.address()).polls.facts().stream())
-            .findFirst();
+    // Like a managed site, this site compares the positions of its servers only after its claim.
+    Optional<ServerObservation> candidate =
+        selectServer(
+            siteSettings.localSite(),
+            servers.stream().filter(ObservedService::isCandidate).toList(),
+            Set.of(),
+            _ -> false);
+    Optional<ServerFacts> candidateFacts = candidate.map(ServerObservation::requireFacts);
+    List<PromotionBlocker> candidateBlockers =
+        candidate.map(this::findCandidateBlockers).orElse(List.of());
     // A site that manages the service must not wait for a site that only observes it.
     boolean eligible =
-        poolHealth.ok() && candidateFacts.isPresent() && lease.entry().lastActiveSite().isEmpty();
+        poolHealth.ok()
+            && candidate.isPresent()
+            && candidateBlockers.isEmpty()
+            && lease.entry().lastActiveSite().isEmpty();
     BlockerCollector blockers = new BlockerCollector();
     blockers.add(
         new PromotionBlocker(
@@ -968,6 +1026,7 @@ public final class ObservedService implements RunningService {
             service.name() + " is in observe mode, so MPP promotes no server",
             "mpp service manage " + service.name() + ", once all prerequisites are met"));
     managementBlockers.forEach(blockers::add);
+    candidateBlockers.forEach(blockers::add);
     return new PoolView(
         service.name(),
         service.pool().name(),
@@ -975,7 +1034,7 @@ public final class ObservedService implements RunningService {
         eligible,
         poolHealth.ok() ? summary(nowNanos) : poolHealth.reason(),
         candidateFacts.map(ServerFacts::executed),
-        candidateFacts.map(ObservedService::progress).orElse(-1L),
+        candidateFacts.map(ServerFacts::progress).orElse(-1L),
         servers,
         "",
         blockers.toList(),
@@ -983,6 +1042,40 @@ public final class ObservedService implements RunningService {
         addressMonitor.alert(service, "").stream().toList(),
         LossEvidence.NONE,
         Optional.empty());
+  }
+
+  /** Returns what would keep this site from claiming the lease if MPP managed the service. */
+  private List<PromotionBlocker> findCandidateBlockers(ServerObservation candidate) {
+    List<PromotionBlocker> blockers = new ArrayList<>();
+    describeMaintenance(candidate.site())
+        .ifPresent(
+            text ->
+                blockers.add(
+                    new PromotionBlocker(
+                        PromotionBlocker.Kind.SITE_MAINTENANCE,
+                        text,
+                        FaultCode.SITE_MAINTENANCE.remedyFor(candidate.site()))));
+    findBlockingRisks(candidate)
+        .ifPresent(
+            text ->
+                blockers.add(
+                    new PromotionBlocker(
+                        PromotionBlocker.Kind.INCOMPLETE_DATA,
+                        candidate.address() + " " + text,
+                        candidate.requireFacts().integrity().risks().keySet().stream()
+                            .map(risk -> risk.remedyFor(candidate.address()))
+                            .distinct()
+                            .collect(Collectors.joining("; ")))));
+    if (isUnwritable(candidate)) {
+      blockers.add(
+          new PromotionBlocker(
+              PromotionBlocker.Kind.SERVER_INELIGIBLE,
+              candidate.address()
+                  + " would be unable to accept writes: "
+                  + candidate.requireFacts().vitals().unwritableReason(),
+              FaultCode.CANNOT_PROMOTE.remedyFor(candidate.site(), candidate.address())));
+    }
+    return blockers;
   }
 
   private LocalServerState localServer(ServerAddress address) {

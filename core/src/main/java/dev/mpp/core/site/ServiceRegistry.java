@@ -467,7 +467,8 @@ final class ServiceRegistry {
     return switch (settings.kind()) {
       case FAILOVER ->
           isObserved(settings.name())
-              ? new ObservedService(config, settings, pool, lease, states, conditions)
+              ? new ObservedService(
+                  config, settings, pool, lease, states, siteMaintenance, conditions)
               : newController(settings, pool);
       case CLUSTER ->
           new ClusterController(

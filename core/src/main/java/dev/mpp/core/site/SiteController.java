@@ -651,6 +651,11 @@ public final class SiteController {
     return services.siteMaintenance.all();
   }
 
+  /** Returns the configured sites and witnesses, with their priorities. */
+  public Map<SiteId, SiteSettings.Member> members() {
+    return services.config.members();
+  }
+
   /** Returns the state of a peer, or a blank state for a site that is not configured. */
   public PeerState peer(SiteId site) {
     PeerState peer = services.peers.get(site);

@@ -32,15 +32,17 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Runs the production controllers of two sites, with a primary and its replica, over one lease
- * store. Time advances in 50 ms steps, and polls, commits and views arrive within a step. The sites
- * use quorum mode although there are only two. Single-threaded.
+ * Runs the production controllers of two or three sites, with a primary and its replicas, over one
+ * lease store. Time advances in 50 ms steps, and polls, commits and views arrive within a step. The
+ * sites use quorum mode even if there are only two. Single-threaded.
  */
 final class ObserveModeFixture {
   static final long MS = 1_000_000L;
   static final ServiceName SERVICE = ControllerFixture.SERVICE;
   static final SiteId A = ControllerFixture.A;
   static final SiteId B = ControllerFixture.B;
+  static final SiteId C = new SiteId("c");
+  static final ServerAddress REPLICA_AT_C = ControllerFixture.THIRD_SERVER;
   static final ServerAddress PRIMARY = ControllerFixture.FIRST_SERVER;
   static final ServerAddress REPLICA = ControllerFixture.REMOTE_SERVER;
   static final ServerAddress CHAINED_REPLICA = ControllerFixture.SECOND_SERVER;
@@ -53,6 +55,11 @@ final class ObserveModeFixture {
     boolean prepared;
     long sequence = 100;
     String skippedRowsReason = "";
+    String unwritableReason = "";
+
+    /** How many transactions the server is behind the primary. */
+    long lag;
+
     Optional<ServerAddress> source = Optional.empty();
     Optional<PollFailure> pollFailure = Optional.empty();
 
@@ -88,7 +95,8 @@ final class ObserveModeFixture {
               prepared)
           .withIntegrity(
               new ServerFacts.ReplicationIntegrity(
-                  RelayLogId.UNKNOWN, skippedRowsReason, 0, Optional.empty(), ""));
+                  RelayLogId.UNKNOWN, skippedRowsReason, 0, Optional.empty(), ""))
+          .withVitals(ServerFacts.Vitals.NONE.withUnwritableReason(unwritableReason));
     }
   }
 
@@ -97,6 +105,7 @@ final class ObserveModeFixture {
     final SiteId id;
     final Server server;
     SiteController controller;
+    SiteSettings settings;
     final List<SiteCommand> commands = new ArrayList<>();
     boolean up = true;
     boolean observe;
@@ -122,6 +131,16 @@ final class ObserveModeFixture {
     }
 
     private SiteController newController() {
+      Map<SiteId, SiteSettings.Member> members =
+          new HashMap<>(
+              Map.of(
+                  A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 200)));
+      Map<SiteId, List<ServerAddress>> pools =
+          new HashMap<>(Map.of(A, pool(A, PRIMARY), B, pool(B, REPLICA)));
+      if (hasThirdSite) {
+        members.put(C, new SiteSettings.Member(false, 150));
+        pools.put(C, List.of(REPLICA_AT_C));
+      }
       SiteSettings config =
           new SiteSettings(
               id,
@@ -130,13 +149,12 @@ final class ObserveModeFixture {
               "test",
               "",
               ControllerFixture.TIMING,
-              Map.of(
-                  A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 200)),
+              members,
               List.of(
                   SiteSettings.Service.of(
                       SERVICE,
                       PoolConfig.failover("p", servers().stream().map(Server::member).toList()),
-                      Map.of(A, pool(A, PRIMARY), B, pool(B, REPLICA)),
+                      pools,
                       draft -> {
                         draft.holdDownNanos = 5000 * MS;
                         draft.pollIntervalNanos = 250 * MS;
@@ -147,6 +165,7 @@ final class ObserveModeFixture {
               List.of(),
               Optional.empty(),
               observe ? Set.of(SERVICE) : Set.of());
+      settings = config;
       SiteController next =
           new SiteController(
               config, new CheckpointTracker(List.of(), true), Map.of(), Map.of(), nowNanos);
@@ -198,6 +217,12 @@ final class ObserveModeFixture {
         }
         case SiteCommand.StartReplication r -> completeChange(r.server(), r.commandId());
         case SiteCommand.SetSemiSync r -> completeChange(r.server(), r.commandId());
+        case SiteCommand.FenceRemoteServer f ->
+            pendingReplies.add(
+                () ->
+                    dispatch(
+                        new SiteEvent.FenceDone(
+                            SERVICE, f.server(), f.commandId(), FenceOutcome.FAILED, 1, "")));
         case SiteCommand.MakeWritable w -> {
           server.readOnly = false;
           server.deadManArmed = true;
@@ -249,9 +274,12 @@ final class ObserveModeFixture {
   final Map<ServerAddress, PersistentServerState> disk = new HashMap<>();
   final Site a;
   final Site b;
+  final Server replicaAtC = new Server(REPLICA_AT_C);
+  final List<Site> sites = new ArrayList<>();
 
   private final Optional<RpoBound> bound;
   private final boolean semiSync;
+  private final boolean hasThirdSite;
   private final Optional<SiteId> chainedReplicaSite;
 
   ObserveModeFixture(boolean observe) {
@@ -272,6 +300,24 @@ final class ObserveModeFixture {
       Optional<RpoBound> bound,
       boolean semiSync,
       Optional<SiteId> chainedReplicaSite) {
+    this(observe, bound, semiSync, chainedReplicaSite, false);
+  }
+
+  /** Adds site C with a replica and a lower priority than B, and a second server at B. */
+  static ObserveModeFixture withThreeSites(boolean observe) {
+    ObserveModeFixture fixture =
+        new ObserveModeFixture(observe, Optional.empty(), false, Optional.of(B), true);
+    fixture.chainedReplica.source = Optional.of(PRIMARY);
+    return fixture;
+  }
+
+  private ObserveModeFixture(
+      boolean observe,
+      Optional<RpoBound> bound,
+      boolean semiSync,
+      Optional<SiteId> chainedReplicaSite,
+      boolean hasThirdSite) {
+    this.hasThirdSite = hasThirdSite;
     this.chainedReplicaSite = chainedReplicaSite;
     this.semiSync = semiSync;
     this.bound = bound;
@@ -281,6 +327,17 @@ final class ObserveModeFixture {
     chainedReplica.source = Optional.of(REPLICA);
     a = new Site(A, primary, observe);
     b = new Site(B, replica, observe);
+    sites.addAll(List.of(a, b));
+    if (hasThirdSite) {
+      replicaAtC.readOnly = true;
+      replicaAtC.source = Optional.of(PRIMARY);
+      sites.add(new Site(C, replicaAtC, observe));
+    }
+  }
+
+  /** Commits the command in the next step. */
+  void propose(LeaseCommand command) {
+    proposals.add(command);
   }
 
   Set<ConsistencyRisk> persistedRisks(ServerAddress address) {
@@ -298,10 +355,14 @@ final class ObserveModeFixture {
     nowNanos += 50 * MS;
     if (primary.pollFailure.isEmpty() && !primary.readOnly) {
       primary.sequence++;
-      replica.sequence = replica.pollFailure.isEmpty() ? primary.sequence : replica.sequence;
-      chainedReplica.sequence = replica.sequence;
+      replica.sequence =
+          replica.pollFailure.isEmpty() ? primary.sequence - replica.lag : replica.sequence;
+      chainedReplica.sequence =
+          (chainedReplica.source.equals(Optional.of(PRIMARY)) ? primary.sequence : replica.sequence)
+              - chainedReplica.lag;
+      replicaAtC.sequence = primary.sequence;
     }
-    for (Site s : List.of(a, b)) {
+    for (Site s : sites) {
       if (!s.up) {
         continue;
       }
@@ -316,7 +377,7 @@ final class ObserveModeFixture {
     for (LeaseCommand c = proposals.poll(); c != null; c = proposals.poll()) {
       LeaseStoreState.Applied applied = leaseState.apply(c);
       leaseState = applied.state();
-      for (Site s : List.of(a, b)) {
+      for (Site s : sites) {
         if (s.up) {
           s.dispatch(new SiteEvent.LeaseCommandApplied(c, applied.outcome(), leaseState));
         }
@@ -325,9 +386,12 @@ final class ObserveModeFixture {
     for (Runnable r = pendingReplies.poll(); r != null; r = pendingReplies.poll()) {
       r.run();
     }
-    if (a.up && b.up && nowNanos / MS % 250 == 0) {
-      sendView(a, b);
-      sendView(b, a);
+    for (Site from : sites) {
+      for (Site to : sites) {
+        if (from != to && from.up && to.up && nowNanos / MS % 250 == 0) {
+          sendView(from, to);
+        }
+      }
     }
   }
 

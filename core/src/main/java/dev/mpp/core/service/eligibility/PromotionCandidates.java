@@ -1,6 +1,8 @@
 package dev.mpp.core.service.eligibility;
 
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.event.SuccessorRanking;
+import dev.mpp.core.event.SuccessorRanking.Drawbacks;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.RelayLogId;
@@ -21,13 +23,11 @@ import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -136,30 +136,6 @@ public final class PromotionCandidates {
     return localPool.pool().withBehind(findInferiorCandidates(nowNanos));
   }
 
-  /**
-   * The arguments against promoting a server, most serious first. A drawback that all candidates
-   * share has no effect.
-   *
-   * @param hasConsistencyRisk whether its rows may not match its GTID position
-   * @param behind whether it lacks transactions of another candidate
-   * @param unwritable whether checks show that it could not accept writes
-   */
-  public record Drawbacks(
-      boolean mayLackAcknowledgedWrites,
-      boolean exceedsRpoBound,
-      boolean hasConsistencyRisk,
-      boolean behind,
-      boolean unwritable) {
-    private static final Drawbacks NONE = new Drawbacks(false, false, false, false, false);
-
-    public static final Comparator<Drawbacks> BEST_FIRST =
-        Comparator.comparing(Drawbacks::mayLackAcknowledgedWrites)
-            .thenComparing(Drawbacks::exceedsRpoBound)
-            .thenComparing(Drawbacks::hasConsistencyRisk)
-            .thenComparing(Drawbacks::behind)
-            .thenComparing(Drawbacks::unwritable);
-  }
-
   /** Returns the candidates with worse drawbacks than the best one, or a slower catch-up. */
   private Set<ServerAddress> findInferiorCandidates(long nowNanos) {
     List<LocalServerState> candidates = localPool.promotionCandidates();
@@ -172,10 +148,10 @@ public final class PromotionCandidates {
             && writeEvidence.isAwaitingEvidence(nowNanos);
     Set<ServerAddress> behind =
         topology.managesReplication() ? findCandidatesBehind(nowNanos) : Set.of();
-    Map<ServerAddress, Drawbacks> drawbacks = new HashMap<>();
+    SequencedMap<LocalServerState, Drawbacks> drawbacks = new LinkedHashMap<>();
     for (LocalServerState server : candidates) {
       drawbacks.put(
-          server.address,
+          server,
           new Drawbacks(
               topology.service().rpoZero()
                   && !awaitingEvidence
@@ -186,34 +162,19 @@ public final class PromotionCandidates {
               behind.contains(server.address),
               !server.unwritableReason().isEmpty()));
     }
-    List<LocalServerState> flawless =
-        candidates.stream()
-            .filter(server -> Drawbacks.NONE.equals(drawbacks.get(server.address)))
-            .toList();
-    drawbacks.values().removeIf(Collections.min(drawbacks.values(), Drawbacks.BEST_FIRST)::equals);
-    Set<ServerAddress> inferior = new HashSet<>(drawbacks.keySet());
-    inferior.addAll(findSlowerCandidates(flawless));
+    boolean speedMatters =
+        topology.managesReplication()
+            && lease.entry().paused().isEmpty()
+            && sendingServer() == null;
+    List<LocalServerState> best =
+        SuccessorRanking.selectServers(
+            drawbacks,
+            (substitute, preferred) -> speedMatters && isFasterSubstitute(substitute, preferred));
+    Set<ServerAddress> inferior = new HashSet<>();
+    candidates.stream()
+        .filter(server -> !best.contains(server))
+        .forEach(server -> inferior.add(server.address));
     return inferior;
-  }
-
-  /**
-   * Returns the servers to skip so that a failover promotes an equally safe but faster one.
-   *
-   * @param flawless the candidates without drawbacks, by priority
-   */
-  private List<ServerAddress> findSlowerCandidates(List<LocalServerState> flawless) {
-    if (!topology.managesReplication()
-        || lease.entry().paused().isPresent()
-        || sendingServer() != null) {
-      return List.of();
-    }
-    int best = 0;
-    for (int i = 1; i < flawless.size(); i++) {
-      if (isFasterSubstitute(flawless.get(i), flawless.get(best))) {
-        best = i;
-      }
-    }
-    return flawless.stream().limit(best).map(server -> server.address).toList();
   }
 
   /**

@@ -3,14 +3,13 @@ package dev.mpp.core.service.role;
 import static dev.mpp.core.service.role.RoleDecision.NO_TEXT;
 
 import dev.mpp.core.event.Eligibility;
-import dev.mpp.core.event.SiteRanking;
-import dev.mpp.core.event.SiteRanking.Candidate;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.event.SuccessorRanking;
+import dev.mpp.core.event.SuccessorRanking.Standing;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -42,8 +41,9 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -68,7 +68,7 @@ import java.util.function.Supplier;
  * <p>Deciding has no side effects; {@link #decideAndPropose} makes and records the proposals.
  * Fences and the write permission are handled elsewhere because they apply in every role.
  *
- * <p>Eligible sites are ranked by {@link SiteRanking}. The best claims immediately, and each
+ * <p>Eligible sites are ranked by {@link SuccessorRanking}. The best claims immediately, and each
  * further site waits one more stagger interval. A wrong view only causes delay, because the lease
  * store grants a single claim.
  *
@@ -602,11 +602,7 @@ public final class RoleDecider {
   private ClaimTiming timeClaim(Eligibility eligibility, StepContext step) {
     LeaseEntry entry = lease.entry();
     long sinceNanos = consideringClaimSinceNanos;
-    Optional<SiteId> handoverTarget =
-        entry
-            .switchover()
-            .filter(switchover -> entry.holder().isEmpty() && switchover.position().isPresent())
-            .map(SwitchoverEntry::target);
+    Optional<SiteId> handoverTarget = SuccessorRanking.findHandoverTarget(entry);
     if (handoverTarget.equals(Optional.of(topology.localSite()))) {
       return ClaimTiming.dueNow(sinceNanos, "the role was handed over to this site");
     }
@@ -669,16 +665,12 @@ public final class RoleDecider {
     // The first epoch only decides where the service starts, so a better site that is still
     // starting gets more time.
     boolean firstEpoch = entry.epoch() == 0;
-    List<Candidate> eligible = new ArrayList<>();
+    Map<SiteId, Standing> standings = new HashMap<>();
     LocalServerState server = candidates.bestCandidate();
     ApplyBacklog backlog = server == null ? ApplyBacklog.UNREPORTED : server.backlog.current();
-    eligible.add(
-        candidate(
-            topology.localSite(),
-            eligibility.progress(),
-            !isolation.affectsClients(),
-            backlog,
-            entry));
+    standings.put(
+        topology.localSite(),
+        new Standing(eligibility.progress(), !isolation.affectsClients(), backlog));
     for (SiteId peer : topology.otherSites().toList()) {
       directory
           .peerPool(peer, step)
@@ -687,16 +679,10 @@ public final class RoleDecider {
               pool -> {
                 // Assume equal progress until the site reports its own.
                 long progress = pool.competesForLease() ? pool.progress() : eligibility.progress();
-                eligible.add(
-                    candidate(
-                        peer,
-                        progress,
-                        pool.reachProblem().isEmpty(),
-                        pool.candidateBacklog(),
-                        entry));
+                standings.put(peer, Standing.of(pool).withProgress(progress));
               });
     }
-    List<SiteId> ranked = SiteRanking.bestFirst(eligible);
+    List<SiteId> ranked = SuccessorRanking.rankSites(standings, entry, topology.config()::priority);
     int rank = ranked.indexOf(topology.localSite());
     if (rank == 0) {
       return ClaimTiming.dueNow(sinceNanos, "best of " + ranked.size() + " eligible sites");
@@ -717,18 +703,5 @@ public final class RoleDecider {
         sinceNanos,
         reason,
         Optional.of(blocker));
-  }
-
-  /**
-   * Builds a site's entry for failover ranking.
-   *
-   * @param progress its replication progress; higher is more up to date
-   * @param reachable whether its checkpoints show no reachability problem
-   */
-  private Candidate candidate(
-      SiteId site, long progress, boolean reachable, ApplyBacklog backlog, LeaseEntry entry) {
-    boolean preferred = entry.settings().preferredSite().equals(Optional.of(site));
-    return new Candidate(
-        site, progress, reachable, backlog, preferred, topology.config().priority(site));
   }
 }

@@ -508,6 +508,7 @@ public final class NodeLoop implements AutoCloseable {
                 .map(s -> serviceSnapshot(s.getKey(), s.getValue(), view, nowNanos))
                 .toList(),
             controller.siteMaintenance(),
+            controller.members(),
             leaseStoreHealth,
             controller.leaseStoreFreshSinceNanos(),
             insecure,

@@ -1,6 +1,7 @@
 package dev.mpp.node.snapshot;
 
 import dev.mpp.core.diagnosis.GaleraQuorum;
+import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
@@ -22,9 +23,11 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.node.leasestore.LeaseStore;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +45,7 @@ import java.util.stream.Stream;
  * @param takenAtNanos when the event loop created the snapshot; an old value indicates a stalled
  *     loop
  * @param siteRestrictions sites that an operator has drained or put into maintenance
+ * @param members the configured sites; a site that is absent has the priority 0
  * @param leaseStoreFreshAtNanos when this site proposed its most recently applied lease command.
  *     The local replica contains everything committed before then. {@link Long#MIN_VALUE} before
  *     the first command.
@@ -52,6 +56,7 @@ public record NodeSnapshot(
     List<Peer> peers,
     List<Service> services,
     Map<SiteId, SiteMaintenance> siteRestrictions,
+    Map<SiteId, SiteSettings.Member> members,
     LeaseStore.Health leaseStoreHealth,
     long leaseStoreFreshAtNanos,
     boolean insecure,
@@ -65,9 +70,13 @@ public record NodeSnapshot(
     peers = List.copyOf(peers);
     services = new ServiceIndexedList<>(services, Service::name);
     siteRestrictions = Map.copyOf(siteRestrictions);
+    members = Map.copyOf(members);
   }
 
-  /** Creates a snapshot without site restrictions for a site that has a single instance. */
+  /**
+   * Creates a snapshot without site restrictions or priorities for a site that has a single
+   * instance.
+   */
   public NodeSnapshot(
       long takenAtNanos,
       SiteView localView,
@@ -82,6 +91,7 @@ public record NodeSnapshot(
         localView,
         peers,
         services,
+        Map.of(),
         Map.of(),
         leaseStoreHealth,
         leaseStoreFreshAtNanos,
@@ -388,14 +398,20 @@ public record NodeSnapshot(
 
   /**
    * Returns the reachable sites, other than the ACTIVE site, that report being eligible for the
-   * lease.
+   * lease, in the order in which they would claim it.
    */
   List<SiteId> eligibleStandbySites(Service service, Optional<SiteId> active, long nowNanos) {
-    return service.sitesExcept(active).stream()
-        .filter(
-            site ->
-                freshPool(site, service.name(), nowNanos).filter(PoolView::eligible).isPresent())
-        .toList();
+    Map<SiteId, PoolView> eligible = new HashMap<>();
+    for (SiteId site : service.sitesExcept(active)) {
+      freshPool(site, service.name(), nowNanos)
+          .filter(PoolView::eligible)
+          .ifPresent(pool -> eligible.put(site, pool));
+    }
+    return SuccessorRanking.forecastSites(
+        eligible,
+        service.entry(),
+        site ->
+            Optional.ofNullable(members.get(site)).map(SiteSettings.Member::priority).orElse(0));
   }
 
   /**

@@ -4,6 +4,8 @@ import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.ApplyBacklog;
@@ -31,9 +33,13 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.readiness.Readiness;
+import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -1003,6 +1009,75 @@ public class ServiceVerdictTest {
                 healthy.localView(),
                 "alerts",
                 alert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "probes failed"))));
+  }
+
+  @Test
+  void lostSiteHidesNeitherFailedCheckNorFailingCheckpoints() {
+    NodeSnapshot healthy = healthySnapshot();
+    Peer lost =
+        with(
+            healthy.peers().getFirst(),
+            "lastContactNanos",
+            Long.MIN_VALUE,
+            "view",
+            Optional.empty());
+    NodeSnapshot snapshot =
+        with(
+            healthy,
+            "peers",
+            List.of(lost, healthy.peers().getLast()),
+            "localView",
+            SnapshotFixtures.withPoolChanges(
+                healthy.localView(),
+                "alerts",
+                alert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "probes failed")));
+    var readiness =
+        new Readiness(
+            Optional.of(
+                new StandbyReadiness.ActiveServer(snapshot.localView().site(), ACTIVE.address())),
+            List.of(Finding.error(CheckId.CHANNEL_STOPPED, "channel etl is stopped", "start it")),
+            List.of());
+    var verdict =
+        ServiceVerdict.of(
+            snapshot,
+            snapshot.services().getFirst(),
+            new OutageHistory(_ -> {}),
+            readiness,
+            SnapshotFixtures.NOW_NANOS);
+    assertEquals(Optional.of(FaultCode.SITE_UNREACHABLE), verdict.code());
+    assertContains(
+        verdict.toSingleLine(),
+        "site2 is unreachable",
+        "channel etl is stopped",
+        "site1 may be isolated (probes failed)");
+  }
+
+  @Test
+  void namesFailoverTargetsInTheOrderInWhichTheyClaim() {
+    NodeSnapshot healthy = healthySnapshot();
+    Peer second = healthy.peers().getFirst();
+    Peer third =
+        with(second, "site", SITE3, "view", second.view().map(view -> with(view, "site", SITE3)));
+    var addresses = healthy.services().getFirst().addresses();
+    NodeSnapshot snapshot =
+        withService(
+            with(
+                healthy,
+                "peers",
+                List.of(second, third),
+                "members",
+                Map.of(SITE3, new SiteSettings.Member(false, 200))),
+            "addresses",
+            List.of(
+                addresses.getFirst(),
+                addresses.getLast(),
+                with(addresses.getLast(), "site", SITE3)));
+    assertEquals(
+        List.of(SITE3, second.site()),
+        snapshot.eligibleStandbySites(
+            snapshot.services().getFirst(),
+            Optional.of(snapshot.localView().site()),
+            SnapshotFixtures.NOW_NANOS));
   }
 
   @Test

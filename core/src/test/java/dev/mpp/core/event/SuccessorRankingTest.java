@@ -2,14 +2,16 @@ package dev.mpp.core.event;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.core.event.SiteRanking.Candidate;
+import dev.mpp.core.event.SuccessorRanking.Standing;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.ApplyBacklog.State;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-final class SiteRankingTest {
+final class SuccessorRankingTest {
   private static final SiteId PREFERRED = new SiteId("preferred");
   private static final SiteId OTHER = new SiteId("other");
 
@@ -18,12 +20,14 @@ final class SiteRankingTest {
   }
 
   private static SiteId best(ApplyBacklog preferred, ApplyBacklog other) {
-    return best(preferred, new Candidate(OTHER, 100, true, other, false, 1));
+    return best(preferred, new Standing(100, true, other));
   }
 
-  private static SiteId best(ApplyBacklog preferred, Candidate other) {
-    return SiteRanking.bestFirst(
-            List.of(other, new Candidate(PREFERRED, 100, true, preferred, true, 2)))
+  private static SiteId best(ApplyBacklog preferred, Standing other) {
+    return SuccessorRanking.rankSites(
+            Map.of(OTHER, other, PREFERRED, new Standing(100, true, preferred)),
+            LeaseEntry.unclaimed(new ServiceName("db.example.com")),
+            site -> site.equals(PREFERRED) ? 2 : 1)
         .getFirst();
   }
 
@@ -36,10 +40,8 @@ final class SiteRankingTest {
 
   @Test
   void dataAndReachabilityOutrankSpeed() {
-    assertEquals(
-        PREFERRED, best(seconds(60), new Candidate(OTHER, 99, true, seconds(0), false, 1)));
-    assertEquals(
-        PREFERRED, best(seconds(60), new Candidate(OTHER, 100, false, seconds(0), false, 1)));
+    assertEquals(PREFERRED, best(seconds(60), new Standing(99, true, seconds(0))));
+    assertEquals(PREFERRED, best(seconds(60), new Standing(100, false, seconds(0))));
   }
 
   @Test

@@ -352,11 +352,12 @@ public final class PhysicalCopy {
     }
 
     /**
-     * The backup tool cannot mark its sessions, so this matches the account's new socket sessions.
+     * The backup tool cannot mark its sessions, so this matches new socket sessions of the account,
+     * and of {@code mysql}, which {@code mpp-seed-ssh} uses if the account's password is rejected.
      */
     @Override
     public String copySessions() {
-      return "ID > CONNECTION_ID() AND HOST = 'localhost' AND DB IS NULL AND USER = SUBSTRING_INDEX(USER(), '@', 1)";
+      return "ID > CONNECTION_ID() AND HOST = 'localhost' AND DB IS NULL AND USER IN (SUBSTRING_INDEX(USER(), '@', 1), 'mysql')";
     }
   }
 }

@@ -224,3 +224,4 @@ nav:
           - decisions/0061-shorter-write-pause.md
           - decisions/0063-one-diagnosis.md
           - decisions/0064-protobuf-records.md
+          - decisions/0066-untrusted-hosts.md

@@ -134,6 +134,8 @@ require_test_tools() {
   require_program mariadb-backup mariadb-backup mariadb-backup
   require_program ssh openssh-client openssh-clients
   require_program sshd openssh-server openssh-server ssh
+  require_program ansible-playbook ansible-core ansible-core
+  require_program setpriv util-linux util-linux
   require_program ps procps procps-ng
   require_program curl curl curl
   require_program openssl openssl openssl

@@ -99,7 +99,7 @@ assemble_distribution() {
   install -D -m 644 -t "$1/lab" "${lab_jars[@]}"
   install -D -m 644 -t "$1/client" "$client_jar"
   install -D -m 644 -t "$1/conf" "$parts"/{mpp.example.yml,mpp.service,mpp.default}
-  tar -C deploy --exclude target --exclude node_modules -cf - ansible integrations monitoring | tar -C "$1" -xf -
+  tar -C deploy --exclude target --exclude node_modules --exclude __pycache__ -cf - ansible integrations monitoring | tar -C "$1" -xf -
   cp -R client/examples "$1/client"
   install_manual "$1"
   install -m 644 deploy/target/bom.json "$1/libraries.cdx.json"

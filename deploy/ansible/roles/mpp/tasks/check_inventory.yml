@@ -1,4 +1,8 @@
 ---
+# A host chooses its own facts, and a fact from an earlier play or from the fact cache outranks the inventory.
+- name: Forget the hosts' facts
+  ansible.builtin.meta: clear_facts
+
 - name: Check the play's hosts and mode
   ansible.builtin.assert:
     that:
@@ -16,6 +20,7 @@
       site: "{{ mpp_site }}"
       address: "{{ mpp_address }}"
       server: "{{ ('[%s]' if ':' in mpp_address else '%s') | format(mpp_address) }}:{{ mpp_server_port }}"
+      fragment_dir: mysql/{{ mpp_address | regex_replace('[^A-Za-z0-9.-]', '_') }}_{{ mpp_server_port }}
 
 - name: Check the sites
   ansible.builtin.assert:

@@ -13,7 +13,8 @@
   block:
     # Asking the node, instead of looking for changed files, also completes an interrupted run.
     - name: Compare the file with the running configuration
-      ansible.builtin.command: mpp reload --dry-run --json
+      mpp.cluster.command:
+        cmd: mpp reload --dry-run --json
       register: mpp_preview
       changed_when: false
       failed_when: false
@@ -32,12 +33,16 @@
              + mpp_reply.changes | default([]) | map(attribute='key') | select('match', mpp_manual_keys)
              | map('regex_replace', '$', ' cannot be changed by a rolling restart; see docs/how-to/ansible.md.') | list }}
 
-    - name: Collect the problems of all nodes
+    - name: Record whether the node consents
       ansible.builtin.set_fact:
-        mpp_all_problems: "{{ groups.mpp_nodes | map('extract', hostvars, 'mpp_problems') | flatten | unique | list }}"
+        mpp_consents: "{{ mpp_problems == [] }}"
+
+    - name: List the nodes that object
+      ansible.builtin.set_fact:
+        mpp_objecting_nodes: "{{ groups.mpp_nodes | map('extract', hostvars) | rejectattr('mpp_consents') | map(attribute='inventory_hostname') | list }}"
 
     - name: Restore the previous files
-      ansible.builtin.copy:
+      mpp.cluster.copy:
         remote_src: true
         src: "{{ item }}"
         dest: "{{ item | regex_replace('[.][0-9]+[.][^./]+~$', '') }}"
@@ -45,17 +50,18 @@
         group: mpp
         mode: "0644"
       loop: "{{ mpp_copied.results | selectattr('backup_file', 'defined') | map(attribute='backup_file') | list }}"
-      when: mpp_all_problems != []
+      when: mpp_objecting_nodes != []
       diff: false
 
     - name: Require every node's consent
       ansible.builtin.assert:
-        that: mpp_all_problems == []
-        fail_msg: "{{ mpp_all_problems + ['No node was reloaded.'] }}"
+        that: mpp_objecting_nodes == []
+        fail_msg: "{{ mpp_problems + ['No node was reloaded, because of the problems on ' ~ mpp_objecting_nodes | join(', ') ~ '.'] }}"
         quiet: true
 
     - name: Reload the node
-      ansible.builtin.command: mpp reload --reason {{ mpp_reason | quote }}
+      mpp.cluster.command:
+        cmd: mpp reload --reason {{ mpp_reason | quote }}
       when: mpp_changes != []
       changed_when: true
 

@@ -1,6 +1,6 @@
 ---
 - name: Copy the configuration to {{ mpp_destination }}
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     src: "{{ mpp_config_dir }}/{{ item }}"
     dest: "{{ mpp_destination }}/{{ item }}"
     owner: root

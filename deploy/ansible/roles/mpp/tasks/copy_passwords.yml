@@ -1,7 +1,8 @@
 ---
 # Copies the files in mpp_password_files from the admin node to this host. They are not stored on the control host.
+# The paths must come from the control host, because root reads and writes them.
 - name: Read the password files
-  ansible.builtin.slurp:
+  mpp.cluster.slurp:
     src: "{{ item }}"
   loop: "{{ mpp_password_files }}"
   delegate_to: "{{ mpp_admin_node }}"
@@ -9,8 +10,8 @@
   no_log: true
 
 - name: Write the password files
-  ansible.builtin.copy:
-    content: "{{ item.content | b64decode }}"
+  mpp.cluster.copy:
+    content: "{{ item.content | b64decode | string }}"
     dest: "{{ item.item }}"
     owner: mpp
     group: mpp

@@ -1,6 +1,7 @@
 ---
 # Runs mpp init on this node. The passwords stay here, and the other files go to the control host. The bundles'
 # certificates and CA are discarded, because the real CA's key must never be on a node.
+# This node chooses the contents of the files, but their names come from the inventory.
 - name: Check the name of the witness
   ansible.builtin.assert:
     that: mpp_node_hosts | map(attribute='site') | difference(mpp_data_sites + ['witness']) | length == 0
@@ -8,18 +9,18 @@
     quiet: true
 
 - name: Delete the bundles of an interrupted run
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: "{{ mpp_run_dir }}"
     state: absent
 
 - name: Create the directory for the bundles
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: "{{ mpp_run_dir }}"
     state: directory
     mode: "0700"
 
 - name: Stage the replication password
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     content: "{{ mpp_replication_password }}\n"
     dest: "{{ mpp_run_dir }}/replication-password"
     mode: "0600"
@@ -45,7 +46,7 @@
     mpp_exit_codes: [0, 1]
 
 - name: List the generated files
-  ansible.builtin.find:
+  mpp.cluster.find:
     paths: "{{ mpp_run_dir }}/hosts"
     recurse: true
   register: mpp_bundles
@@ -54,9 +55,15 @@
   vars:
     mpp_bundle: "{{ mpp_run_dir }}/hosts/{{ mpp_site }}"
     mpp_generated: "{{ mpp_bundles.files | default([]) | map(attribute='path') | list }}"
+    # Pairs of a site and a path within that site's bundle.
+    mpp_fragments: >-
+      {{ mpp_server_hosts | map(attribute='site') | zip(mpp_fragment_dirs | map('regex_replace', '$', '/zz-mpp.cnf')) | list
+         + mpp_server_hosts | map(attribute='site') | zip(mpp_fragment_dirs | map('regex_replace', '$', '/zz-mpp-after-adoption.cnf')) | list }}
+    mpp_fragment_dirs: "{{ mpp_server_hosts | map(attribute='fragment_dir') | list }}"
+    mpp_shared_files: "{{ [mpp_site] | product(['known-servers', 'tls/server-ca.pem', 'mpp.yml']) | list }}"
   block:
     - name: Install the passwords
-      ansible.builtin.copy:
+      mpp.cluster.copy:
         remote_src: true
         src: "{{ item }}"
         dest: /etc/mpp/secrets/{{ item | basename }}
@@ -67,17 +74,35 @@
       no_log: true
 
     # mpp.yml is last, because its presence marks this step as complete.
-    - name: Fetch the my.cnf fragments and the configuration
-      ansible.builtin.fetch:
-        src: "{{ item }}"
-        dest: "{{ mpp_config_dir }}/{{ item | regex_replace('^.*?/hosts/[^/]+/', '') }}"
-        flat: true
-      loop: >-
-        {{ mpp_generated | select('search', '[.]cnf$') | list
-           + [mpp_bundle ~ '/known-servers', mpp_bundle ~ '/tls/server-ca.pem', mpp_bundle ~ '/mpp.yml']
-           | select('in', mpp_generated) | list }}
+    - name: Read the my.cnf fragments and the configuration
+      mpp.cluster.slurp:
+        src: "{{ mpp_run_dir }}/hosts/{{ item[0] }}/{{ item[1] }}"
+      loop: "{{ mpp_fragments + mpp_shared_files }}"
+      when: mpp_run_dir ~ '/hosts/' ~ item[0] ~ '/' ~ item[1] in mpp_generated
+      register: mpp_read
+
+    - name: Create the directories on the control host
+      mpp.cluster.file:
+        path: "{{ mpp_config_dir }}/{{ item }}"
+        state: directory
+        mode: u+rwx
+      loop: "{{ mpp_read.results | selectattr('content', 'defined') | map(attribute='item.1') | map('dirname') | unique | list }}"
+      delegate_to: localhost
+      become: false
+
+    - name: Write the files on the control host
+      mpp.cluster.copy:
+        content: "{{ item.content | b64decode | string }}"
+        dest: "{{ mpp_config_dir }}/{{ item.item[1] }}"
+        mode: u+rw
+      loop: "{{ mpp_read.results | selectattr('content', 'defined') | list }}"
+      loop_control:
+        label: "{{ item.item[1] }}"
+      delegate_to: localhost
+      become: false
+      diff: false
 
 - name: Delete the bundles
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: "{{ mpp_run_dir }}"
     state: absent

@@ -2,7 +2,7 @@
 # Decides which nodes may start with --bootstrap: only those that this playbook marked while no trace of a deployment
 # existed, and that have never started.
 - name: Look for an installation
-  ansible.builtin.stat:
+  mpp.cluster.stat:
     path: "{{ item }}"
     get_checksum: false
     get_mime: false
@@ -17,7 +17,7 @@
 
 - name: Record the state of the node
   vars:
-    mpp_exists: "{{ mpp_paths.results | map(attribute='stat.exists') | list }}"
+    mpp_exists: "{{ mpp_paths.results | map(attribute='stat.exists') | map('bool') | list }}"
   ansible.builtin.set_fact:
     mpp_found:
       package: "{{ mpp_exists[0] }}"

@@ -60,7 +60,8 @@
 
     # The command is refused until every node has polled its servers.
     - name: Enable automatic failover
-      ansible.builtin.command: mpp service manage {{ mpp_service }} --reason {{ mpp_reason | quote }} {{ '--dry-run' if ansible_check_mode else '' }}
+      mpp.cluster.command:
+        cmd: mpp service manage {{ mpp_service }} --reason {{ mpp_reason | quote }} {{ '--dry-run' if ansible_check_mode else '' }}
       register: mpp_adoption
       until: mpp_adoption.rc == 0
       retries: 10

@@ -1,7 +1,7 @@
 ---
 # Issues a certificate for this host's site on the control host, and installs it if the node's CA has signed it.
 - name: Create a temporary directory on the control host
-  ansible.builtin.tempfile:
+  mpp.cluster.tempfile:
     state: directory
     prefix: mpp-
   delegate_to: localhost
@@ -9,15 +9,16 @@
   register: mpp_issued
 
 - name: Issue the site's certificate
-  ansible.builtin.command: >-
-    mpp certs issue {{ mpp_ca_dir | quote }} --site {{ mpp_site }} --address {{ mpp_host.address }}
-    --days {{ mpp_certificate_days }} --out {{ mpp_issued.path | quote }}
+  mpp.cluster.command:
+    cmd: >-
+      mpp certs issue {{ mpp_ca_dir | quote }} --site {{ mpp_site }} --address {{ mpp_host.address }}
+      --days {{ mpp_certificate_days }} --out {{ mpp_issued.path | quote }}
   delegate_to: localhost
   become: false
   changed_when: true
 
 - name: Stage the key and the certificate
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     src: "{{ mpp_issued.path }}/"
     dest: "{{ mpp_run_dir }}/"
     mode: "0600"
@@ -25,19 +26,20 @@
   no_log: true
 
 - name: Delete the key from the control host
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: "{{ mpp_issued.path }}"
     state: absent
   delegate_to: localhost
   become: false
 
 - name: Check the certificate against the node's CA
-  ansible.builtin.command: mpp certs check --ca /etc/mpp/tls/ca.crt {{ mpp_run_dir }}/{{ mpp_site }}.crt
+  mpp.cluster.command:
+    cmd: mpp certs check --ca /etc/mpp/tls/ca.crt {{ mpp_run_dir }}/{{ mpp_site }}.crt
   changed_when: false
 
 # A running node keeps its previous certificate until both files match.
 - name: Install the key and the certificate
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     remote_src: true
     src: "{{ mpp_run_dir }}/{{ mpp_site }}.{{ item.extension }}"
     dest: /etc/mpp/tls/{{ mpp_site }}.{{ item.extension }}
@@ -50,6 +52,6 @@
   diff: false
 
 - name: Delete the staged key
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: "{{ mpp_run_dir }}"
     state: absent

@@ -31,7 +31,8 @@
       ansible.builtin.import_tasks: read_config.yml
 
     - name: Compare the file with the running configuration
-      ansible.builtin.command: mpp reload --dry-run --json
+      mpp.cluster.command:
+        cmd: mpp reload --dry-run --json
       delegate_to: "{{ mpp_site_node }}"
       register: mpp_preview
       changed_when: false
@@ -45,14 +46,14 @@
     - name: Require a failover service with a standby
       ansible.builtin.assert:
         that:
-          - mpp_service_config.logic | default('failover') == 'failover'
+          - mpp_node_service_config.logic | default('failover') == 'failover'
           - mpp_standbys != []
         fail_msg: This playbook needs a standby that can be promoted and has no override. It does not support Galera.
         quiet: true
 
     - name: Refuse to stop the last replica in strict mode
       ansible.builtin.assert:
-        that: not mpp_service_config['semi-sync-strict'] | default(false) | bool or mpp_standbys | length > 1
+        that: not mpp_node_service_config['semi-sync-strict'] | default(false) | bool or mpp_standbys | length > 1
         fail_msg: >-
           {{ mpp_service }} is in strict mode, and restarting its last replica would stop writes. No server was
           restarted. Add a server, or turn off semi-sync-strict for the duration of the restarts.
@@ -66,6 +67,7 @@
                  + mpp_standbys | map(attribute='site') | list) | first }}
 
     - name: Check that a switchover is possible
-      ansible.builtin.command: mpp switchover {{ mpp_service }} --to {{ mpp_target }} --dry-run
+      mpp.cluster.command:
+        cmd: mpp switchover {{ mpp_service }} --to {{ mpp_target }} --dry-run
       delegate_to: "{{ mpp_site_node }}"
       changed_when: false

@@ -7,7 +7,8 @@
   ansible.builtin.import_tasks: copy_package.yml
 
 - name: Read the package's version
-  ansible.builtin.command: dpkg-deb --field {{ mpp_cache_dir }}/mpp.deb Version
+  mpp.cluster.command:
+    cmd: dpkg-deb --field {{ mpp_cache_dir }}/mpp.deb Version
   register: mpp_package_version
   changed_when: false
 
@@ -21,12 +22,13 @@
   when: mpp_is_admin_node and groups.mpp_nodes | map('extract', hostvars, 'mpp_needs_upgrade') | select | list != []
   block:
     - name: Delete the files of an interrupted run
-      ansible.builtin.file:
+      mpp.cluster.file:
         path: "{{ mpp_cache_dir }}/new"
         state: absent
 
     - name: Unpack the new version
-      ansible.builtin.command: dpkg-deb --extract {{ mpp_cache_dir }}/mpp.deb {{ mpp_cache_dir }}/new
+      mpp.cluster.command:
+        cmd: dpkg-deb --extract {{ mpp_cache_dir }}/mpp.deb {{ mpp_cache_dir }}/new
       changed_when: true
 
     - name: Prepare the servers
@@ -36,6 +38,6 @@
           PATH: "{{ mpp_cache_dir }}/new/usr/bin:/usr/bin:/bin"
 
     - name: Delete the unpacked version
-      ansible.builtin.file:
+      mpp.cluster.file:
         path: "{{ mpp_cache_dir }}/new"
         state: absent

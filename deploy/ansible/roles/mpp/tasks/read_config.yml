@@ -1,7 +1,7 @@
 ---
-# Afterwards, mpp_service_config is the service's entry in the mpp.yml of this host's site.
+# Afterwards, mpp_node_service_config is the service's entry in the mpp.yml of this host's site.
 - name: Read mpp.yml
-  ansible.builtin.slurp:
+  mpp.cluster.slurp:
     src: /etc/mpp/mpp.yml
   delegate_to: "{{ mpp_site_node }}"
   register: mpp_config_file

@@ -1,7 +1,8 @@
 ---
 # MPP refuses a restart that would interrupt writes.
 - name: Restart the node
-  ansible.builtin.command: mpp node restart --reason {{ mpp_reason | quote }}
+  mpp.cluster.command:
+    cmd: mpp node restart --reason {{ mpp_reason | quote }}
   changed_when: true
 
 - name: Verify the restart

@@ -7,7 +7,7 @@
     mpp_condition: "{{ mpp_service_status.verdict.level == 'OK' and mpp_own_server_views[0].state == 'SERVER_STATE_STANDBY' }}"
 
 - name: Restart the database server
-  ansible.builtin.systemd:
+  mpp.cluster.systemd:
     name: "{{ mpp_server_unit }}"
     state: restarted
 

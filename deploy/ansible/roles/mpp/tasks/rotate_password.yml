@@ -1,6 +1,6 @@
 ---
 # Follows docs/how-to/rotate-passwords.md.
-- name: Find the password file
+- name: Read the node's configuration
   ansible.builtin.import_tasks: read_config.yml
   when: mpp_is_data_node
 
@@ -19,25 +19,33 @@
         fail_msg: mpp.yml has no {{ mpp_account }}.password-file. Follow docs/how-to/rotate-passwords.md instead.
         quiet: true
 
+    - name: Require that the node uses the same file
+      ansible.builtin.assert:
+        that: mpp_node_service_config[mpp_account]['password-file'] | default('') == mpp_service_config[mpp_account]['password-file']
+        fail_msg: >-
+          The node's mpp.yml and {{ mpp_config_dir }}/mpp.yml differ in {{ mpp_account }}.password-file. Run the
+          playbook "configure" first.
+        quiet: true
+
     - name: Add the new password
       when: mpp_is_admin_node
       block:
         - name: Inspect the password file
-          ansible.builtin.stat:
+          mpp.cluster.stat:
             path: "{{ mpp_password_file }}"
             follow: true
             get_checksum: false
           register: mpp_password_stat
 
         - name: Mark the start of the rotation
-          ansible.builtin.copy:
+          mpp.cluster.copy:
             content: "{{ mpp_password_stat.stat.mtime }}\n"
             dest: "{{ mpp_rotation_marker }}"
             force: false
             mode: "0600"
 
         - name: Read the marker
-          ansible.builtin.slurp:
+          mpp.cluster.slurp:
             src: "{{ mpp_rotation_marker }}"
           register: mpp_rotation
 
@@ -65,6 +73,6 @@
             mpp_command: mpp mysql rotate-password --finish {{ mpp_account_options }}
 
         - name: Mark the rotation as complete
-          ansible.builtin.file:
+          mpp.cluster.file:
             path: "{{ mpp_rotation_marker }}"
             state: absent

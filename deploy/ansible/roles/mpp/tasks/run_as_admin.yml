@@ -1,7 +1,7 @@
 ---
 # Runs mpp_command as the database administrator, whose password is passed on standard input.
 - name: Run {{ mpp_title }}
-  ansible.builtin.command:
+  mpp.cluster.command:
     cmd: "{{ mpp_command }} --admin {{ mpp_admin_user | quote }}"
     stdin: "{{ mpp_admin_password }}"
   environment: "{{ mpp_environment | default({}) }}"

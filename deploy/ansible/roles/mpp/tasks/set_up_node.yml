@@ -10,13 +10,13 @@
       ansible.builtin.import_tasks: install_package.yml
 
 - name: Mark the node as new
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     content: ""
     dest: "{{ mpp_bootstrap_marker }}"
     mode: "0600"
 
 - name: Create the directories for keys and passwords
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: /etc/mpp/{{ item }}
     state: directory
     owner: root
@@ -29,7 +29,7 @@
   when: mpp_is_admin_node and mpp_are_all_nodes_new and (mpp_config_dir ~ '/mpp.yml') is not exists
 
 - name: Create the CA on the control host
-  ansible.builtin.command:
+  mpp.cluster.command:
     cmd: mpp certs init {{ mpp_ca_dir | quote }} --deployment {{ mpp_deployment }}
     creates: "{{ mpp_ca_dir }}/ca.crt"
   delegate_to: localhost
@@ -37,7 +37,7 @@
   when: mpp_is_admin_node and mpp_are_all_nodes_new
 
 - name: Copy the CA certificate
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     src: "{{ mpp_ca_dir }}/ca.crt"
     dest: /etc/mpp/tls/ca.crt
     owner: root
@@ -48,21 +48,17 @@
   ansible.builtin.import_tasks: issue_certificate.yml
 
 - name: Give the node the database passwords
+  ansible.builtin.import_tasks: copy_passwords.yml
   when: mpp_is_data_node and not mpp_is_admin_node
-  block:
-    - name: List the password files
-      ansible.builtin.find:
-        paths: /etc/mpp/secrets
-      delegate_to: "{{ mpp_admin_node }}"
-      register: mpp_secrets
-
-    - name: Copy the password files
-      ansible.builtin.import_tasks: copy_passwords.yml
-      vars:
-        mpp_password_files: "{{ mpp_secrets.files | default([]) | map(attribute='path') | list }}"
+  vars:
+    # Only the files that mpp init generates.
+    mpp_password_files: >-
+      {{ ['mysql', 'replication-account'] | select('in', mpp_service_config) | map('extract', mpp_service_config)
+         | selectattr('password-file', 'defined') | map(attribute='password-file')
+         | select('match', 'secrets/[a-z0-9-]+$') | map('regex_replace', '^', '/etc/mpp/') | list }}
 
 - name: Name the node's site
-  ansible.builtin.copy:
+  mpp.cluster.copy:
     content: "{{ mpp_site }}\n"
     dest: /etc/mpp/site
     owner: root

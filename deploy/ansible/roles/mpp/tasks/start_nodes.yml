@@ -1,6 +1,6 @@
 ---
 - name: Start the nodes that have run before
-  ansible.builtin.systemd:
+  mpp.cluster.systemd:
     name: mpp
     state: started
     enabled: true
@@ -19,19 +19,19 @@
   when: mpp_is_new_node
   block:
     - name: Pass --bootstrap to the next start
-      ansible.builtin.copy:
+      mpp.cluster.copy:
         content: "MPP_ONCE=--bootstrap\n"
         dest: /run/mpp.once
         mode: "0644"
 
     - name: Start the node in observe mode
-      ansible.builtin.systemd:
+      mpp.cluster.systemd:
         name: mpp
         state: restarted
         enabled: true
 
 - name: Prevent another bootstrap
-  ansible.builtin.file:
+  mpp.cluster.file:
     path: "{{ item }}"
     state: absent
   loop: ["{{ mpp_bootstrap_marker }}", /run/mpp.once]

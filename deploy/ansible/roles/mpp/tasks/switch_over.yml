@@ -1,5 +1,6 @@
 ---
 - name: Switch over
-  ansible.builtin.command: mpp switchover {{ mpp_service }} --to {{ mpp_target }} --reason {{ mpp_reason | quote }}
+  mpp.cluster.command:
+    cmd: mpp switchover {{ mpp_service }} --to {{ mpp_target }} --reason {{ mpp_reason | quote }}
   delegate_to: "{{ mpp_site_node }}"
   changed_when: true

@@ -1,6 +1,7 @@
 ---
 - name: Check that a restart would not interrupt writes
-  ansible.builtin.command: mpp node restart --dry-run
+  mpp.cluster.command:
+    cmd: mpp node restart --dry-run
   changed_when: false
 
 # The package restarts the node, unless the new version rejects mpp.yml.

@@ -10,17 +10,18 @@
   check_mode: false
   block:
     - name: Delete the staging directory of an interrupted run
-      ansible.builtin.file:
+      mpp.cluster.file:
         path: "{{ mpp_staging_dir }}"
         state: absent
       changed_when: false
 
     - name: Create the staging directory
-      ansible.builtin.command: cp -a /etc/mpp/. {{ mpp_staging_dir }}
+      mpp.cluster.command:
+        cmd: cp -a /etc/mpp/. {{ mpp_staging_dir }}
       changed_when: false
 
     - name: Stage the configuration
-      ansible.builtin.copy:
+      mpp.cluster.copy:
         src: "{{ mpp_config_dir }}/{{ item }}"
         dest: "{{ mpp_staging_dir }}/{{ item }}"
         mode: "0644"
@@ -34,7 +35,7 @@
         mpp_checked_dir: "{{ mpp_staging_dir }}"
 
     - name: Delete the staging directory
-      ansible.builtin.file:
+      mpp.cluster.file:
         path: "{{ mpp_staging_dir }}"
         state: absent
       changed_when: false

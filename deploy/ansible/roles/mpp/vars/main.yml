@@ -32,5 +32,7 @@ mpp_server_views: >-
      | map(attribute='servers') | flatten }}
 mpp_own_server_views: "{{ mpp_server_views | selectattr('host', '==', mpp_host.address) | selectattr('port', '==', mpp_server_port | int) | list }}"
 
-# The result of the last read_config.yml on this host.
-mpp_service_config: "{{ (mpp_config_file.content | b64decode | from_yaml).services | selectattr('name', '==', mpp_service) | first }}"
+# The service's entry in the control host's mpp.yml.
+mpp_service_config: "{{ (lookup('file', mpp_config_dir ~ '/mpp.yml') | from_yaml).services | selectattr('name', '==', mpp_service) | first }}"
+# The result of the last read_config.yml on this host. The node chooses it, so it must not name a file or a command.
+mpp_node_service_config: "{{ (mpp_config_file.content | b64decode | from_yaml).services | selectattr('name', '==', mpp_service) | first }}"

@@ -1,0 +1,7 @@
+"""ansible.builtin.tempfile for an untrusted host."""
+
+from ..plugin_utils.untrusted_host import BuiltinModuleAction
+
+
+class ActionModule(BuiltinModuleAction):
+    MODULE = "tempfile"

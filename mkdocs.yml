@@ -222,6 +222,7 @@ nav:
           - decisions/0059-failsafe-mode.md
           - decisions/0060-overlapping-checkpoint-probes.md
           - decisions/0061-shorter-write-pause.md
+          - decisions/0062-one-writability-rule.md
           - decisions/0063-one-diagnosis.md
           - decisions/0064-protobuf-records.md
           - decisions/0066-untrusted-hosts.md

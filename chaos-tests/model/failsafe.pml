@@ -162,7 +162,7 @@ bool lacks[3];
    && (clients == 1 || IS(ANY_REPLICAS_ACK_COUNTS)) \
    && (mode == bound || IS(NEW_CONNECTION_COUNTS)))
 
-/* PermitExpiryRule. W is read-only after a verified fence, and after a crash (A5). */
+/* The permit rows of WritabilityRule. W is read-only after a verified fence, and after a crash (A5). */
 #define permitHasExpired \
   (record == NONE || !writable || IS(PROMOTION_WAITS_ONLY_FOR_LEASE) \
    || (replicaStopped && sinceReceiptLeft == 0) \

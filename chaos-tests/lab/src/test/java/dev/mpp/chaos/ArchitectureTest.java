@@ -316,7 +316,11 @@ class ArchitectureTest {
 
   @Test
   void serviceContextContainsNoCoordinator() {
-    var basicState = inPackages("dev.mpp.core.service.state", "dev.mpp.core.service.server");
+    var basicState =
+        inPackages(
+            "dev.mpp.core.service.state",
+            "dev.mpp.core.service.server",
+            "dev.mpp.core.service.writability");
     mustNotUse(basicState, inPackages("dev.mpp.core.service..").and(not(basicState)));
   }
 

@@ -133,6 +133,11 @@ public record LeaseEntry(
     return switchover().isPresent() || (holder.isPresent() && !serving);
   }
 
+  /** Returns whether the recorded writer may stay writable after the lease has ended (R28). */
+  public boolean canWriterOutliveLease() {
+    return failsafe.isPresent();
+  }
+
   /** Returns whether any process of the site is recorded as the holder. */
   public boolean isHeldBySite(SiteId site) {
     return holder.isPresent() && holder.get().equals(site);

@@ -53,7 +53,6 @@ import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.network.ServiceAddressMonitor;
 import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.settings.SiteSettings;
@@ -148,18 +147,12 @@ public final class ObservedService implements RunningService {
     localServers.clear();
     LeaseTiming timing = siteSettings.timing();
     for (PoolState.Server server : pool.servers()) {
-      PendingFence unusedFence =
-          new PendingFence(
-              service.name(),
-              server.address(),
-              timing.fenceBudgetNanos(),
-              timing.deadManWorstCaseNanos(),
-              0);
       localServers.put(
           server.address(),
           before.getOrDefault(
               server.address(),
-              new LocalServerState(server.address(), unusedFence, this::settleTimeNanos)));
+              new LocalServerState(
+                  service.name(), server.address(), timing, this::settleTimeNanos)));
     }
   }
 

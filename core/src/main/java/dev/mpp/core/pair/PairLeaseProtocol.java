@@ -140,7 +140,7 @@ public final class PairLeaseProtocol {
    */
   private final Map<ServiceName, Long> epochsAtLastSync = new HashMap<>();
 
-  private final Map<ServiceName, ForcePermit> forcePermits = new HashMap<>();
+  private final Map<ServiceName, ForceRequest> forceRequests = new HashMap<>();
 
   // Reach.
   /** The start of the latest checkpoint probe that showed sufficient reach. */
@@ -251,7 +251,7 @@ public final class PairLeaseProtocol {
 
   private record SentMessage(long atNanos, List<RegisterUpdate> updates) {}
 
-  private record ForcePermit(LeaseRegister.ForcedTakeover takeover, long untilNanos) {}
+  private record ForceRequest(LeaseRegister.ForcedTakeover takeover, long untilNanos) {}
 
   /**
    * Restores the protocol state.
@@ -323,8 +323,8 @@ public final class PairLeaseProtocol {
         if (!isPeerReachable(nowNanos)) { // A reachable peer cannot be declared down.
           LeaseRegister.ForcedTakeover takeover =
               new LeaseRegister.ForcedTakeover(force.requestedBy(), force.reason());
-          forcePermits.put(
-              force.service(), new ForcePermit(takeover, nowNanos + FORCE_VALIDITY_NANOS));
+          forceRequests.put(
+              force.service(), new ForceRequest(takeover, nowNanos + FORCE_VALIDITY_NANOS));
         }
       }
     }
@@ -498,9 +498,9 @@ public final class PairLeaseProtocol {
 
   private Optional<LeaseRegister.ForcedTakeover> validForcedTakeover(
       ServiceName service, long nowNanos) {
-    return Optional.ofNullable(forcePermits.get(service))
-        .filter(permit -> nowNanos < permit.untilNanos())
-        .map(ForcePermit::takeover);
+    return Optional.ofNullable(forceRequests.get(service))
+        .filter(request -> nowNanos < request.untilNanos())
+        .map(ForceRequest::takeover);
   }
 
   /**
@@ -734,7 +734,7 @@ public final class PairLeaseProtocol {
       if (applyAsOwner(command, nowNanos, true) instanceof LeaseCommandResult.Accepted) {
         authoritativeAtNanos.put(service, nowNanos);
         unilateralClaimAtNanos.put(service, nowNanos);
-        forcePermits.remove(service);
+        forceRequests.remove(service);
       }
       return true;
     }
@@ -1115,7 +1115,7 @@ public final class PairLeaseProtocol {
   /** Records contact with the peer, which cancels any pending forced takeover. */
   private void recordPeerContact(long nowNanos) {
     lastContactAtNanos = nowNanos;
-    forcePermits.clear();
+    forceRequests.clear();
   }
 
   private void onMessage(PairMessage message, long nowNanos) {

@@ -16,11 +16,14 @@ import dev.mpp.core.service.consistency.LossReporter;
 import dev.mpp.core.service.consistency.OlderCopyDetector;
 import dev.mpp.core.service.consistency.UnsentWriteDetector;
 import dev.mpp.core.service.consistency.WritablePeriodTracker;
+import dev.mpp.core.service.continuity.WriterContinuity;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
 import dev.mpp.core.service.failsafe.FailsafeController;
 import dev.mpp.core.service.failsafe.FailsafeMonitor;
+import dev.mpp.core.service.failsafe.FailsafeWriterSearch;
 import dev.mpp.core.service.failsafe.HeartbeatRepair;
 import dev.mpp.core.service.failsafe.PermitExpiryTracker;
 import dev.mpp.core.service.fencing.FencingCoordinator;
@@ -53,6 +56,7 @@ import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.role.RoleDecider;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
+import dev.mpp.core.service.singlesite.SingleSiteWriterSearch;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
 import dev.mpp.core.service.switchover.SwitchoverController;
@@ -84,7 +88,8 @@ final class ServiceComponents {
   final FailsafeController failsafeController;
   final PermitExpiryTracker permitExpiry;
   final HeartbeatRepair heartbeatRepair;
-  final SingleSiteContinuity continuity;
+  final SingleSiteContinuity singleSite;
+  final WriterDiscovery discovery;
   final PromotionCandidates candidates;
   final EligibilityRule eligibility;
   final PromotionGate promotionGate;
@@ -155,18 +160,20 @@ final class ServiceComponents {
     failsafeController = new FailsafeController(context, inSyncSet, inSyncController, strictMode);
     permitExpiry = new PermitExpiryTracker(context);
     heartbeatRepair = new HeartbeatRepair(context);
-    continuity =
-        new SingleSiteContinuity(
+    singleSite =
+        new SingleSiteContinuity(context, promotionState, replicaSelector, strictMode, replication);
+    // A reload cannot change the number of sites.
+    boolean isSingleSite = context.topology().isSingleSite();
+    WriterContinuity continuity = isSingleSite ? singleSite : failsafe;
+    discovery =
+        new WriterDiscovery(
             context,
-            promotionState,
-            replicaSelector,
-            strictMode,
-            failsafe,
-            replication,
-            restored.stickyActive());
+            isSingleSite
+                ? new SingleSiteWriterSearch(context, restored.stickyActive())
+                : new FailsafeWriterSearch(context, failsafe));
     candidates =
         new PromotionCandidates(
-            context, initialElection, riskTracker, writeEvidence, lossPolicy, continuity);
+            context, initialElection, riskTracker, writeEvidence, lossPolicy, discovery);
     eligibility =
         new EligibilityRule(
             context,
@@ -205,7 +212,8 @@ final class ServiceComponents {
             lossPolicy,
             strictMode,
             inSyncController,
-            continuity,
+            singleSite,
+            discovery,
             permitExpiry,
             promotionQueue,
             poolDriver,
@@ -218,7 +226,8 @@ final class ServiceComponents {
             initialElection,
             strictMode,
             replication,
-            continuity,
+            singleSite,
+            discovery,
             promotionFactory,
             poolDriver,
             promotionCoordinator,
@@ -229,7 +238,7 @@ final class ServiceComponents {
             context,
             promotionState,
             strictMode,
-            failsafe,
+            continuity,
             eligibility,
             promotionGate,
             promotionQueue,
@@ -244,7 +253,7 @@ final class ServiceComponents {
             riskTracker,
             replicaSelector,
             strictMode,
-            continuity,
+            discovery,
             candidates,
             poolDriver,
             fencing,
@@ -259,7 +268,7 @@ final class ServiceComponents {
             inSyncSet,
             initialElection,
             lossReporter,
-            continuity,
+            discovery,
             failsafe,
             candidates,
             eligibility,
@@ -290,7 +299,7 @@ final class ServiceComponents {
             lossReporter,
             replicaSelector,
             strictMode,
-            continuity,
+            singleSite,
             failsafe,
             candidates,
             eligibility,
@@ -299,7 +308,8 @@ final class ServiceComponents {
         new ForcedTakeoverHandler(
             context,
             pairPeer,
-            failsafe,
+            continuity,
+            permitExpiry,
             writeEvidence,
             lossEstimator,
             candidates,
@@ -314,7 +324,7 @@ final class ServiceComponents {
             riskTracker,
             lossPolicy,
             strictMode,
-            continuity,
+            singleSite,
             poolDriver,
             holdDown,
             stallFailover,
@@ -329,13 +339,13 @@ final class ServiceComponents {
             writeEvidence,
             inSyncController,
             continuity,
-            failsafe,
+            discovery,
             promotionGate,
             promotionQueue,
             promotionCoordinator,
             deadManLocks,
             fencing,
             operatorCommands);
-    reloadValidator = new PoolReloadValidator(context, promotionState, continuity);
+    reloadValidator = new PoolReloadValidator(context, promotionState, singleSite, discovery);
   }
 }

@@ -116,7 +116,7 @@ public final class ServiceController implements RunningService {
     context.directory().invalidateAll();
     context.localPool().reload();
     if (!before.equals(context.localPool().addresses())) {
-      components.continuity.onPoolChanged(before, nowNanos);
+      components.singleSite.onPoolChanged(before, nowNanos);
     }
     components.viewBuilder.invalidate();
   }
@@ -310,7 +310,7 @@ public final class ServiceController implements RunningService {
       case SiteEvent.MakeWritableDone e ->
           components.promotionCoordinator.onMakeWritableDone(e, step);
       case SiteEvent.ChangeDone e -> onChangeDone(e, step);
-      case SiteEvent.UnattendedWriterRestored e -> components.continuity.restorePermit(e);
+      case SiteEvent.UnattendedWriterRestored e -> components.singleSite.restoreReplicaList(e);
       case SiteEvent.SwitchoverHazardsChanged e -> {
         components.switchoverController.recordIncompatibleTargets(e.reasonsBySite());
         components.candidates.blockFailbackTo(e.servers());
@@ -330,7 +330,7 @@ public final class ServiceController implements RunningService {
     components.inSyncController.onChangeDone(result, step.nowNanos());
     components.processHandover.onChangeDone(result, step);
     components.unmanageController.onChangeDone(result, step);
-    components.continuity.onChangeDone(result, step);
+    components.singleSite.onChangeDone(result, step);
     components.failsafeController.onChangeDone(result, step);
     components.heartbeatRepair.onChangeDone(result, step);
     components.replication.onCommandResult(result, step);
@@ -466,7 +466,7 @@ public final class ServiceController implements RunningService {
     }
 
     components.fencing.enforceWritePermission(step);
-    components.continuity.awaitUnattendedWriters(step);
+    components.singleSite.awaitUnattendedWriters(step);
     components.fencing.advancePendingFences(step);
 
     components.promotionCoordinator.advancePromotion(step);
@@ -479,10 +479,10 @@ public final class ServiceController implements RunningService {
     components.roleDecider.decideAndPropose(
         components.processHandover.mayRelease(step.nowNanos()), step);
 
-    components.continuity.renewPermit(step);
+    components.singleSite.renewReplicaList(step);
     components.inSyncController.update(
         components.promotionQueue.awaitsSemiSyncReplicaStop(),
-        components.promotionCoordinator.findFailsafeReplicaToStop(step),
+        components.promotionCoordinator.findReplicaToStop(step),
         step);
     // After the in-sync set has been checked against the poll that shows the stall.
     components.stallFailover.update(step);
@@ -578,7 +578,7 @@ public final class ServiceController implements RunningService {
             || components.localSwitchover.isDraining()
             || components.holdDown.isPoolHeldDown()
             || components.processHandover.isRestartInProgress()
-            || components.continuity.isDiscovering();
+            || components.discovery.isDiscovering();
     if (busy) {
       return nowNanos + BUSY_INTERVAL_NANOS;
     }

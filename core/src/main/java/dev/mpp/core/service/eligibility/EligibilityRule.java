@@ -160,7 +160,7 @@ public final class EligibilityRule {
     if (candidates.findContinuingWriter().isPresent()) {
       return; // A server that is already writable continues without further checks.
     }
-    LocalServerState unfenceable = localPool.findUnfenceableWriter();
+    LocalServerState unfenceable = localPool.findUnfenceableWriter(nowNanos);
     if (unfenceable != null) {
       blockers.addLazy(
           PromotionBlocker.Kind.NOT_FENCED,

@@ -17,8 +17,8 @@ import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.PositionComparison;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
@@ -44,7 +44,7 @@ public final class PromotionCandidates {
   private final ConsistencyRiskTracker riskTracker;
   private final AcknowledgedWriteEvidence writeEvidence;
   private final DataLossPolicy lossPolicy;
-  private final SingleSiteContinuity continuity;
+  private final WriterDiscovery discovery;
 
   /**
    * Since when this site has held the lease without a healthy ACTIVE server; otherwise {@link
@@ -64,7 +64,7 @@ public final class PromotionCandidates {
       ConsistencyRiskTracker riskTracker,
       AcknowledgedWriteEvidence writeEvidence,
       DataLossPolicy lossPolicy,
-      SingleSiteContinuity continuity) {
+      WriterDiscovery discovery) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.localPool = context.localPool();
@@ -73,7 +73,7 @@ public final class PromotionCandidates {
     this.riskTracker = riskTracker;
     this.writeEvidence = writeEvidence;
     this.lossPolicy = lossPolicy;
-    this.continuity = continuity;
+    this.discovery = discovery;
   }
 
   /**
@@ -93,11 +93,11 @@ public final class PromotionCandidates {
   }
 
   /**
-   * Returns whether only failsafe mode keeps the ACTIVE server writable. The site could then fence
-   * that server, but not promote another (R30).
+   * Returns whether the ACTIVE server has outlived the lease. The site could then fence that
+   * server, but not promote another (R30).
    */
   public boolean isActiveWithoutLease(long nowNanos) {
-    return lease.entry().failsafe().isPresent()
+    return lease.entry().canWriterOutliveLease()
         && localPool.pool().active().isPresent()
         && !lease.canActAsHolder(nowNanos);
   }
@@ -287,7 +287,7 @@ public final class PromotionCandidates {
 
   /** Returns a local server that is already writable and becomes ACTIVE without a promotion. */
   public Optional<LocalServerState> findContinuingWriter() {
-    return initialElection.findAdoptableWriter().or(continuity::discoveredWriter);
+    return initialElection.findAdoptableWriter().or(discovery::discoveredWriter);
   }
 
   /**

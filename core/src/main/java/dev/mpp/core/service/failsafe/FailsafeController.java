@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * no longer wanted            disable it on the server, and then propose the removal
  * </pre>
  *
- * <p>A promotion removes the record itself, after {@link PermitExpiryRule}. Event-loop thread only.
+ * <p>A promotion removes the record itself, after the wait of R29. Event-loop thread only.
  */
 public final class FailsafeController {
   private static final long RETRY_NANOS = 1_000_000_000L;

@@ -11,6 +11,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.service.consistency.InSyncSetState;
+import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
@@ -31,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * other sites postpone their claims (R31).
  *
  * <p>None of this is needed for safety, which rests on the server's permit and on {@link
- * PermitExpiryRule}. Event-loop thread only.
+ * PermitExpiryTracker}. Event-loop thread only.
  */
-public final class FailsafeMonitor {
+public final class FailsafeMonitor implements WriterContinuity {
   /**
    * The latest heartbeat that a local replica has received from the writer.
    *
@@ -126,7 +127,7 @@ public final class FailsafeMonitor {
    * Returns the local server that may continue without a lease if its permit is valid. A site with
    * two instances has none, because its other instance may be acting.
    */
-  public Optional<LocalServerState> grantedServer() {
+  Optional<LocalServerState> grantedServer() {
     return servingGrant()
         .filter(
             _ ->
@@ -139,6 +140,7 @@ public final class FailsafeMonitor {
    * Returns whether this site leaves the server writable without a lease. The last successful poll
    * decides, however old: a node that was suspended must not fence before it has polled again.
    */
+  @Override
   public boolean keepsWritable(@Nullable LocalServerState server) {
     return server != null
         && grantedServer().orElse(null) == server
@@ -153,6 +155,12 @@ public final class FailsafeMonitor {
     return lease.canActAsHolder(nowNanos)
         ? Optional.empty()
         : grantedServer().filter(this::keepsWritable);
+  }
+
+  /** Returns true only without a lease. A holder passes its lease on instead (R13). */
+  @Override
+  public boolean staysWritableUnattended(long nowNanos) {
+    return writerWithoutLease(nowNanos).isPresent();
   }
 
   private static boolean hasValidPermit(LocalServerState server) {
@@ -171,6 +179,7 @@ public final class FailsafeMonitor {
    * Returns whether this site postpones its claim of an expired lease. Until a poll shows that the
    * heartbeats have stopped, they count as arriving.
    */
+  @Override
   public boolean postponesClaim(long nowNanos) {
     LeaseEntry entry = lease.entry();
     long timeoutNanos = topology.config().timing().heartbeatTimeoutNanos();

@@ -11,10 +11,7 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.service.failsafe.PermitExpiryRule.Decision;
-import dev.mpp.core.service.failsafe.PermitExpiryRule.Evidence;
-import dev.mpp.core.service.failsafe.PermitExpiryRule.Replica;
-import dev.mpp.core.service.failsafe.PermitExpiryRule.Writer;
+import dev.mpp.core.service.continuity.FormerWriterMonitor;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -22,11 +19,16 @@ import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.writability.Writability;
+import dev.mpp.core.service.writability.WritabilityEvidence;
+import dev.mpp.core.service.writability.WritabilityEvidence.Fence;
+import dev.mpp.core.service.writability.WritabilityEvidence.Permit;
+import dev.mpp.core.service.writability.WritabilityRule;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the evidence for {@link PermitExpiryRule}: when the failsafe replica last received a
+ * Collects the evidence for {@link WritabilityRule}: when the failsafe replica last received a
  * transaction, whether it has stopped, and whether the former writer is fenced. Event-loop thread
  * only.
  *
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * can bind it again. A replica that is seen stopped during a promotion therefore renews no permit,
  * even if it reconnects.
  */
-public final class PermitExpiryTracker {
+public final class PermitExpiryTracker implements FormerWriterMonitor {
   /** A transaction from before a crash is reported within a poll and a view. */
   private static final long CRASH_REPORT_DELAY_NANOS = 2_500_000_000L;
 
@@ -59,6 +61,12 @@ public final class PermitExpiryTracker {
   private long lastReceiptAtNanos = LeaseClock.NEVER;
 
   private Optional<FailsafeGrant> grant = Optional.empty();
+
+  /**
+   * Whether the operator of the last forced takeover was told to make sure that the writer or its
+   * replica is down. A forced takeover without that warning does not vouch for it (R29).
+   */
+  private boolean hazardConfirmed;
 
   // The current promotion.
   private long promotionStartedAtNanos = LeaseClock.NEVER;
@@ -116,7 +124,7 @@ public final class PermitExpiryTracker {
     }
   }
 
-  /** Discards the evidence of an earlier promotion. */
+  @Override
   public void onPromotionStarted(LocalServerState server, long nowNanos) {
     promotionStartedAtNanos = nowNanos;
     candidate = server.address;
@@ -126,7 +134,7 @@ public final class PermitExpiryTracker {
     finalReceiptAtNanos = LeaseClock.NEVER;
   }
 
-  /** Takes the result of a direct fence at the former ACTIVE site. */
+  @Override
   public void onRemoteFenceDone(SiteEvent.FenceDone result) {
     // With two servers, the sites may know the writer under different addresses.
     if (!topology.hasMoreThanTwoServers() || isWriter(result.server())) {
@@ -135,7 +143,7 @@ public final class PermitExpiryTracker {
     }
   }
 
-  /** Records that the candidate has stopped its I/O thread and executed everything it received. */
+  @Override
   public void onCandidatePrepared(GtidSet executed, long nowNanos) {
     if (isCandidateTheReplica()) {
       recordStop(executed, nowNanos);
@@ -150,11 +158,11 @@ public final class PermitExpiryTracker {
     }
   }
 
-  /** Returns the current promotion's next step, after taking the latest polls into account. */
-  public Decision assess(StepContext step) {
+  @Override
+  public Writability assess(StepContext step) {
     update(step);
     if (grant.isEmpty()) {
-      return Decision.CONTINUE;
+      return assess(Fence.UNVERIFIED, Optional.empty(), step);
     }
     long nowNanos = step.nowNanos();
     ServerObservation replica = findReplica(step).orElse(null);
@@ -166,22 +174,68 @@ public final class PermitExpiryTracker {
       recordStop(replica.requireFacts().executedOrReceived(), nowNanos);
     }
     writerFenced |= isWriterSeenFenced(step);
-    boolean stopped = finalReceiptAtNanos != LeaseClock.NEVER;
-    return PermitExpiryRule.decide(
-        new Evidence(
-            writerFenced ? Writer.FENCED : hasWriterCrashed() ? Writer.CRASHED : Writer.UNKNOWN,
-            stopped
-                ? Replica.STOPPED
-                : isReplicaReplaced()
-                    ? Replica.REPLACED
-                    : replica != null ? Replica.RECEIVING : Replica.UNREACHABLE,
-            lossAcceptance.isFailsafeServerConfirmedDown(nowNanos),
-            stopped ? nowNanos - finalReceiptAtNanos : 0,
-            nowNanos - promotionStartedAtNanos),
-        topology.config().timing().permitWaitNanos());
+    Fence fence =
+        writerFenced ? Fence.VERIFIED : hasWriterCrashed() ? Fence.REFUSED : Fence.UNVERIFIED;
+    return assess(fence, Optional.of(classifyReplica(replica != null, nowNanos)), step);
   }
 
-  /** Returns the replica to stop, unless it is the candidate, which its promotion stops. */
+  private Writability assess(Fence fence, Optional<Permit> permit, StepContext step) {
+    return WritabilityRule.assess(
+        WritabilityEvidence.ofFormerWriter(fence, permit),
+        topology.config().timing(),
+        step.nowNanos());
+  }
+
+  private Permit classifyReplica(boolean reachable, long nowNanos) {
+    if (finalReceiptAtNanos != LeaseClock.NEVER) {
+      return new Permit.ReplicaStopped(finalReceiptAtNanos);
+    }
+    boolean confirmedDown =
+        !reachable && hazardConfirmed && lossAcceptance.isLossAccepted(nowNanos);
+    if (isReplicaReplaced() || confirmedDown) {
+      return new Permit.ReplicaExcluded(promotionStartedAtNanos);
+    }
+    return reachable ? new Permit.ReplicaReceiving() : new Permit.ReplicaUnreachable();
+  }
+
+  @Override
+  public String describeUnstoppableWriter() {
+    FailsafeGrant current = grant.orElseThrow();
+    return "%s may still be writable in failsafe mode: it could not be fenced, and its replica %s could not be stopped"
+        .formatted(current.server(), current.replica());
+  }
+
+  @Override
+  public Optional<String> describeTakeoverHazard(StepContext step) {
+    return lease
+        .entry()
+        .failsafe()
+        .filter(current -> !canStopEitherServer(current, step))
+        .map(
+            current ->
+                "In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can stop neither server. Make sure that one of them is down and stays down, or this causes split brain"
+                    .formatted(current.server(), current.replica()));
+  }
+
+  /** Returns whether the replica is reachable or the writer is seen to be read-only. */
+  private boolean canStopEitherServer(FailsafeGrant current, StepContext step) {
+    return directory
+        .findObservation(
+            server ->
+                server.isReachable()
+                    && (server.address().equals(current.replica())
+                        || (server.address().equals(current.server())
+                            && server.requireFacts().isReadOnly())),
+            step)
+        .isPresent();
+  }
+
+  @Override
+  public void onTakeoverForced(StepContext step) {
+    hazardConfirmed = describeTakeoverHazard(step).isPresent();
+  }
+
+  @Override
   public Optional<ServerObservation> findReplicaToStop(StepContext step) {
     return isCandidateTheReplica() ? Optional.empty() : findReplica(step);
   }

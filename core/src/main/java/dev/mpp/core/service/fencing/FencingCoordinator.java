@@ -13,9 +13,9 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionGate;
-import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.promotion.Promotion;
 import dev.mpp.core.service.promotion.PromotionCoordinator;
@@ -34,6 +34,7 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.writability.Writability;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +59,7 @@ public final class FencingCoordinator {
   private final ServerDirectory directory;
   private final PromotionState promotionState;
   private final StrictSemiSync strictMode;
-  private final FailsafeMonitor failsafe;
+  private final WriterContinuity continuity;
   private final EligibilityRule eligibility;
   private final PromotionGate promotionGate;
   private final PromotionQueue promotionQueue;
@@ -75,7 +76,7 @@ public final class FencingCoordinator {
       ServiceContext context,
       PromotionState promotionState,
       StrictSemiSync strictMode,
-      FailsafeMonitor failsafe,
+      WriterContinuity continuity,
       EligibilityRule eligibility,
       PromotionGate promotionGate,
       PromotionQueue promotionQueue,
@@ -91,7 +92,7 @@ public final class FencingCoordinator {
     this.directory = context.directory();
     this.promotionState = promotionState;
     this.strictMode = strictMode;
-    this.failsafe = failsafe;
+    this.continuity = continuity;
     this.eligibility = eligibility;
     this.promotionGate = promotionGate;
     this.promotionQueue = promotionQueue;
@@ -158,7 +159,7 @@ public final class FencingCoordinator {
     if (ownership.switchoverPhase().requiresFence()) {
       return Optional.of(FenceReason.SWITCHOVER);
     }
-    if (!lease.canActAsHolder(nowNanos) && !failsafe.keepsWritable(localPool.activeServer())) {
+    if (!lease.canActAsHolder(nowNanos) && !continuity.keepsWritable(localPool.activeServer())) {
       return Optional.of(
           lease.holdsLease(nowNanos) ? FenceReason.LEASE_EXPIRING : FenceReason.NO_LEASE);
     }
@@ -176,12 +177,17 @@ public final class FencingCoordinator {
 
   private boolean mayBeWritable(PoolState.Server poolServer, long nowNanos) {
     LocalServerState server = localPool.localServer(poolServer);
+    Writability writability = server.assessWritability(poolServer, nowNanos);
     return poolServer.pending() != PoolState.Pending.NONE
-        || poolServer.state() == ServerState.ACTIVE
-        || server.writability.isMakeWritableInFlight()
-        || server.deadMan.isWritableDespiteFence()
-        || (poolServer.state() == ServerState.STANDBY && server.fence.isPending())
-        || (poolServer.state() == ServerState.UNKNOWN && server.fence.isUnresolved(nowNanos));
+        || switch (poolServer.state()) {
+          case ACTIVE -> true;
+          case STANDBY -> server.fence.isPending() || writability.isFenceInProgress();
+          case UNKNOWN -> writability.isFenceInProgress();
+          // The pool stopped waiting for this server when it failed.
+          case FAILED_ONLINE, FAILED_OFFLINE ->
+              writability.isSeenWritable()
+                  || writability.reason() == Writability.Reason.PROMOTION_IN_FLIGHT;
+        };
   }
 
   // Fence verification
@@ -304,8 +310,8 @@ public final class FencingCoordinator {
   }
 
   /**
-   * Retries each pending fence until the server or a hook verifies it. Once the dead-man timeout
-   * has passed, the pool is told that the server is fenced.
+   * Retries each pending fence until the server or a hook verifies it. The pool stops waiting
+   * earlier if {@link Writability#allowsSuccession} says so.
    */
   public void advancePendingFences(StepContext step) {
     for (LocalServerState server : localPool.localServers()) {
@@ -315,15 +321,11 @@ public final class FencingCoordinator {
       if (!server.fence.isPending() || isActiveAtHolderSite(server, step)) {
         continue;
       }
-      if (isDeclaredDownByOperator(server)) {
+      if (server.isDeclaredDown(localPool.pool().findServer(server.address).orElseThrow())) {
         server.deadMan.markConfirmedDown();
       }
-      if (server.fence.hasDeadManTimeoutPassed(step.nowNanos())
-          && (server.deadMan.isReliable()
-              || server.fence.isStalledBehindSemiSync()
-              || isDeclaredDownByOperator(server))
-          && !server.deadMan.isWritableDespiteFence()
-          && !server.writability.isMakeWritableInFlight()
+      Writability writability = localPool.assessWritability(server, step.nowNanos());
+      if (writability.allowsSuccession()
           && localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
         String reason =
             server.fence.reason() + " — not verified (" + server.fence.lastFailure() + "): ";
@@ -331,8 +333,8 @@ public final class FencingCoordinator {
             step,
             JournalKind.FENCE,
             server.address,
-            server.fence.isStalledBehindSemiSync() ? "STALLED" : "DEAD-MAN",
-            reason + describeUnverifiedFence(server));
+            writability.reason() == Writability.Reason.STALLED ? "STALLED" : "DEAD-MAN",
+            reason + describeUnverifiedFence(server, writability));
         promotionCoordinator.endPromotionAfterFence(server, step);
         poolDriver.applyPoolEvent(
             new PoolEvent.Fenced(server.address, "by its dead-man switch"), step);
@@ -362,12 +364,12 @@ public final class FencingCoordinator {
    * process could continue it.
    */
   public boolean canHandOverFence(LocalServerState server, long nowNanos) {
-    return server.fence.hasDeadManTimeoutPassed(nowNanos)
+    return server.fence.isPending()
+        && localPool.assessWritability(server, nowNanos).allowsSuccession()
         && (server.polls.pollFailure() != null || server.polls.facts().isEmpty())
         && server.fence.wasPossiblyWritable()
+        // The next process assumes that the switch works.
         && server.deadMan.isReliable()
-        && !server.deadMan.isWritableDespiteFence()
-        && !server.writability.isMakeWritableInFlight()
         && !localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING);
   }
 
@@ -387,29 +389,13 @@ public final class FencingCoordinator {
                         && observation.address().equals(server.address));
   }
 
-  /**
-   * Returns whether the server is unreachable and an operator has overridden its state to
-   * FAILED_OFFLINE.
-   */
-  private boolean isDeclaredDownByOperator(LocalServerState server) {
-    return server.polls.pollFailure() != null
-        // This failure shows that the server is writable.
-        && server.polls.pollFailure() != PollFailure.MISSING_PRIVILEGES
-        && localPool
-            .pool()
-            .findServer(server.address)
-            .flatMap(poolServer -> poolServer.override().state())
-            .stream()
-            .anyMatch(ServerState.FAILED_OFFLINE::equals);
-  }
-
   /** Describes what can be assumed about a server whose dead-man timeout has passed. */
-  private static String describeUnverifiedFence(LocalServerState server) {
+  private static String describeUnverifiedFence(LocalServerState server, Writability writability) {
     if (server.polls.pollFailure() == PollFailure.REFUSED) {
       return "the server is not listening; after a restart it either boots read-only or"
           + " is fenced by its dead-man switch";
     }
-    if (server.fence.isStalledBehindSemiSync()) {
+    if (writability.reason() == Writability.Reason.STALLED) {
       return "its commits are stalled and need a semi-sync ACK; the semi-sync replica stops"
           + " its I/O thread before another server is promoted";
     }

@@ -20,6 +20,7 @@ import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.network.PairPeerTracker;
@@ -30,7 +31,6 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.server.WritabilityState;
-import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
@@ -85,7 +85,7 @@ public final class PollResultHandler {
   private final ConsistencyRiskTracker riskTracker;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
-  private final SingleSiteContinuity continuity;
+  private final WriterDiscovery discovery;
   private final PromotionCandidates candidates;
   private final PoolDriver poolDriver;
   private final FencingCoordinator fencing;
@@ -115,7 +115,7 @@ public final class PollResultHandler {
       ConsistencyRiskTracker riskTracker,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
-      SingleSiteContinuity continuity,
+      WriterDiscovery discovery,
       PromotionCandidates candidates,
       PoolDriver poolDriver,
       FencingCoordinator fencing,
@@ -131,7 +131,7 @@ public final class PollResultHandler {
     this.riskTracker = riskTracker;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
-    this.continuity = continuity;
+    this.discovery = discovery;
     this.candidates = candidates;
     this.poolDriver = poolDriver;
     this.fencing = fencing;
@@ -205,7 +205,7 @@ public final class PollResultHandler {
         && ownership.hasEverHadActive()
         && lease.isCaughtUp()
         && !ownership.mustUnmanageServers()
-        && !continuity.isExemptFromFence(server)) {
+        && !discovery.isExemptFromFence(server)) {
       String reason = "found writable without being ACTIVE";
       journal.append(step, JournalKind.SAFETY_CHECK, event.server(), "", reason);
       server.fence.request(reason, step);

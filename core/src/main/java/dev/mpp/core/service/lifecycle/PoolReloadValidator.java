@@ -9,6 +9,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.promotion.PromotionState;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.singlesite.SingleSiteContinuity;
@@ -38,16 +39,21 @@ public final class PoolReloadValidator {
   private final ServiceOwnership ownership;
   private final LocalPoolState localPool;
   private final PromotionState promotionState;
-  private final SingleSiteContinuity continuity;
+  private final SingleSiteContinuity singleSite;
+  private final WriterDiscovery discovery;
 
   public PoolReloadValidator(
-      ServiceContext context, PromotionState promotionState, SingleSiteContinuity continuity) {
+      ServiceContext context,
+      PromotionState promotionState,
+      SingleSiteContinuity singleSite,
+      WriterDiscovery discovery) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.ownership = context.ownership();
     this.localPool = context.localPool();
     this.promotionState = promotionState;
-    this.continuity = continuity;
+    this.singleSite = singleSite;
+    this.discovery = discovery;
   }
 
   /**
@@ -130,7 +136,7 @@ public final class PoolReloadValidator {
               topology.localSite() + " holds the lease for " + topology.name(),
               "move the service (mpp switchover) or release it (mpp service release), then reload again"));
     }
-    if (continuity.isDiscovering()) {
+    if (discovery.isDiscovering()) {
       return List.of(
           OperatorResult.refused(
               "MPP has just started and is still discovering the writable server of "
@@ -139,7 +145,7 @@ public final class PoolReloadValidator {
     }
     for (LocalServerState server : localPool.localServers()) {
       boolean removed = !remaining.contains(server.address);
-      boolean fenceUnresolved = server.fence.isUnresolved(nowNanos);
+      boolean fenceUnresolved = server.fence.isPending() && !server.deadMan.isWaitOver(nowNanos);
       if ((removed || topology.isSingleSite())
           && (fenceUnresolved
               || server.writability.isMakeWritableInFlight()
@@ -150,7 +156,7 @@ public final class PoolReloadValidator {
                     + " may be writable: "
                     + (fenceUnresolved ? server.fence.reason() : "it is being promoted"),
                 RETRY_REMEDY));
-      } else if (removed && continuity.mayStoredPermitBeStale()) {
+      } else if (removed && singleSite.mayStoredListBeStale()) {
         String reason =
             "after a restart, MPP would wait for %s to fence itself".formatted(server.address);
         obstacles.add(

@@ -12,8 +12,9 @@ import dev.mpp.core.lease.RestartGrace;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
+import dev.mpp.core.service.continuity.WriterContinuity;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.eligibility.PromotionGate;
-import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.operator.ServiceRequestHandler;
@@ -24,13 +25,14 @@ import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.server.DeadManEvidence;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
-import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.writability.Writability;
+import dev.mpp.core.service.writability.WritabilityEvidence.ExtendedBy;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -103,8 +105,8 @@ public final class ProcessHandover {
   private final PairPeerTracker pairPeer;
   private final AcknowledgedWriteEvidence writeEvidence;
   private final InSyncSetController inSyncController;
-  private final SingleSiteContinuity continuity;
-  private final FailsafeMonitor failsafe;
+  private final WriterContinuity continuity;
+  private final WriterDiscovery discovery;
   private final PromotionGate promotionGate;
   private final PromotionQueue promotionQueue;
   private final PromotionCoordinator promotionCoordinator;
@@ -146,8 +148,8 @@ public final class ProcessHandover {
       PairPeerTracker pairPeer,
       AcknowledgedWriteEvidence writeEvidence,
       InSyncSetController inSyncController,
-      SingleSiteContinuity continuity,
-      FailsafeMonitor failsafe,
+      WriterContinuity continuity,
+      WriterDiscovery discovery,
       PromotionGate promotionGate,
       PromotionQueue promotionQueue,
       PromotionCoordinator promotionCoordinator,
@@ -166,7 +168,7 @@ public final class ProcessHandover {
     this.writeEvidence = writeEvidence;
     this.inSyncController = inSyncController;
     this.continuity = continuity;
-    this.failsafe = failsafe;
+    this.discovery = discovery;
     this.promotionGate = promotionGate;
     this.promotionQueue = promotionQueue;
     this.promotionCoordinator = promotionCoordinator;
@@ -241,10 +243,13 @@ public final class ProcessHandover {
       promotionGate.requireNewPolls(nowNanos);
     } else {
       startupFencePending = true;
-      continuity.startDiscovery();
+      discovery.start();
     }
     for (LocalServerState server : localPool.localServers()) {
-      server.fence.setOtherInstanceDeadline(
+      server.deadMan.recordLockExtension(
+          topology.config().instancePair().isPresent()
+              ? ExtendedBy.OTHER_INSTANCE
+              : ExtendedBy.RESTART,
           restart ? LeaseClock.NEVER : predecessor.mayBeWritableUntilNanos());
       // The server may never respond to this process. A lease survives a restart only with a
       // working dead-man switch.
@@ -258,6 +263,7 @@ public final class ProcessHandover {
         server.fence.request("the other instance may have made it writable", step);
       } else if (inheritsLease && persistentStates.get(server.address).fencePending()) {
         server.fence.resumeFromPredecessor(step);
+        server.deadMan.clearLockExtension();
         server.deadMan.inheritStatus(true);
       } else if (predecessor.kind() == PredecessorState.Kind.INSTANCE) {
         // If this process promoted the server when it last acted, the server would otherwise never
@@ -294,7 +300,7 @@ public final class ProcessHandover {
         && caughtUp
         && ownership.hasEverHadActive()
         && !ownership.mustUnmanageServers()) {
-      if (continuity.continueDiscovery(step)) {
+      if (discovery.advance(step)) {
         return;
       }
       for (LocalServerState server : localPool.localServers()) {
@@ -305,7 +311,7 @@ public final class ProcessHandover {
     startupFencePending &= !caughtUp;
     if (!startupFencePending) {
       // There never was an ACTIVE server, or the servers are being released.
-      continuity.endDiscovery();
+      discovery.end();
     }
   }
 
@@ -328,8 +334,9 @@ public final class ProcessHandover {
       return Optional.of("a server state change is in progress");
     }
     for (LocalServerState server : localPool.localServers()) {
-      if (server.deadMan.isWritableDespiteFence()
-          || (server.fence.wasPossiblyWritable() && server.fence.isUnresolved(nowNanos))) {
+      Writability writability = localPool.assessWritability(server, nowNanos);
+      if (writability.isSeenWritable()
+          || (server.fence.wasPossiblyWritable() && writability.isFenceInProgress())) {
         return Optional.of(server.address + " is being fenced");
       }
     }
@@ -350,26 +357,9 @@ public final class ProcessHandover {
             .noneMatch(server -> server.writability.isMakeWritableInFlight());
   }
 
-  /**
-   * Returns whether the server would stay writable if this process exited now, and no lease has to
-   * be passed on: in a single-site deployment, or in failsafe mode without a lease.
-   */
+  /** Returns {@link WriterContinuity#staysWritableUnattended}. */
   public boolean staysWritableUnattended(long nowNanos) {
-    if (failsafe.writerWithoutLease(nowNanos).isPresent()) {
-      return true;
-    }
-    return continuity.staysWritableUnattended()
-        && ownership.localMaintenance().isEmpty()
-        && lease.canActAsHolder(nowNanos)
-        && !promotionProgress.hasPromotion()
-        && !ownership.isReleasing()
-        && !ownership.switchoverPhase().requiresFence()
-        && localPool
-            .pool()
-            .active()
-            .map(localPool::localServer)
-            .filter(server -> !server.fence.isPending())
-            .isPresent();
+    return continuity.staysWritableUnattended(nowNanos);
   }
 
   /**
@@ -475,7 +465,8 @@ public final class ProcessHandover {
   private void recordDeadManGrace(List<LocalServerState> servers, long untilNanos) {
     graceEndsAtNanos = Math.max(graceEndsAtNanos, untilNanos);
     deadManGraceRevoked = false;
-    servers.forEach(server -> server.fence.setOtherInstanceDeadline(graceEndsAtNanos));
+    servers.forEach(
+        server -> server.deadMan.recordLockExtension(ExtendedBy.RESTART, graceEndsAtNanos));
   }
 
   /**
@@ -619,9 +610,7 @@ public final class ProcessHandover {
     if (deadManGraceRevoked || graceExpired) {
       nextAttemptAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
       graceEndsAtNanos = LeaseClock.NEVER;
-      localPool
-          .localServers()
-          .forEach(server -> server.fence.setOtherInstanceDeadline(LeaseClock.NEVER));
+      localPool.localServers().forEach(server -> server.deadMan.clearLockExtension());
       long unused = proposeGrace(Optional.empty(), step);
     } else {
       // If there is no ACTIVE server, it was also restarted and is about to be promoted.

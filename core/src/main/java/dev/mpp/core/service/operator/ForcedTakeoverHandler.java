@@ -4,7 +4,6 @@ import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
-import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
@@ -14,9 +13,10 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
+import dev.mpp.core.service.continuity.FormerWriterMonitor;
+import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
-import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.server.LocalServerState;
@@ -53,7 +53,8 @@ public final class ForcedTakeoverHandler {
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
   private final PairPeerTracker pairPeer;
-  private final FailsafeMonitor failsafe;
+  private final WriterContinuity continuity;
+  private final FormerWriterMonitor formerWriter;
   private final AcknowledgedWriteEvidence writeEvidence;
   private final DataAtRiskEstimator lossEstimator;
   private final PromotionCandidates candidates;
@@ -69,7 +70,8 @@ public final class ForcedTakeoverHandler {
   public ForcedTakeoverHandler(
       ServiceContext context,
       PairPeerTracker pairPeer,
-      FailsafeMonitor failsafe,
+      WriterContinuity continuity,
+      FormerWriterMonitor formerWriter,
       AcknowledgedWriteEvidence writeEvidence,
       DataAtRiskEstimator lossEstimator,
       PromotionCandidates candidates,
@@ -83,7 +85,8 @@ public final class ForcedTakeoverHandler {
     this.directory = context.directory();
     this.lossAcceptance = context.lossAcceptance();
     this.pairPeer = pairPeer;
-    this.failsafe = failsafe;
+    this.continuity = continuity;
+    this.formerWriter = formerWriter;
     this.writeEvidence = writeEvidence;
     this.lossEstimator = lossEstimator;
     this.candidates = candidates;
@@ -117,7 +120,7 @@ public final class ForcedTakeoverHandler {
       poolDriver.evaluateFirstActive(step);
     } else if (result.isAccepted()) {
       lossAcceptance.onMakingWritable(candidates.findContinuingWriter().orElse(null));
-      lossAcceptance.recordFailsafeServerConfirmedDown(findUnstoppableGrant(step).isPresent());
+      formerWriter.onTakeoverForced(step);
       if (pairPeer.isUnreachable()) {
         step.emit(
             new SiteCommand.ForceTakeover(
@@ -224,35 +227,7 @@ public final class ForcedTakeoverHandler {
                 topology.name(),
                 qualifier,
                 risk,
-                describeFailsafeHazard(step)));
-  }
-
-  /** Returns the failsafe record if its writer may be writable and its replica is unreachable. */
-  private Optional<FailsafeGrant> findUnstoppableGrant(StepContext step) {
-    return lease
-        .entry()
-        .failsafe()
-        .filter(
-            grant ->
-                directory
-                    .findObservation(
-                        server ->
-                            server.isReachable()
-                                && (server.address().equals(grant.replica())
-                                    || (server.address().equals(grant.server())
-                                        && server.requireFacts().isReadOnly())),
-                        step)
-                    .isEmpty());
-  }
-
-  /** Returns what the operator must confirm if MPP can stop neither failsafe server (R29). */
-  private String describeFailsafeHazard(StepContext step) {
-    return findUnstoppableGrant(step)
-        .map(
-            grant ->
-                (". In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can stop neither server. Make sure that one of them is down and stays down, or this causes split brain")
-                    .formatted(grant.server(), grant.replica()))
-        .orElse("");
+                formerWriter.describeTakeoverHazard(step).map(". "::concat).orElse("")));
   }
 
   /** Returns why forcing a takeover would have no effect, or null if it may. */
@@ -316,7 +291,7 @@ public final class ForcedTakeoverHandler {
     if (!ownership.hasEverHadActive()) {
       return null;
     }
-    if (failsafe.postponesClaim(nowNanos)
+    if (continuity.postponesClaim(nowNanos)
         && eligibilityRule.evaluateForClaim(nowNanos).eligible()) {
       return null; // The command only ends the wait.
     }

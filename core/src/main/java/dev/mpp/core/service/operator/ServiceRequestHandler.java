@@ -59,7 +59,7 @@ public final class ServiceRequestHandler {
   private final ConsistencyRiskTracker riskTracker;
   private final DataLossPolicy lossPolicy;
   private final StrictSemiSync strictMode;
-  private final SingleSiteContinuity continuity;
+  private final SingleSiteContinuity singleSite;
   private final PoolDriver poolDriver;
   private final HoldDownController holdDown;
   private final StallFailoverController stallFailover;
@@ -73,7 +73,7 @@ public final class ServiceRequestHandler {
       ConsistencyRiskTracker riskTracker,
       DataLossPolicy lossPolicy,
       StrictSemiSync strictMode,
-      SingleSiteContinuity continuity,
+      SingleSiteContinuity singleSite,
       PoolDriver poolDriver,
       HoldDownController holdDown,
       StallFailoverController stallFailover,
@@ -90,7 +90,7 @@ public final class ServiceRequestHandler {
     this.riskTracker = riskTracker;
     this.lossPolicy = lossPolicy;
     this.strictMode = strictMode;
-    this.continuity = continuity;
+    this.singleSite = singleSite;
     this.poolDriver = poolDriver;
     this.holdDown = holdDown;
     this.stallFailover = stallFailover;
@@ -159,7 +159,7 @@ public final class ServiceRequestHandler {
               dryRun,
               step);
       case SiteEvent.OperatorForget command ->
-          continuity
+          singleSite
               .forgetRemovedWriter(command.server(), dryRun)
               .map(
                   result ->

@@ -70,7 +70,7 @@ public final class ServiceViewBuilder {
   private final LossReporter lossReporter;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
-  private final SingleSiteContinuity continuity;
+  private final SingleSiteContinuity singleSite;
   private final FailsafeMonitor failsafe;
   private final PromotionCandidates candidates;
   private final EligibilityRule eligibilityRule;
@@ -92,7 +92,7 @@ public final class ServiceViewBuilder {
       LossReporter lossReporter,
       SemiSyncReplicaSelector replicaSelector,
       StrictSemiSync strictMode,
-      SingleSiteContinuity continuity,
+      SingleSiteContinuity singleSite,
       FailsafeMonitor failsafe,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
@@ -110,7 +110,7 @@ public final class ServiceViewBuilder {
     this.lossReporter = lossReporter;
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
-    this.continuity = continuity;
+    this.singleSite = singleSite;
     this.failsafe = failsafe;
     this.candidates = candidates;
     this.eligibilityRule = eligibilityRule;
@@ -129,9 +129,9 @@ public final class ServiceViewBuilder {
     if (text == null) {
       text =
           decision.describe(topology.localSite())
-              + (continuity.unattendedWriterNotice().isEmpty()
+              + (singleSite.unattendedWriterNotice().isEmpty()
                   ? ""
-                  : " " + continuity.unattendedWriterNotice() + ".");
+                  : " " + singleSite.unattendedWriterNotice() + ".");
       if (ownership.switchoverPhase() != SwitchoverPhase.NONE) {
         text = "SWITCHOVER %s: %s".formatted(ownership.switchoverPhase(), text);
       }
@@ -305,10 +305,10 @@ public final class ServiceViewBuilder {
                       SiteMaintenanceRegistry.describe(localSite, maintenance),
                       remedy));
     }
-    if (!continuity.unattendedWriterNotice().isEmpty()) {
+    if (!singleSite.unattendedWriterNotice().isEmpty()) {
       blockers.add(
           PromotionBlocker.Kind.NOT_FENCED,
-          continuity.unattendedWriterNotice(),
+          singleSite.unattendedWriterNotice(),
           "restore this node's connection to that server, or shut the server down");
     }
     eligibilityRule.collectBlockers(nowNanos, blockers);
@@ -334,10 +334,8 @@ public final class ServiceViewBuilder {
           localPool.localServers().stream()
               .filter(
                   server ->
-                      server.deadMan.isWritableDespiteFence()
-                          || (server.deadMan.needsOperatorToConfirmFence(nowNanos)
-                              && localPool.hasPendingCommand(
-                                  server.address, PoolState.Pending.FENCING)))
+                      localPool.assessWritability(server, nowNanos).isSeenWritable()
+                          || localPool.needsOperatorToConfirmFence(server, nowNanos))
               .findFirst()
               .ifPresentOrElse(
                   server ->

@@ -12,6 +12,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.InitialActiveElection;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
@@ -42,7 +43,8 @@ public final class AdoptionCoordinator {
   private final InitialActiveElection initialElection;
   private final StrictSemiSync strictMode;
   private final ReplicationReconciler replication;
-  private final SingleSiteContinuity continuity;
+  private final SingleSiteContinuity singleSite;
+  private final WriterDiscovery discovery;
   private final PromotionFactory promotionFactory;
   private final PoolDriver poolDriver;
   private final PromotionCoordinator promotionCoordinator;
@@ -54,7 +56,8 @@ public final class AdoptionCoordinator {
       InitialActiveElection initialElection,
       StrictSemiSync strictMode,
       ReplicationReconciler replication,
-      SingleSiteContinuity continuity,
+      SingleSiteContinuity singleSite,
+      WriterDiscovery discovery,
       PromotionFactory promotionFactory,
       PoolDriver poolDriver,
       PromotionCoordinator promotionCoordinator,
@@ -69,7 +72,8 @@ public final class AdoptionCoordinator {
     this.initialElection = initialElection;
     this.strictMode = strictMode;
     this.replication = replication;
-    this.continuity = continuity;
+    this.singleSite = singleSite;
+    this.discovery = discovery;
     this.promotionFactory = promotionFactory;
     this.poolDriver = poolDriver;
     this.promotionCoordinator = promotionCoordinator;
@@ -188,7 +192,7 @@ public final class AdoptionCoordinator {
    * @return whether it became ACTIVE in this call
    */
   public boolean resumeDiscoveredWriter(StepContext step) {
-    LocalServerState server = continuity.discoveredWriter().orElse(null);
+    LocalServerState server = discovery.discoveredWriter().orElse(null);
     if (server == null
         || !lease.canActAsHolder(step.nowNanos())
         || !localPool.poolHealth().ok()
@@ -199,8 +203,8 @@ public final class AdoptionCoordinator {
     if (!localPool.isActive(server.address)) {
       return false;
     }
-    continuity.endDiscovery();
-    continuity.onWriterResumed(server);
+    discovery.end();
+    singleSite.onWriterResumed(server);
     deadManLocks.takeOverDeadManLock(server.address, step);
     localPool.pollWithin(server.address, 0, step);
     return true;

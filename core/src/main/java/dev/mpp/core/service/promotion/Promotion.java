@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>OTHERS: start to fence the former ACTIVE site's servers directly (tier 2; best effort with
  *       a timeout, and skipped after a handover, which records the fenced position). At the same
  *       time, stop the I/O thread and apply the relay log. This waits as long as the applier is
- *       working, because a new epoch would face the same transaction. In failsafe mode, also wait
- *       until the former writer's permit has expired (R29).
+ *       working, because a new epoch would face the same transaction. Also wait until the former
+ *       writer can no longer accept writes (R29).
  *   <li>JOIN: after a handover, enable semi-sync and wait briefly for the former ACTIVE site (the
  *       <i>partner</i>) to replicate. Otherwise continue alone.
  *   <li>STATE: commit this site and any partner as the in-sync set. The commit also proves that
@@ -192,7 +192,7 @@ public final class Promotion {
   private final Set<Long> remoteFenceIds = new HashSet<>();
   private long prepareId;
   private boolean prepared;
-  private boolean permitExpired;
+  private boolean formerWriterFenced;
   private String applierWork = "";
   private Optional<GtidSet> executed = Optional.empty();
   private @Nullable DataAtRisk risk;
@@ -287,8 +287,8 @@ public final class Promotion {
   public String describeProgress() {
     return adoption
         ? "(ADOPT)"
-        : stage == Stage.OTHERS && prepared && !permitExpired
-            ? "once the former ACTIVE server's failsafe permit has expired"
+        : stage == Stage.OTHERS && prepared && !formerWriterFenced
+            ? "once the former ACTIVE server can no longer accept writes"
             : applierWork.isEmpty() ? "(" + stage + ")" : "which " + applierWork;
   }
 
@@ -529,9 +529,9 @@ public final class Promotion {
     }
   }
 
-  /** Records that the former writer can no longer have a failsafe permit, or never had one. */
-  void onPermitExpired() {
-    permitExpired = true;
+  /** Records that the former writer can no longer accept writes. */
+  void onFormerWriterFenced() {
+    formerWriterFenced = true;
   }
 
   /** Advances through as many stages as possible now. */
@@ -547,7 +547,7 @@ public final class Promotion {
       // Aborting before STATE keeps the other sites in the in-sync set.
       abort("the server is down");
     }
-    if (stage == Stage.OTHERS && prepared && permitExpired) {
+    if (stage == Stage.OTHERS && prepared && formerWriterFenced) {
       stage = hasPartner() ? Stage.JOIN : Stage.STATE;
     }
     if (stage == Stage.JOIN) {

@@ -5,7 +5,6 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
-import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ConsistencyRisk;
@@ -20,8 +19,8 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
-import dev.mpp.core.service.failsafe.PermitExpiryRule;
-import dev.mpp.core.service.failsafe.PermitExpiryTracker;
+import dev.mpp.core.service.continuity.FormerWriterMonitor;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
@@ -36,6 +35,7 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.writability.Writability;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -69,8 +69,9 @@ public final class PromotionCoordinator {
   private final DataLossPolicy lossPolicy;
   private final StrictSemiSync strictMode;
   private final InSyncSetController inSyncController;
-  private final SingleSiteContinuity continuity;
-  private final PermitExpiryTracker permitExpiry;
+  private final SingleSiteContinuity singleSite;
+  private final WriterDiscovery discovery;
+  private final FormerWriterMonitor formerWriter;
   private final PromotionQueue promotionQueue;
   private final PoolDriver poolDriver;
   private final PromotionRiskRecorder riskRecorder;
@@ -81,7 +82,8 @@ public final class PromotionCoordinator {
   /** The last failed promotion, until {@link #restoreInSyncSet} has handled it. */
   private @Nullable Promotion failedPromotion;
 
-  private PermitExpiryRule.Decision permitDecision = PermitExpiryRule.Decision.CONTINUE;
+  /** Whether the last assessment found a replica that keeps the former writer writable. */
+  private boolean replicaMustStop;
 
   public PromotionCoordinator(
       ServiceContext context,
@@ -91,8 +93,9 @@ public final class PromotionCoordinator {
       DataLossPolicy lossPolicy,
       StrictSemiSync strictMode,
       InSyncSetController inSyncController,
-      SingleSiteContinuity continuity,
-      PermitExpiryTracker permitExpiry,
+      SingleSiteContinuity singleSite,
+      WriterDiscovery discovery,
+      FormerWriterMonitor formerWriter,
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
       PromotionRiskRecorder riskRecorder) {
@@ -112,8 +115,9 @@ public final class PromotionCoordinator {
     this.lossPolicy = lossPolicy;
     this.strictMode = strictMode;
     this.inSyncController = inSyncController;
-    this.continuity = continuity;
-    this.permitExpiry = permitExpiry;
+    this.singleSite = singleSite;
+    this.discovery = discovery;
+    this.formerWriter = formerWriter;
     this.promotionQueue = promotionQueue;
     this.poolDriver = poolDriver;
     this.riskRecorder = riskRecorder;
@@ -150,8 +154,8 @@ public final class PromotionCoordinator {
     LocalServerState server = current.server;
     if (!server.fence.isPending()
         && !server.fence.isHookRunning()
-        && !continuity.isDiscovering()
-        && !continuity.blocksPromotionOf(current.address(), step.nowNanos())) {
+        && !discovery.isDiscovering()
+        && !singleSite.blocksPromotionOf(current.address(), step.nowNanos())) {
       if (initialElection
           .firstActiveVerdict()
           .filter(verdict -> !verdict.promotable().contains(server.address))
@@ -185,7 +189,7 @@ public final class PromotionCoordinator {
       if (ownership.isExcludedByPause(server.address)) {
         current.abortForPause();
       }
-      awaitPermitExpiry(current, step);
+      awaitFormerWriter(current, step);
       current.advance(step);
       if (server.writability.isMakeWritableInFlight()) {
         // Whatever the command's result, the server may acknowledge commits from now on.
@@ -204,42 +208,40 @@ public final class PromotionCoordinator {
   }
 
   /**
-   * Lets the promotion record its server as the writer once the former writer can have no failsafe
-   * permit (R29). Fails the promotion if that cannot be established.
+   * Lets the promotion record its server as the writer once the former writer can no longer accept
+   * writes (R29). Fails the promotion if no end of those writes comes into sight.
    */
-  private void awaitPermitExpiry(Promotion current, StepContext step) {
+  private void awaitFormerWriter(Promotion current, StepContext step) {
     if (current.stage() != Promotion.Stage.OTHERS) {
       return;
     }
-    permitDecision = permitExpiry.assess(step);
-    FailsafeGrant grant = lease.entry().failsafe().orElse(null);
-    boolean overdue =
-        step.nowNanos() - current.startedAtNanos
-            > PERMIT_WAITS_BEFORE_FAILURE * topology.config().timing().permitWaitNanos();
-    if (grant == null || permitDecision == PermitExpiryRule.Decision.CONTINUE) {
-      current.onPermitExpired();
-    } else if (overdue
-        && current.executed().isPresent()
-        && permitDecision != PermitExpiryRule.Decision.WAIT) {
-      current.abort(
-          "%s may still be writable in failsafe mode: it could not be fenced, and its replica %s could not be stopped"
-              .formatted(grant.server(), grant.replica()));
+    Writability writability = formerWriter.assess(step);
+    replicaMustStop = writability.reason() == Writability.Reason.PERMIT_RENEWED;
+    switch (writability) {
+      case Writability.Fenced _ -> current.onFormerWriterFenced();
+      case Writability.WritableUntil _ -> {}
+      case Writability.WritableIndefinitely _ -> {
+        long limitNanos =
+            PERMIT_WAITS_BEFORE_FAILURE * topology.config().timing().permitWaitNanos();
+        if (step.nowNanos() - current.startedAtNanos > limitNanos
+            && current.executed().isPresent()) {
+          current.abort(formerWriter.describeUnstoppableWriter());
+        }
+      }
     }
   }
 
-  /** Returns the failsafe replica whose I/O thread must stop before the promotion can continue. */
-  public Optional<ServerObservation> findFailsafeReplicaToStop(StepContext step) {
+  /** Returns the replica whose I/O thread must stop before the promotion can continue. */
+  public Optional<ServerObservation> findReplicaToStop(StepContext step) {
     Promotion current = promotionState.currentPromotion();
-    return current != null
-            && current.stage() == Promotion.Stage.OTHERS
-            && permitDecision == PermitExpiryRule.Decision.STOP_REPLICA
-        ? permitExpiry.findReplicaToStop(step)
+    return current != null && current.stage() == Promotion.Stage.OTHERS && replicaMustStop
+        ? formerWriter.findReplicaToStop(step)
         : Optional.empty();
   }
 
   /** Passes on the result of one of the current promotion's remote fences. */
   public void onRemoteFenceDone(SiteEvent.FenceDone result) {
-    permitExpiry.onRemoteFenceDone(result);
+    formerWriter.onRemoteFenceDone(result);
   }
 
   /**
@@ -345,7 +347,7 @@ public final class PromotionCoordinator {
     if (current.onPrepareDone(result, step)) {
       current
           .executed()
-          .ifPresent(executed -> permitExpiry.onCandidatePrepared(executed, step.nowNanos()));
+          .ifPresent(executed -> formerWriter.onCandidatePrepared(executed, step.nowNanos()));
       riskRecorder.assessPreparedPromotion(current, step);
 
       if (!result.ok()) {
@@ -390,7 +392,7 @@ public final class PromotionCoordinator {
 
   private void completePromotion(Promotion current, LocalServerState server, StepContext step) {
     promotionFailures.clear();
-    continuity.resetPermit();
+    singleSite.resetReplicaList();
     riskRecorder.onPromoted(current, step);
     journal.append(
         step,

@@ -15,8 +15,8 @@ import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
+import dev.mpp.core.service.continuity.FormerWriterMonitor;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
-import dev.mpp.core.service.failsafe.PermitExpiryTracker;
 import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -52,7 +52,7 @@ public final class PromotionQueue {
   private final AcknowledgedWriteEvidence writeEvidence;
   private final ReplicationReconciler replication;
   private final PromotionCandidates candidates;
-  private final PermitExpiryTracker permitExpiry;
+  private final FormerWriterMonitor formerWriter;
   private final PromotionFactory promotionFactory;
   private final TruncatedTailRecovery tailRecovery;
 
@@ -75,7 +75,7 @@ public final class PromotionQueue {
       AcknowledgedWriteEvidence writeEvidence,
       ReplicationReconciler replication,
       PromotionCandidates candidates,
-      PermitExpiryTracker permitExpiry,
+      FormerWriterMonitor formerWriter,
       PromotionFactory promotionFactory,
       TruncatedTailRecovery tailRecovery) {
     this.topology = context.topology();
@@ -91,7 +91,7 @@ public final class PromotionQueue {
     this.writeEvidence = writeEvidence;
     this.replication = replication;
     this.candidates = candidates;
-    this.permitExpiry = permitExpiry;
+    this.formerWriter = formerWriter;
     this.promotionFactory = promotionFactory;
     this.tailRecovery = tailRecovery;
   }
@@ -167,7 +167,7 @@ public final class PromotionQueue {
       Promotion started =
           promotionFactory.create(server, request.reason(), kind, coverage, step.nowNanos());
       promotionState.startPromotion(started);
-      permitExpiry.onPromotionStarted(server, step.nowNanos());
+      formerWriter.onPromotionStarted(server, step.nowNanos());
       if (!missingReason.isEmpty()) {
         started.abort("it " + missingReason);
       } else {

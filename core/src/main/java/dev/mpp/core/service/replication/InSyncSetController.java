@@ -177,11 +177,11 @@ public final class InSyncSetController {
    *
    * @param replicaStopRequested whether a queued promotion waits for the semi-sync replica to stop
    *     its I/O thread
-   * @param failsafeReplicaToStop a replica whose ACKs keep the former writer writable (R29)
+   * @param formerWritersReplica a replica whose ACKs keep the former writer writable (R29)
    */
   public void update(
       boolean replicaStopRequested,
-      Optional<ServerObservation> failsafeReplicaToStop,
+      Optional<ServerObservation> formerWritersReplica,
       StepContext step) {
     LocalServerState active = localPool.activeServer();
     boolean canAct = lease.canActAsHolder(step.nowNanos());
@@ -195,9 +195,9 @@ public final class InSyncSetController {
         }
         active.replicationChanges.recordSemiSyncCommand(commands.lastCommandAtNanos());
       }
-    } else if (canAct && failsafeReplicaToStop.isPresent()) {
+    } else if (canAct && formerWritersReplica.isPresent()) {
       plannedReplacement.end();
-      replicaSelector.requestIoThreadStop(failsafeReplicaToStop.get(), step);
+      replicaSelector.requestIoThreadStop(formerWritersReplica.get(), step);
     } else if (canAct
         && localPool.pool().writesAllowed()
         && ((!ownership.isPaused() && writeEvidence.isWriterFenceUnanswered())

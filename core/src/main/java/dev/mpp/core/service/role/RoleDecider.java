@@ -20,6 +20,7 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.LossReporter;
+import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.PromotionGate;
@@ -33,7 +34,6 @@ import dev.mpp.core.service.promotion.PromotionState;
 import dev.mpp.core.service.role.RoleDecision.ClaimTiming;
 import dev.mpp.core.service.role.RoleDecision.LeaseRequest;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionFailures;
 import dev.mpp.core.service.state.ServerDirectory;
@@ -100,7 +100,7 @@ public final class RoleDecider {
   private final InSyncSetState inSyncSet;
   private final InitialActiveElection initialElection;
   private final LossReporter lossReporter;
-  private final SingleSiteContinuity continuity;
+  private final WriterDiscovery discovery;
   private final FailsafeMonitor failsafe;
   private final PromotionCandidates candidates;
   private final EligibilityRule eligibilityRule;
@@ -138,7 +138,7 @@ public final class RoleDecider {
       InSyncSetState inSyncSet,
       InitialActiveElection initialElection,
       LossReporter lossReporter,
-      SingleSiteContinuity continuity,
+      WriterDiscovery discovery,
       FailsafeMonitor failsafe,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
@@ -157,7 +157,7 @@ public final class RoleDecider {
     this.inSyncSet = inSyncSet;
     this.initialElection = initialElection;
     this.lossReporter = lossReporter;
-    this.continuity = continuity;
+    this.discovery = discovery;
     this.failsafe = failsafe;
     this.candidates = candidates;
     this.eligibilityRule = eligibilityRule;
@@ -192,7 +192,7 @@ public final class RoleDecider {
   private boolean isLeaseAvailable(long nowNanos) {
     return !lease.holdsLease(nowNanos)
         && (lease.isClaimable(nowNanos)
-            || (topology.isSingleSite() && continuity.discoveredWriter().isPresent()));
+            || (topology.isSingleSite() && discovery.discoveredWriter().isPresent()));
   }
 
   /**
@@ -285,7 +285,7 @@ public final class RoleDecider {
             releaseRequestIfDue(nowNanos));
       }
       case ServiceRole.Promoting promoting -> {
-        LocalServerState unfenceable = localPool.findUnfenceableWriter();
+        LocalServerState unfenceable = localPool.findUnfenceableWriter(nowNanos);
         String reason =
             unfenceable == null
                 ? "."
@@ -356,7 +356,7 @@ public final class RoleDecider {
     }
     LocalServerState unleased = failsafe.writerWithoutLease(nowNanos).orElse(null);
     if (unleased != null
-        && (localPool.isActive(unleased.address) || continuity.discoveredWriter().isPresent())) {
+        && (localPool.isActive(unleased.address) || discovery.discoveredWriter().isPresent())) {
       return new ServiceRole.Failsafe(unleased.address);
     }
     if (!lease.holdsLease(nowNanos)) {
@@ -432,12 +432,14 @@ public final class RoleDecider {
 
   /** Describes why the fence will not complete by itself, or returns an empty string. */
   private String describeStuckFence(LocalServerState server, long nowNanos) {
-    return server.deadMan.isWritableDespiteFence()
-        ? "; fencing failed (" + server.fence.lastFailure() + "), and the server is still writable"
-        : server.deadMan.needsOperatorToConfirmFence(nowNanos)
-                && localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)
-            ? "; the server is unreachable, and its dead-man switch is not known to work"
-            : "";
+    if (localPool.assessWritability(server, nowNanos).isSeenWritable()) {
+      return "; fencing failed ("
+          + server.fence.lastFailure()
+          + "), and the server is still writable";
+    }
+    return localPool.needsOperatorToConfirmFence(server, nowNanos)
+        ? "; the server is unreachable, and its dead-man switch is not known to work"
+        : "";
   }
 
   /**
@@ -534,7 +536,7 @@ public final class RoleDecider {
       return postponeForFailsafe();
     }
     // The previous process held the lease, and there is no other site.
-    boolean hasDiscoveredWriter = continuity.discoveredWriter().isPresent();
+    boolean hasDiscoveredWriter = discovery.discoveredWriter().isPresent();
     return hasDiscoveredWriter
         ? ClaimTiming.dueNow(LeaseClock.NEVER, eligibility.reason())
         : timeClaim(eligibility, step);
@@ -574,7 +576,7 @@ public final class RoleDecider {
     }
     String localText = topology.localSite() + " " + describeEligibility(nowNanos);
     // Explain the claim's timing, except for a discovered writer, which does not wait.
-    boolean showClaimReason = !claim.reason().isEmpty() && continuity.discoveredWriter().isEmpty();
+    boolean showClaimReason = !claim.reason().isEmpty() && discovery.discoveredWriter().isEmpty();
     return entry.holder().isPresent() && !lease.isClaimable(nowNanos)
         ? entry.holder().get() + " holds epoch " + entry.epoch() + "; " + localText
         : "no site holds the lease (epoch "

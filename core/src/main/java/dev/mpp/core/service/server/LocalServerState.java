@@ -1,15 +1,21 @@
 package dev.mpp.core.service.server;
 
+import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.writability.Writability;
+import dev.mpp.core.service.writability.WritabilityEvidence;
+import dev.mpp.core.service.writability.WritabilityRule;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +43,7 @@ public final class LocalServerState {
   public final ReplicationRetryState replicationRetry = new ReplicationRetryState();
   public final UnknownReplicaCounter unknownReplicas = new UnknownReplicaCounter();
 
+  private final LeaseTiming timing;
   private @Nullable ServerView cachedView;
 
   /**
@@ -44,10 +51,15 @@ public final class LocalServerState {
    *
    * @param settleTimeNanos see {@link ErrantTransactionDetector}
    */
-  public LocalServerState(ServerAddress address, PendingFence fence, LongSupplier settleTimeNanos) {
+  public LocalServerState(
+      ServiceName service,
+      ServerAddress address,
+      LeaseTiming timing,
+      LongSupplier settleTimeNanos) {
     this.address = address;
-    this.fence = fence;
-    this.deadMan = new DeadManEvidence(polls, fence);
+    this.timing = timing;
+    this.fence = new PendingFence(service, address, timing);
+    this.deadMan = new DeadManEvidence(polls, fence, timing);
     this.auditor = new CommitAuditor(address);
     this.errantDetector = new ErrantTransactionDetector(settleTimeNanos);
   }
@@ -96,6 +108,31 @@ public final class LocalServerState {
    */
   public HealthCause persistentCause() {
     return divergence.errantCause().orElse(health.promotionFailure());
+  }
+
+  /**
+   * Returns until when the server may accept writes.
+   *
+   * @param poolServer this server's state in the pool
+   */
+  public Writability assessWritability(PoolState.Server poolServer, long nowNanos) {
+    WritabilityEvidence evidence =
+        deadMan.collect(
+            poolServer.state() == ServerState.ACTIVE,
+            writability.isMakeWritableInFlight(),
+            isDeclaredDown(poolServer));
+    return WritabilityRule.assess(evidence, timing, nowNanos);
+  }
+
+  /**
+   * Returns whether the server is unreachable and an operator has overridden its state to
+   * FAILED_OFFLINE.
+   */
+  public boolean isDeclaredDown(PoolState.Server poolServer) {
+    return polls.pollFailure() != null
+        // This failure shows that the server is writable.
+        && polls.pollFailure() != PollFailure.MISSING_PRIVILEGES
+        && poolServer.override().state().equals(Optional.of(ServerState.FAILED_OFFLINE));
   }
 
   /** Returns why the server could not accept writes, or an empty string if no reason is known. */

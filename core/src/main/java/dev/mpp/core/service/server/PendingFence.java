@@ -6,13 +6,14 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.service.writability.WritabilityEvidence;
 
 /**
  * Tracks the fencing of one server from the request until it is verified, and retries failed
- * attempts. The dead-man lock is released with the request, so this class also knows when the
- * server's dead-man switch must have acted. Event-loop thread only.
+ * attempts. The dead-man lock is released with the request. Event-loop thread only.
  */
 public final class PendingFence {
   private static final long RETRY_NANOS = 150_000_000L;
@@ -22,19 +23,12 @@ public final class PendingFence {
 
   private static final long HOOK_RETRY_NANOS = 30_000_000_000L;
 
-  /**
-   * How long a server may take to notice that no replica is connected. Its event runs every second,
-   * checks every 5 s and waits 2 s for the result; the rest is slack.
-   */
-  public static final long REPLICA_CHECK_NANOS = 10_000_000_000L;
-
   /** How long replicas may stay connected to a server that has closed its port to shut down. */
   public static final long SHUTDOWN_GRACE_NANOS = 3_000_000_000L;
 
   private final ServiceName service;
   private final ServerAddress server;
-  private final long budgetNanos;
-  private final long deadManWorstCaseNanos;
+  private final LeaseTiming timing;
   private boolean pending;
   private String reason = "";
   private long startedAtNanos = LeaseClock.NEVER;
@@ -42,13 +36,6 @@ public final class PendingFence {
   private long sentAtNanos = LeaseClock.NEVER;
   private long nextAttemptAtNanos = LeaseClock.NEVER;
   private String lastFailure = "";
-  private long otherInstanceDeadlineNanos = LeaseClock.NEVER;
-
-  /**
-   * In single-site mode, how long a server stays writable without MPP before it notices that no
-   * replica is connected; otherwise 0.
-   */
-  private long replicaCheckNanos;
 
   private long noReplicaSinceNanos = LeaseClock.NEVER;
 
@@ -64,22 +51,10 @@ public final class PendingFence {
   private long hookFenceStartNanos = LeaseClock.NEVER;
   private long nextHookAtNanos = LeaseClock.NEVER;
 
-  public PendingFence(
-      ServiceName service,
-      ServerAddress server,
-      long budgetNanos,
-      long deadManWorstCaseNanos,
-      long replicaCheckNanos) {
+  PendingFence(ServiceName service, ServerAddress server, LeaseTiming timing) {
     this.service = service;
     this.server = server;
-    this.budgetNanos = budgetNanos;
-    this.deadManWorstCaseNanos = deadManWorstCaseNanos;
-    this.replicaCheckNanos = replicaCheckNanos;
-  }
-
-  /** Updates the replica check time after the pool's servers have changed. */
-  public void setReplicaCheckNanos(long nanos) {
-    replicaCheckNanos = nanos;
+    this.timing = timing;
   }
 
   public boolean isPending() {
@@ -134,8 +109,7 @@ public final class PendingFence {
   public void resumeFromPredecessor(StepContext step) {
     begin("it was unreachable when the previous MPP process tried to fence it", true, step);
     // Backdated so that the first poll showing it writable counts.
-    startedAtNanos -= deadManWorstCaseNanos + PollHistory.MAX_POLL_AGE_NANOS;
-    otherInstanceDeadlineNanos = LeaseClock.NEVER;
+    startedAtNanos -= timing.deadManWorstCaseNanos() + PollHistory.MAX_POLL_AGE_NANOS;
   }
 
   /** Returns whether the server may have been writable when the fence was requested. */
@@ -185,7 +159,7 @@ public final class PendingFence {
    */
   public void attemptIfDue(StepContext step, CommandIds ids) {
     if (inFlightCommandId != 0
-        && step.nowNanos() - sentAtNanos > budgetNanos + LOST_ATTEMPT_MARGIN_NANOS) {
+        && step.nowNanos() - sentAtNanos > timing.fenceBudgetNanos() + LOST_ATTEMPT_MARGIN_NANOS) {
       inFlightCommandId = 0;
       lastFailure = "a fence attempt timed out";
     }
@@ -193,7 +167,8 @@ public final class PendingFence {
       inFlightCommandId = ids.next();
       sentAtNanos = step.nowNanos();
       step.emit(
-          new SiteCommand.FenceServer(service, server, inFlightCommandId, budgetNanos, reason));
+          new SiteCommand.FenceServer(
+              service, server, inFlightCommandId, timing.fenceBudgetNanos(), reason));
     }
   }
 
@@ -270,42 +245,23 @@ public final class PendingFence {
   }
 
   /**
-   * Records until when the site's previously acting instance may keep the server writable through
-   * its lock.
-   */
-  public void setOtherInstanceDeadline(long deadlineNanos) {
-    otherInstanceDeadlineNanos = deadlineNanos;
-  }
-
-  /**
-   * Returns whether the fence is pending and the dead-man switch of a running server must have
-   * acted by now. On a stalled server, the wait ends once MPP has done all that the switch could
-   * do.
-   */
-  public boolean hasDeadManTimeoutPassed(long nowNanos) {
-    if (isStalledBehindSemiSync() && quiesced) {
-      return true;
-    }
-    return pending
-        && startedAtNanos != LeaseClock.NEVER
-        && nowNanos - startedAtNanos >= deadManWorstCaseNanos
-        && (otherInstanceDeadlineNanos == LeaseClock.NEVER
-            || nowNanos >= otherInstanceDeadlineNanos + replicaCheckNanos)
-        && (replicaCheckNanos == 0
-            || (noReplicaSinceNanos != LeaseClock.NEVER
-                && nowNanos - noReplicaSinceNanos >= deadManWorstCaseNanos + replicaCheckNanos));
-  }
-
-  /** Returns whether the fence is neither verified nor covered by the dead-man timeout. */
-  public boolean isUnresolved(long nowNanos) {
-    return pending && !hasDeadManTimeoutPassed(nowNanos);
-  }
-
-  /**
    * Single-site mode: records whether all possible replicas have stopped receiving from the server.
    */
   public void recordReplicasDisconnected(boolean allDisconnected, long nowNanos) {
     noReplicaSinceNanos = LeaseClock.trackTrueSince(allDisconnected, noReplicaSinceNanos, nowNanos);
+  }
+
+  /** Since when no replica has been connected during this fence, or {@link LeaseClock#NEVER}. */
+  long noReplicaSinceNanos() {
+    return noReplicaSinceNanos;
+  }
+
+  /** Returns the state of the fence, where {@code VERIFIED} means that none is pending. */
+  WritabilityEvidence.Fence state() {
+    if (isStalledBehindSemiSync()) {
+      return quiesced ? WritabilityEvidence.Fence.QUIESCED : WritabilityEvidence.Fence.STALLED;
+    }
+    return pending ? WritabilityEvidence.Fence.UNVERIFIED : WritabilityEvidence.Fence.VERIFIED;
   }
 
   public long startedAtNanos() {

@@ -10,7 +10,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.server.PendingFence;
+import dev.mpp.core.service.writability.Writability;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import java.util.Collection;
 import java.util.HashMap;
@@ -127,23 +127,19 @@ public final class LocalPoolState {
   /** Makes the tracked local servers match the pool and its order, keeping existing state. */
   private void syncServersWithPool() {
     Map<ServerAddress, LocalServerState> before = new HashMap<>(localServers);
-    long replicaCheckNanos =
-        topology.isSingleSite() && pool.servers().size() > 1 ? PendingFence.REPLICA_CHECK_NANOS : 0;
     localServers.clear();
 
     for (PoolState.Server poolServer : pool.servers()) {
       LocalServerState server = before.get(poolServer.address());
       if (server == null) {
-        PendingFence fence =
-            new PendingFence(
-                topology.service().name(),
+        server =
+            new LocalServerState(
+                topology.name(),
                 poolServer.address(),
-                topology.config().timing().fenceBudgetNanos(),
-                topology.config().timing().deadManWorstCaseNanos(),
-                replicaCheckNanos);
-        server = new LocalServerState(poolServer.address(), fence, topology::settleTimeNanos);
+                topology.config().timing(),
+                topology::settleTimeNanos);
       }
-      server.fence.setReplicaCheckNanos(replicaCheckNanos);
+      server.deadMan.recordChecksReplicas(topology.isSingleSite() && pool.servers().size() > 1);
       localServers.put(poolServer.address(), server);
     }
     overrides.retainOnly(
@@ -174,22 +170,25 @@ public final class LocalPoolState {
         != null;
   }
 
-  /**
-   * Returns whether a local server must be fenced and may still be writable. A server whose
-   * dead-man timeout has passed does not count unless it is known to be writable.
-   */
+  /** Returns until when the server, which must belong to the local pool, may accept writes. */
+  public Writability assessWritability(LocalServerState server, long nowNanos) {
+    return server.assessWritability(pool.findServer(server.address).orElseThrow(), nowNanos);
+  }
+
+  /** Returns whether {@linkplain Writability#isFenceInProgress a fence is in progress}. */
   public boolean hasPossiblyUnfencedServer(long nowNanos) {
-    return findFirst(
-            server ->
-                server.fence.isUnresolved(nowNanos)
-                    || server.deadMan.isWritableDespiteFence()
-                    || server.writability.isMakeWritableInFlight())
-        != null;
+    return findFirst(server -> assessWritability(server, nowNanos).isFenceInProgress()) != null;
+  }
+
+  /** Returns whether the pool waits for a fence that only an operator can confirm. */
+  public boolean needsOperatorToConfirmFence(LocalServerState server, long nowNanos) {
+    return assessWritability(server, nowNanos).reason() == Writability.Reason.NO_DEAD_MAN
+        && hasPendingCommand(server.address, PoolState.Pending.FENCING);
   }
 
   /** Returns a server that is writable and cannot be fenced, or null. */
-  public @Nullable LocalServerState findUnfenceableWriter() {
-    return findFirst(local -> local.deadMan.isWritableDespiteFence());
+  public @Nullable LocalServerState findUnfenceableWriter(long nowNanos) {
+    return findFirst(local -> assessWritability(local, nowNanos).isSeenWritable());
   }
 
   private @Nullable LocalServerState findFirst(Predicate<LocalServerState> condition) {

@@ -19,7 +19,6 @@ public final class LossAcceptance {
   private final ServiceJournal journal;
 
   private long lossAcceptedUntilNanos = LeaseClock.NEVER;
-  private boolean failsafeServerConfirmedDown;
 
   /** The server that may have accepted writes since the takeover was forced, or null. */
   private @Nullable LocalServerState writableSinceForce;
@@ -36,18 +35,6 @@ public final class LossAcceptance {
    */
   public boolean isLossAccepted(long nowNanos) {
     return nowNanos < lossAcceptedUntilNanos;
-  }
-
-  /**
-   * Returns whether the operator was told to make sure that the failsafe writer or its replica is
-   * down. A forced takeover without that warning does not vouch for it (R29).
-   */
-  public boolean isFailsafeServerConfirmedDown(long nowNanos) {
-    return failsafeServerConfirmedDown && isLossAccepted(nowNanos);
-  }
-
-  public void recordFailsafeServerConfirmedDown(boolean confirmed) {
-    failsafeServerConfirmedDown = confirmed;
   }
 
   /** Records the server that may accept writes during the forced takeover; null means none. */

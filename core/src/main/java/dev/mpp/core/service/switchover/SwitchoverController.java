@@ -486,9 +486,9 @@ public final class SwitchoverController {
     if (unreachable.isPresent()) {
       return Optional.of(SwitchoverPrecondition.describe(switchover.target(), unreachable.get()));
     }
-    // Without a quorum, the fence would end failsafe mode, and no site could promote a server. A
+    // Without a quorum, the fence would stop a writer that no site could replace. A
     // site that has just regained its lease becomes ACTIVE again first.
-    if (lease.entry().failsafe().isPresent()
+    if (lease.entry().canWriterOutliveLease()
         && (leaseFreshSinceNanos == LeaseClock.NEVER || leaseFreshSinceNanos == step.nowNanos())) {
       return Optional.of("the lease was not renewed recently; check the quorum with mpp list site");
     }

@@ -14,8 +14,8 @@ import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLogId;
-import dev.mpp.core.service.failsafe.PermitExpiryRule.Decision;
 import dev.mpp.core.service.state.ServiceContextFixture;
+import dev.mpp.core.service.writability.Writability.Reason;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,16 +38,16 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
   void waitsFromLastReceipt() {
     observe(replica(POSITION));
     nowNanos += waitNanos - 1;
-    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.FAILED));
+    assertEquals(Reason.PERMIT_EXPIRING, promote(POSITION, FenceOutcome.FAILED));
     nowNanos++;
-    assertEquals(Decision.CONTINUE, tracker.assess(step()));
+    assertEquals(Reason.DEAD_MAN, tracker.assess(step()).reason());
   }
 
   @Test
   void countsReceiptThatOnlyFinalPositionShows() {
     observe(replica(POSITION));
     nowNanos += waitNanos;
-    assertEquals(Decision.WAIT, promote("0-1-10,4000000001-1-8", FenceOutcome.FAILED));
+    assertEquals(Reason.PERMIT_EXPIRING, promote("0-1-10,4000000001-1-8", FenceOutcome.FAILED));
   }
 
   @Test
@@ -55,7 +55,7 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
     observe(replica(POSITION));
     nowNanos += waitNanos;
     observe(replica("0-1-2,4000000001-1-3"));
-    assertEquals(Decision.WAIT, promote("0-1-2,4000000001-1-3", FenceOutcome.FAILED));
+    assertEquals(Reason.PERMIT_EXPIRING, promote("0-1-2,4000000001-1-3", FenceOutcome.FAILED));
   }
 
   @Test
@@ -63,28 +63,28 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
     observe(replica(POSITION).with(new RelayLogId(1, "5", "6")));
     nowNanos += waitNanos;
     observe(stopped(POSITION).with(new RelayLogId(2, "", "")));
-    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.FAILED));
+    assertEquals(Reason.PERMIT_EXPIRING, promote(POSITION, FenceOutcome.FAILED));
   }
 
   @Test
   void continuesAfterVerifiedFence() {
     observe(replica(POSITION));
-    assertEquals(Decision.CONTINUE, promote(POSITION, FenceOutcome.FENCED));
+    assertEquals(Reason.VERIFIED, promote(POSITION, FenceOutcome.FENCED));
   }
 
   @Test
   void continuesIfRefusingWriterHasLostItsReplica() {
     observe(replica(POSITION).connecting());
     observe(replica(POSITION).threads(false, false, true));
-    assertEquals(Decision.CONTINUE, promote(POSITION, FenceOutcome.DOWN));
+    assertEquals(Reason.CRASHED, promote(POSITION, FenceOutcome.DOWN));
   }
 
   @Test
   void doesNotMistakeFirewallForCrashAfterMppStoppedReplica() {
     observe(replica(POSITION));
-    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.DOWN));
+    assertEquals(Reason.PERMIT_EXPIRING, promote(POSITION, FenceOutcome.DOWN));
     observe(replica(POSITION).threads(false, false, true));
-    assertEquals(Decision.WAIT, promote(POSITION, FenceOutcome.DOWN));
+    assertEquals(Reason.PERMIT_EXPIRING, promote(POSITION, FenceOutcome.DOWN));
   }
 
   @Test
@@ -92,9 +92,9 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
     tracker.onPromotionStarted(poll(SECOND_SERVER, replica(POSITION)), nowNanos);
     nowNanos += waitNanos;
     context.lossAcceptance().acceptUntil(nowNanos + SECOND);
-    assertEquals(Decision.BLOCKED, tracker.assess(step()));
-    context.lossAcceptance().recordFailsafeServerConfirmedDown(true);
-    assertEquals(Decision.CONTINUE, tracker.assess(step()));
+    assertEquals(Reason.PERMIT_UNKNOWN, tracker.assess(step()).reason());
+    tracker.onTakeoverForced(step());
+    assertEquals(Reason.DEAD_MAN, tracker.assess(step()).reason());
   }
 
   private void observe(FactsBuilder facts) {
@@ -102,12 +102,12 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
     tracker.update(step());
   }
 
-  /** Starts to promote the replica, and returns the decision after it has stopped. */
-  private Decision promote(String finalPosition, FenceOutcome remoteFence) {
+  /** Starts to promote the replica, and returns the reason after it has stopped. */
+  private Reason promote(String finalPosition, FenceOutcome remoteFence) {
     tracker.onPromotionStarted(server(FIRST_SERVER), nowNanos);
     tracker.onRemoteFenceDone(
         new SiteEvent.FenceDone(SERVICE, REMOTE_SERVER, 1, remoteFence, 0, ""));
     tracker.onCandidatePrepared(GtidSet.parse(finalPosition), nowNanos);
-    return tracker.assess(step());
+    return tracker.assess(step()).reason();
   }
 }

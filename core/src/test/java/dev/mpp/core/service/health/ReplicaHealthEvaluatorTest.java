@@ -8,6 +8,7 @@ import static dev.mpp.core.fixture.ControllerFixture.B;
 import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
 import static dev.mpp.core.fixture.ControllerFixture.REMOTE_SERVER;
 import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.ControllerFixture.TIMING;
 import static dev.mpp.core.fixture.FactsBuilder.replica;
 import static dev.mpp.core.fixture.FactsBuilder.stopped;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -27,7 +28,6 @@ import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.ServerObservation;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -44,10 +44,7 @@ final class ReplicaHealthEvaluatorTest {
 
   private final ReplicaHealthEvaluator evaluator = new ReplicaHealthEvaluator(60);
   private final LocalServerState server =
-      new LocalServerState(
-          FIRST_SERVER,
-          new PendingFence(SERVICE, FIRST_SERVER, SECOND, SECOND, 0),
-          () -> 8 * SECOND);
+      new LocalServerState(SERVICE, FIRST_SERVER, TIMING, () -> 8 * SECOND);
   private FactsBuilder active = stopped("0-1-1000107");
 
   private PollResult evaluateAt(int seconds, FactsBuilder facts) {

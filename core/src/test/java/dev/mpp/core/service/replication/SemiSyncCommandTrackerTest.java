@@ -2,6 +2,7 @@ package dev.mpp.core.service.replication;
 
 import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
 import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.ControllerFixture.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +12,6 @@ import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.service.replication.SemiSyncAssessment.PollValidity;
 import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.server.PendingFence;
 import org.junit.jupiter.api.Test;
 
 /** Tests which polls count as current around semi-sync commands. */
@@ -20,7 +20,7 @@ final class SemiSyncCommandTrackerTest {
 
   private final SemiSyncCommandTracker commands = new SemiSyncCommandTracker();
   private final LocalServerState server =
-      new LocalServerState(FIRST_SERVER, new PendingFence(SERVICE, FIRST_SERVER, 1, 1, 0), () -> 0);
+      new LocalServerState(SERVICE, FIRST_SERVER, TIMING, () -> 0);
 
   private PollValidity pollAt(int second) {
     server.recordSuccessfulPoll(

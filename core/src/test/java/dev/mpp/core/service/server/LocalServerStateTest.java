@@ -2,6 +2,7 @@ package dev.mpp.core.service.server;
 
 import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
 import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
+import static dev.mpp.core.fixture.ControllerFixture.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the events that involve several parts of a server's state. */
 final class LocalServerStateTest {
   private final LocalServerState server =
-      new LocalServerState(FIRST_SERVER, new PendingFence(SERVICE, FIRST_SERVER, 1, 1, 0), () -> 0);
+      new LocalServerState(SERVICE, FIRST_SERVER, TIMING, () -> 0);
 
   private void poll(String executed, long nowNanos) {
     server.recordSuccessfulPoll(

@@ -1,0 +1,45 @@
+package dev.mpp.core.service.continuity;
+
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.service.writability.Writability;
+import java.util.Optional;
+
+/**
+ * Tells a promotion until when the writer that it replaces may accept writes, although that
+ * writer's lease has ended (R29). Event-loop thread only.
+ */
+public interface FormerWriterMonitor {
+  /** Discards the evidence of an earlier promotion. */
+  void onPromotionStarted(LocalServerState server, long nowNanos);
+
+  /** Takes the result of a direct fence at the former ACTIVE site. */
+  void onRemoteFenceDone(SiteEvent.FenceDone result);
+
+  /** Records that the candidate has stopped its I/O thread and executed everything it received. */
+  void onCandidatePrepared(GtidSet executed, long nowNanos);
+
+  /** Assesses the former writer for the current promotion, with the latest polls. */
+  Writability assess(StepContext step);
+
+  /**
+   * Returns the replica that keeps the former writer writable, unless it is the candidate, which
+   * its promotion stops.
+   */
+  Optional<ServerObservation> findReplicaToStop(StepContext step);
+
+  /** Explains why a promotion fails while {@link #assess} returns no deadline. */
+  String describeUnstoppableWriter();
+
+  /**
+   * Returns what an operator must make sure of before forcing a takeover, as whole sentences, or
+   * empty if MPP can stop the former writer by itself.
+   */
+  Optional<String> describeTakeoverHazard(StepContext step);
+
+  /** Records a forced takeover, which confirms the current {@link #describeTakeoverHazard}. */
+  void onTakeoverForced(StepContext step);
+}

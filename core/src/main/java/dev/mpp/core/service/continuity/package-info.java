@@ -1,0 +1,8 @@
+/**
+ * What the two ways of keeping a server writable without its node have in common: the discovery of
+ * that server at startup, and the questions that other components ask. See ADR 62.
+ */
+@NullMarked
+package dev.mpp.core.service.continuity;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,107 @@
+package dev.mpp.core.service.writability;
+
+/**
+ * Until when a server may accept writes, and why. This is the result of {@link WritabilityRule}.
+ */
+public sealed interface Writability {
+  /** Returns the row of the rule that applied. */
+  Reason reason();
+
+  /** The server acknowledges no commits, within the limits that docs/safety.md lists. */
+  record Fenced(Reason reason) implements Writability {}
+
+  /**
+   * The server may accept writes until a known instant.
+   *
+   * @param deadlineNanos on this process's monotonic clock, and later than the time of assessment
+   */
+  record WritableUntil(long deadlineNanos, Reason reason) implements Writability {}
+
+  /** The server may accept writes until MPP or an operator acts. */
+  record WritableIndefinitely(Reason reason) implements Writability {}
+
+  /** Why a server may or may not accept writes. */
+  enum Reason {
+    /** A poll showed the server writable after its dead-man switch should have acted. */
+    SEEN_WRITABLE,
+    /** A command that makes the server writable is unanswered and may overtake any fence. */
+    PROMOTION_IN_FLIGHT,
+    /** The server is ACTIVE, and no fence has been requested. */
+    ACTIVE,
+    /** The server's last fence was verified, or MPP has never made the server writable. */
+    VERIFIED,
+    /** Stalled commits block the fence, and every commit needs a semi-sync ACK (R27). */
+    STALLED,
+    /** At a single site, a replica is connected or has only just disconnected (R14). */
+    REPLICA_CHECK,
+    /** The dead-man lock was released, and the switch has not had time to act (R4). */
+    DEAD_MAN_LOCK,
+    /** The dead-man switch tolerates a missing lock because of a planned restart (R13). */
+    RESTART_GRACE,
+    /** The site's other instance may still hold the dead-man lock. */
+    OTHER_INSTANCE,
+    /** The fence is unverified, and the dead-man switch is not known to work. */
+    NO_DEAD_MAN,
+    /** The replica whose ACKs renew the server's permit is still receiving (R29). */
+    PERMIT_RENEWED,
+    /** That replica is unreachable, so it may be renewing the permit (R29). */
+    PERMIT_UNKNOWN,
+    /** That replica renews no further permit, but the last permit may still be valid (R29). */
+    PERMIT_EXPIRING,
+    /** The server refuses connections, and its replica had lost its connection (R25). */
+    CRASHED,
+    /** The dead-man switch must have acted (A4). */
+    DEAD_MAN,
+    /** The server is unreachable, and an operator has declared it down. */
+    DECLARED_DOWN
+  }
+
+  /** Returns whether the server was seen writable although it should have fenced itself. */
+  default boolean isSeenWritable() {
+    return reason() == Reason.SEEN_WRITABLE;
+  }
+
+  /**
+   * Returns whether the server's site is still working on the fence: a wait is running, or there is
+   * evidence against the fence. A server that only an operator can confirm does not count, because
+   * every server that has been down since MPP started is in that condition.
+   */
+  default boolean isFenceInProgress() {
+    return switch (reason()) {
+      case SEEN_WRITABLE,
+          PROMOTION_IN_FLIGHT,
+          REPLICA_CHECK,
+          DEAD_MAN_LOCK,
+          RESTART_GRACE,
+          OTHER_INSTANCE ->
+          true;
+      case ACTIVE,
+          VERIFIED,
+          STALLED,
+          NO_DEAD_MAN,
+          PERMIT_RENEWED,
+          PERMIT_UNKNOWN,
+          PERMIT_EXPIRING,
+          CRASHED,
+          DEAD_MAN,
+          DECLARED_DOWN ->
+          false;
+    };
+  }
+
+  /**
+   * Returns whether the server's site may stop waiting for the server, and release the lease or
+   * begin another promotion (R7). A permit does not prevent that: the lease store records the
+   * permit, and every promotion waits for its end (R29).
+   */
+  default boolean allowsSuccession() {
+    return this instanceof Fenced || restsOnPermit();
+  }
+
+  /** Returns whether only a permit may be keeping the server writable. */
+  default boolean restsOnPermit() {
+    return reason() == Reason.PERMIT_RENEWED
+        || reason() == Reason.PERMIT_UNKNOWN
+        || reason() == Reason.PERMIT_EXPIRING;
+  }
+}

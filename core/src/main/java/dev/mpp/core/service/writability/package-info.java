@@ -1,0 +1,8 @@
+/**
+ * The rule that tells until when a server may accept writes. It uses no other part of a service.
+ * See ADR 62.
+ */
+@NullMarked
+package dev.mpp.core.service.writability;
+
+import org.jspecify.annotations.NullMarked;

@@ -320,7 +320,8 @@ class ArchitectureTest {
         inPackages(
             "dev.mpp.core.service.state",
             "dev.mpp.core.service.server",
-            "dev.mpp.core.service.writability");
+            "dev.mpp.core.service.writability",
+            "dev.mpp.core.service.command");
     mustNotUse(basicState, inPackages("dev.mpp.core.service..").and(not(basicState)));
   }
 

@@ -309,7 +309,7 @@ public final class ServiceController implements RunningService {
       case SiteEvent.PrepareDone e -> components.promotionCoordinator.onPrepareDone(e, step);
       case SiteEvent.MakeWritableDone e ->
           components.promotionCoordinator.onMakeWritableDone(e, step);
-      case SiteEvent.ChangeDone e -> onChangeDone(e, step);
+      case SiteEvent.ChangeDone e -> context.commandRouter().deliver(e, step);
       case SiteEvent.UnattendedWriterRestored e -> components.singleSite.restoreReplicaList(e);
       case SiteEvent.SwitchoverHazardsChanged e -> {
         components.switchoverController.recordIncompatibleTargets(e.reasonsBySite());
@@ -322,18 +322,6 @@ public final class ServiceController implements RunningService {
           context.journal().append(step, JournalKind.REPAIR, e.server(), "", e.description());
       case SiteEvent.SplitBrainDetected e -> components.pairPeer.onSplitBrain(e, step);
     }
-  }
-
-  private void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
-    components.promotionCoordinator.onCommandResult(result);
-    components.adoptionCoordinator.onChangeDone(result, step);
-    components.inSyncController.onChangeDone(result, step.nowNanos());
-    components.processHandover.onChangeDone(result, step);
-    components.unmanageController.onChangeDone(result, step);
-    components.singleSite.onChangeDone(result, step);
-    components.failsafeController.onChangeDone(result, step);
-    components.heartbeatRepair.onChangeDone(result, step);
-    components.replication.onCommandResult(result, step);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.failsafe;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -11,6 +10,8 @@ import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.StrictSemiSync;
@@ -22,7 +23,6 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Turns failsafe mode on and off for the local ACTIVE server. The order of the steps ensures that
@@ -51,11 +51,9 @@ public final class FailsafeController {
     DISABLE
   }
 
-  private record PendingCommand(long id, Action action) {}
-
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
@@ -63,16 +61,12 @@ public final class FailsafeController {
   private final InSyncSetController inSyncController;
   private final StrictSemiSync strictMode;
 
-  /** The unanswered command, or null. */
-  private @Nullable PendingCommand pendingCommand;
+  private final CommandTracker command = new CommandTracker();
 
   /** Whether the last command noted the server's connections, and may be followed by enabling. */
   private boolean prepared;
 
-  private long nextCommandAtNanos = LeaseClock.NEVER;
-  private long commandDoneAtNanos = LeaseClock.NEVER;
   private long nextProposalAtNanos = LeaseClock.NEVER;
-  private String lastJournaledFailure = "";
 
   /** The epoch in which this process has verified that the server is disabled, or -1. */
   private long revokedInEpoch = -1;
@@ -89,7 +83,7 @@ public final class FailsafeController {
       StrictSemiSync strictMode) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.journal = context.journal();
     this.localPool = context.localPool();
     this.directory = context.directory();
@@ -108,7 +102,7 @@ public final class FailsafeController {
         || strictMode.isSuspended(active.address)
         || !entry.serving()
         || !lease.canActAsHolder(step.nowNanos())
-        || (pendingCommand != null && step.nowNanos() < nextCommandAtNanos)) {
+        || (command.isPending() && !command.isDue(step.nowNanos()))) {
       return;
     }
     FailsafeGrant recorded = entry.failsafe().orElse(null);
@@ -124,12 +118,12 @@ public final class FailsafeController {
       propose(Optional.empty(), step);
     } else if (!isWanted(recorded)) {
       send(active, Action.DISABLE, step);
-    } else if (active.polls.wasPolledSince(commandDoneAtNanos)
+    } else if (active.polls.wasPolledSince(command.answeredAtNanos())
         && !active.polls.requireFacts().failsafe().enabled()) {
       findAcknowledgingReplica(active, step)
           .filter(replica -> replica.address().equals(recorded.replica()))
           // The replica's connection is then one of those that were noted.
-          .filter(replica -> !prepared || replica.polledAfterNanos() >= commandDoneAtNanos)
+          .filter(replica -> !prepared || replica.polledAfterNanos() >= command.answeredAtNanos())
           .ifPresent(_ -> send(active, prepared ? Action.ENABLE : Action.PREPARE, step));
     }
   }
@@ -190,14 +184,14 @@ public final class FailsafeController {
   }
 
   private void send(LocalServerState active, Action action, StepContext step) {
-    if (step.nowNanos() < nextCommandAtNanos) {
+    if (!command.isDue(step.nowNanos())) {
       return;
     }
     revokedInEpoch = -1;
     prepared = false;
-    nextCommandAtNanos = step.nowNanos() + LOST_COMMAND_NANOS;
-    long id = commandIds.next();
-    pendingCommand = new PendingCommand(id, action);
+    command.scheduleAt(step.nowNanos() + LOST_COMMAND_NANOS);
+    long id =
+        commandRouter.begin(command, step, (result, later) -> onResult(action, result, later));
     step.emit(
         action == Action.PREPARE
             ? new SiteCommand.PrepareFailsafe(topology.name(), active.address, id)
@@ -205,26 +199,18 @@ public final class FailsafeController {
                 topology.name(), active.address, id, action == Action.ENABLE));
   }
 
-  /** Handles the result of this class's last command. Other results are ignored. */
-  public void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
-    PendingCommand command = pendingCommand;
-    if (command == null || command.id() != result.commandId()) {
-      return;
-    }
-    pendingCommand = null;
-    commandDoneAtNanos = step.nowNanos();
-    prepared = result.ok() && command.action() == Action.PREPARE;
-    nextCommandAtNanos = step.nowNanos() + (prepared ? 0 : RETRY_NANOS);
+  private void onResult(Action action, SiteEvent.ChangeDone result, StepContext step) {
+    prepared = result.ok() && action == Action.PREPARE;
+    command.scheduleAt(step.nowNanos() + (prepared ? 0 : RETRY_NANOS));
     if (!result.ok()) {
-      if (!result.detail().equals(lastJournaledFailure)) {
-        lastJournaledFailure = result.detail();
+      if (command.recordOutcome(result.detail())) {
         journal(result, "FAILED", "could not change failsafe mode: " + result.detail(), step);
       }
-    } else if (command.action() == Action.ENABLE) {
-      lastJournaledFailure = "";
+    } else if (action == Action.ENABLE) {
+      command.recordOutcome("");
       String reason = "failsafe mode is ready: the server stays writable if MPP fails";
       journal(result, "ALLOWED", reason, step);
-    } else if (command.action() == Action.DISABLE) {
+    } else if (action == Action.DISABLE) {
       revokedInEpoch = lease.entry().epoch();
       String reason =
           topology.service().failsafe()

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.failsafe;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -8,6 +7,8 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -27,20 +28,17 @@ public final class HeartbeatRepair {
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
 
-  private long commandId;
-  private long nextAttemptAtNanos = LeaseClock.NEVER;
-  private String lastJournaled = "";
-  private String description = "";
+  private final CommandTracker command = new CommandTracker();
 
   public HeartbeatRepair(ServiceContext context) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.journal = context.journal();
     this.localPool = context.localPool();
     this.directory = context.directory();
@@ -54,17 +52,19 @@ public final class HeartbeatRepair {
         || active.writability.isMakeWritableInFlight()
         || !active.polls.wasPolledSince(active.writability.promotedAtNanos())
         || !lease.canActAsHolder(step.nowNanos())
-        || step.nowNanos() < nextAttemptAtNanos) {
+        || !command.isDue(step.nowNanos())) {
       return;
     }
     for (ServerObservation other : directory.allObservations(step)) {
       List<String> gtids = findMissingHeartbeats(other, active);
       if (!gtids.isEmpty()) {
-        commandId = commandIds.next();
-        nextAttemptAtNanos = step.nowNanos() + RETRY_NANOS;
-        description =
+        command.scheduleAt(step.nowNanos() + RETRY_NANOS);
+        String description =
             "the failsafe heartbeat %s, which only %s had"
                 .formatted(String.join(",", gtids), other.address());
+        long commandId =
+            commandRouter.begin(
+                command, step, (result, later) -> onResult(description, result, later));
         step.emit(
             new SiteCommand.RepeatHeartbeats(topology.name(), active.address, commandId, gtids));
         return;
@@ -87,17 +87,12 @@ public final class HeartbeatRepair {
             facts.significantTransactions(), active.polls.requireFacts().executed());
   }
 
-  /** Journals the result of a repair. Other results are ignored. */
-  public void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
-    if (result.commandId() != commandId) {
-      return;
-    }
+  private void onResult(String description, SiteEvent.ChangeDone result, StepContext step) {
     String message =
         result.ok()
             ? "repeated " + description
             : "could not repeat " + description + ": " + result.detail();
-    if (!message.equals(lastJournaled)) {
-      lastJournaled = message;
+    if (command.recordOutcome(message)) {
       journal.append(step, JournalKind.REPAIR, result.server(), "", message);
     }
     localPool.pollWithin(result.server(), 0, step);

@@ -13,6 +13,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionGate;
@@ -35,10 +36,10 @@ import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.writability.Writability;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -66,8 +67,8 @@ public final class FencingCoordinator {
   private final PoolDriver poolDriver;
   private final PromotionCoordinator promotionCoordinator;
 
-  /** The IDs of running hook commands for servers of other sites. */
-  private final Set<Long> remoteHookIds = new HashSet<>();
+  /** The running hooks for servers of other sites. */
+  private final List<CommandTracker> remoteHooks = new ArrayList<>();
 
   /** Whether the server that is still ACTIVE was found read-only. */
   private boolean activeFoundReadOnly;
@@ -263,7 +264,7 @@ public final class FencingCoordinator {
    * promote.
    */
   public boolean isRemoteHookRunning() {
-    return !remoteHookIds.isEmpty();
+    return !remoteHooks.isEmpty();
   }
 
   /**
@@ -271,7 +272,7 @@ public final class FencingCoordinator {
    * unless a command to make the server writable is still in flight.
    */
   public void onHookDone(SiteEvent.HookDone result, StepContext step) {
-    remoteHookIds.remove(result.commandId());
+    remoteHooks.removeIf(hook -> hook.isAwaiting(result.commandId()));
     LocalServerState server = localPool.localServerOrNull(result.server());
     String detail = (server == null ? "another site's server: " : "") + result.detail();
     journal.append(
@@ -428,11 +429,12 @@ public final class FencingCoordinator {
         || (localServer != null && !localServer.fence.isHookDue(step.nowNanos()))) {
       return;
     }
-    long id = commandIds.next();
+    long id;
     if (localServer != null) {
-      localServer.fence.onHookStarted(id, step.nowNanos());
+      id = localServer.fence.beginHook(commandIds, step.nowNanos());
     } else {
-      remoteHookIds.add(id);
+      remoteHooks.add(new CommandTracker());
+      id = remoteHooks.getLast().begin(commandIds, step.nowNanos());
     }
     SiteId site =
         topology.service().pools().entrySet().stream()

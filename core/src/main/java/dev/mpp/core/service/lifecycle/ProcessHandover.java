@@ -1,6 +1,5 @@
 package dev.mpp.core.service.lifecycle;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -11,6 +10,8 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.RestartGrace;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.continuity.WriterDiscovery;
@@ -33,10 +34,9 @@ import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.writability.Writability;
 import dev.mpp.core.service.writability.WritabilityEvidence.ExtendedBy;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes a service's servers between MPP processes so that they keep serving where that is safe.
@@ -96,7 +96,7 @@ public final class ProcessHandover {
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final PersistentServerStates persistentStates;
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
@@ -128,12 +128,12 @@ public final class ProcessHandover {
   private String timeoutReason = "";
 
   private long restartStartedAtNanos = LeaseClock.NEVER;
-  private long nextAttemptAtNanos = LeaseClock.NEVER;
 
   /** The sequence of the first proposal for the current restart, or 0. */
   private long firstProposalSequence;
 
-  private final Set<Long> pendingCommandIds = new HashSet<>();
+  /** Extends or revokes the grace period on the server. Its schedule also paces the proposals. */
+  private final CommandTracker command = new CommandTracker();
 
   /**
    * From this instant no local server tolerates a missing lock, whatever happened to the commands.
@@ -158,7 +158,7 @@ public final class ProcessHandover {
       ServiceRequestHandler operatorCommands) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.persistentStates = context.persistentStates();
     this.ownership = context.ownership();
     this.journal = context.journal();
@@ -279,7 +279,7 @@ public final class ProcessHandover {
     if (restart) {
       deadManLocks.markDeadManLockRenewed();
       ownership.markServing(nowNanos);
-      recordDeadManGrace(activeServers(), predecessor.mayBeWritableUntilNanos());
+      recordDeadManGrace(localPool.activeServer(), predecessor.mayBeWritableUntilNanos());
       journal.append(
           step,
           JournalKind.RESTART,
@@ -330,7 +330,8 @@ public final class ProcessHandover {
         hasNoChangeInProgress(nowNanos)
             && localPool.pool().servers().stream()
                 .allMatch(poolServer -> poolServer.pending() == PoolState.Pending.NONE);
-    if (!entry.serving() || activeServers().isEmpty() || !stable) {
+    LocalServerState active = localPool.activeServer();
+    if (!entry.serving() || active == null || !stable) {
       return Optional.of("a server state change is in progress");
     }
     for (LocalServerState server : localPool.localServers()) {
@@ -343,10 +344,9 @@ public final class ProcessHandover {
     if (!lease.isRecentlyRenewed(nowNanos)) {
       return Optional.of("its lease was not renewed recently");
     }
-    return activeServers().stream()
-        .filter(server -> !server.deadMan.isWorking())
-        .findFirst()
-        .map(server -> server.address + " has " + DeadManEvidence.NO_DEAD_MAN);
+    return active.deadMan.isWorking()
+        ? Optional.empty()
+        : Optional.of(active.address + " has " + DeadManEvidence.NO_DEAD_MAN);
   }
 
   private boolean hasNoChangeInProgress(long nowNanos) {
@@ -412,18 +412,12 @@ public final class ProcessHandover {
 
   // Planned restart
 
-  private List<LocalServerState> activeServers() {
-    return localPool.localServers().stream()
-        .filter(server -> localPool.isActive(server.address))
-        .toList();
-  }
-
   /** Starts preparing a restart. Requires that there is no {@link #restartObstacle}. */
   public void beginRestart(SiteEvent.OperatorRestart restart, StepContext step) {
     restartRequest = restart;
     phase = Phase.EXTENDING_LEASE;
     restartStartedAtNanos = step.nowNanos();
-    nextAttemptAtNanos = step.nowNanos();
+    command.scheduleAt(step.nowNanos());
     firstProposalSequence = 0;
     timeoutReason = "the other sites did not agree in time";
     advanceRestart(step);
@@ -432,7 +426,7 @@ public final class ProcessHandover {
   public void cancelRestart() {
     phase = Phase.NONE;
     deadManGraceRevoked = false;
-    nextAttemptAtNanos = LeaseClock.NEVER;
+    command.scheduleAt(LeaseClock.NEVER);
   }
 
   /**
@@ -462,11 +456,12 @@ public final class ProcessHandover {
     return phase == Phase.FAILED ? Optional.of(failure) : Optional.empty();
   }
 
-  private void recordDeadManGrace(List<LocalServerState> servers, long untilNanos) {
+  private void recordDeadManGrace(@Nullable LocalServerState active, long untilNanos) {
     graceEndsAtNanos = Math.max(graceEndsAtNanos, untilNanos);
     deadManGraceRevoked = false;
-    servers.forEach(
-        server -> server.deadMan.recordLockExtension(ExtendedBy.RESTART, graceEndsAtNanos));
+    if (active != null) {
+      active.deadMan.recordLockExtension(ExtendedBy.RESTART, graceEndsAtNanos);
+    }
   }
 
   /**
@@ -490,25 +485,25 @@ public final class ProcessHandover {
   // Before the exit
 
   private void prepareExit(StepContext step) {
-    List<LocalServerState> active = activeServers();
-    if (active.isEmpty() || active.stream().anyMatch(server -> server.fence.isPending())) {
+    LocalServerState active = localPool.activeServer();
+    if (active == null || active.fence.isPending()) {
       fail("its server is no longer writable", step);
     } else if (step.nowNanos() - restartStartedAtNanos > PREPARE_TIMEOUT_NANOS) {
       fail(timeoutReason, step);
     } else if (phase == Phase.EXTENDING_LEASE) {
       extendLease(active, step);
-    } else if (pendingCommandIds.isEmpty() && step.nowNanos() >= nextAttemptAtNanos) {
+    } else if (!command.isPending() && command.isDue(step.nowNanos())) {
       extendDeadMan(active, step);
     }
   }
 
-  private void extendLease(List<LocalServerState> active, StepContext step) {
+  private void extendLease(LocalServerState active, StepContext step) {
     Optional<RestartGrace> committed = lease.entry().settings().restart();
     if (firstProposalSequence != 0
         && committed.filter(grace -> grace.sequence() >= firstProposalSequence).isPresent()) {
       extendDeadMan(active, step);
-    } else if (step.nowNanos() >= nextAttemptAtNanos) {
-      nextAttemptAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
+    } else if (command.isDue(step.nowNanos())) {
+      command.scheduleAt(step.nowNanos() + PROPOSAL_RETRY_NANOS);
       long sequence = proposeGrace(Optional.of(restartRequest), step);
       firstProposalSequence = firstProposalSequence == 0 ? sequence : firstProposalSequence;
     }
@@ -536,7 +531,7 @@ public final class ProcessHandover {
         });
   }
 
-  private void extendDeadMan(List<LocalServerState> active, StepContext step) {
+  private void extendDeadMan(LocalServerState active, StepContext step) {
     long untilNanos = lease.restartGraceDeadlineNanos();
     if (untilNanos - step.nowNanos() < MIN_GRACE_NANOS) {
       fail("the grace period is too short", step);
@@ -548,29 +543,21 @@ public final class ProcessHandover {
     sendDeadManGrace(active, untilNanos, step);
   }
 
-  private void sendDeadManGrace(List<LocalServerState> servers, long untilNanos, StepContext step) {
-    pendingCommandIds.clear();
-    for (LocalServerState server : servers) {
-      long id = commandIds.next();
-      pendingCommandIds.add(id);
-      step.emit(new SiteCommand.SetDeadManGrace(topology.name(), server.address, id, untilNanos));
-    }
+  private void sendDeadManGrace(LocalServerState active, long untilNanos, StepContext step) {
+    long id = commandRouter.begin(command, step, this::onGraceResult);
+    step.emit(new SiteCommand.SetDeadManGrace(topology.name(), active.address, id, untilNanos));
   }
 
   /**
    * Handles a server's reply to extending or revoking the dead-man grace period for a restart, and
-   * schedules a retry on failure. The process may exit once all extensions have succeeded.
+   * schedules a retry on failure. The process may exit once the extension has succeeded.
    */
-  public void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
-    if (!pendingCommandIds.remove(result.commandId())) {
-      return;
-    }
+  private void onGraceResult(SiteEvent.ChangeDone result, StepContext step) {
     if (phase == Phase.EXTENDING_DEAD_MAN) {
       if (!result.ok()) {
         timeoutReason = result.server() + ": " + result.detail();
-        nextAttemptAtNanos = step.nowNanos() + COMMAND_RETRY_NANOS;
-        pendingCommandIds.clear();
-      } else if (pendingCommandIds.isEmpty()) {
+        command.scheduleAt(step.nowNanos() + COMMAND_RETRY_NANOS);
+      } else {
         phase = Phase.READY_TO_EXIT;
         journal(
             "KEPT",
@@ -583,19 +570,19 @@ public final class ProcessHandover {
             step);
       }
     } else if (!result.ok()) {
-      nextAttemptAtNanos = step.nowNanos() + COMMAND_RETRY_NANOS;
-    } else if (pendingCommandIds.isEmpty()) {
+      command.scheduleAt(step.nowNanos() + COMMAND_RETRY_NANOS);
+    } else {
       deadManGraceRevoked = true;
-      nextAttemptAtNanos = step.nowNanos();
+      command.scheduleAt(step.nowNanos());
     }
   }
 
-  /** Marks the planned restart as failed, discards its pending commands and journals the reason. */
+  /** Marks the planned restart as failed, discards its pending command and journals the reason. */
   private void fail(String reason, StepContext step) {
     phase = Phase.FAILED;
     failure = reason;
-    nextAttemptAtNanos = step.nowNanos();
-    pendingCommandIds.clear();
+    command.scheduleAt(step.nowNanos());
+    command.abandon();
     journal("FAILED", reason, step);
   }
 
@@ -603,21 +590,25 @@ public final class ProcessHandover {
 
   /** Ends a grace period, first on the servers and then in the lease store. */
   private void revokeGrace(StepContext step) {
-    if (lease.entry().settings().restart().isEmpty() || step.nowNanos() < nextAttemptAtNanos) {
+    if (lease.entry().settings().restart().isEmpty() || !command.isDue(step.nowNanos())) {
       return;
     }
     boolean graceExpired = step.nowNanos() >= graceEndsAtNanos;
     if (deadManGraceRevoked || graceExpired) {
-      nextAttemptAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
+      command.scheduleAt(step.nowNanos() + PROPOSAL_RETRY_NANOS);
       graceEndsAtNanos = LeaseClock.NEVER;
       localPool.localServers().forEach(server -> server.deadMan.clearLockExtension());
       long unused = proposeGrace(Optional.empty(), step);
     } else {
       // If there is no ACTIVE server, it was also restarted and is about to be promoted.
-      List<LocalServerState> active = activeServers();
-      nextAttemptAtNanos =
-          step.nowNanos() + (active.isEmpty() ? COMMAND_RETRY_NANOS : COMMAND_TIMEOUT_NANOS);
-      sendDeadManGrace(active, step.nowNanos(), step);
+      LocalServerState active = localPool.activeServer();
+      if (active == null) {
+        command.abandon();
+        command.scheduleAt(step.nowNanos() + COMMAND_RETRY_NANOS);
+      } else {
+        command.scheduleAt(step.nowNanos() + COMMAND_TIMEOUT_NANOS);
+        sendDeadManGrace(active, step.nowNanos(), step);
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.lifecycle;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -8,6 +7,8 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.PromotionProgress;
@@ -35,23 +36,24 @@ import org.jspecify.annotations.Nullable;
 public final class UnmanageController {
   private static final long RETRY_NANOS = 700_000_000L;
 
+  /** How much longer an unanswered command delays the next one. */
+  private static final long LOST_COMMAND_NANOS = 4 * RETRY_NANOS;
+
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final PromotionProgress promotionProgress;
 
   private final Set<ServerAddress> disarmed = new HashSet<>();
-  private @Nullable ServerAddress pendingServer;
-  private long pendingCommandId;
-  private long nextAttemptAtNanos = LeaseClock.NEVER;
+  private final CommandTracker command = new CommandTracker();
 
   public UnmanageController(ServiceContext context, PromotionProgress promotionProgress) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.ownership = context.ownership();
     this.journal = context.journal();
     this.localPool = context.localPool();
@@ -69,19 +71,17 @@ public final class UnmanageController {
         lease.isCaughtUp() && ownership.mustUnmanageServers() ? findWritableServer() : null;
     if (writer == null) {
       disarmed.clear();
-      pendingCommandId = 0;
+      command.abandon();
       return false;
     }
-    if (step.nowNanos() < nextAttemptAtNanos
-        || (pendingCommandId != 0 && step.nowNanos() - nextAttemptAtNanos < 4 * RETRY_NANOS)) {
+    if (!command.isDue(step.nowNanos() - (command.isPending() ? LOST_COMMAND_NANOS : 0))) {
       return true;
     }
-    nextAttemptAtNanos = step.nowNanos() + RETRY_NANOS;
+    command.scheduleAt(step.nowNanos() + RETRY_NANOS);
     LocalServerState next = disarmed.contains(writer.address) ? findNextToDisarm() : writer;
     if (next != null) {
-      pendingServer = next.address;
-      pendingCommandId = commandIds.next();
-      step.emit(new SiteCommand.ReleaseServer(topology.name(), next.address, pendingCommandId));
+      long commandId = commandRouter.begin(command, step, this::onDisarmResult);
+      step.emit(new SiteCommand.ReleaseServer(topology.name(), next.address, commandId));
     } else {
       long epoch = lease.entry().epoch();
       step.propose(
@@ -118,20 +118,10 @@ public final class UnmanageController {
         .orElse(null);
   }
 
-  /**
-   * Records and journals the outcome of disarming a server's dead-man switch. Results of other
-   * commands are ignored.
-   */
-  public void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
-    if (pendingCommandId == 0
-        || result.commandId() != pendingCommandId
-        || !result.server().equals(pendingServer)) {
-      return;
-    }
-    pendingCommandId = 0;
+  private void onDisarmResult(SiteEvent.ChangeDone result, StepContext step) {
     if (result.ok()) {
       disarmed.add(result.server());
-      nextAttemptAtNanos = step.nowNanos();
+      command.scheduleAt(step.nowNanos());
     }
     journal.append(
         step,

@@ -116,24 +116,24 @@ public final class AdoptionCoordinator {
               server ->
                   !promotionState.isPromoting(server.address)
                       && ensureStandby(server.address, step))
-          .map(server -> promotionFactory.createAdoption(server, step.nowNanos()))
-          .ifPresent(promotionState::startAdoption);
+          .ifPresent(server -> startAdoption(server, step));
     }
     if (promotionState.adoption() != null) {
       promotionState.adoption().advance(step);
     }
   }
 
-  /**
-   * Completes or fails the adoption if the result belongs to it. A repeated conflict over the
-   * dead-man lock pauses the service.
-   */
-  public void onChangeDone(SiteEvent.ChangeDone result, StepContext step) {
+  private void startAdoption(LocalServerState server, StepContext step) {
+    Promotion adoption = promotionFactory.createAdoption(server, step.nowNanos());
+    adoption.startAdoption((result, later) -> onAdoptionResult(server, result, later));
+    promotionState.startAdoption(adoption);
+  }
 
-    if (promotionState.adoption() == null || !promotionState.adoption().onChangeDone(result)) {
-      return;
-    }
-    LocalServerState server = promotionState.adoption().server;
+  /**
+   * Completes or fails the adoption. A repeated conflict over the dead-man lock pauses the service.
+   */
+  private void onAdoptionResult(
+      LocalServerState server, SiteEvent.ChangeDone result, StepContext step) {
     promotionState.endAdoption();
     if (result.ok()) {
       String reason =

@@ -16,6 +16,8 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
@@ -25,7 +27,7 @@ import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceTopology;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -143,6 +145,7 @@ public final class Promotion {
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final LocalPoolState localPool;
   private final SemiSyncReplicaSelector replicaSelector;
   private final StrictSemiSync strictMode;
@@ -189,8 +192,8 @@ public final class Promotion {
    */
   private Optional<GtidSet> relayLogPosition = Optional.empty();
 
-  private final Set<Long> remoteFenceIds = new HashSet<>();
-  private long prepareId;
+  private final List<CommandTracker> remoteFences = new ArrayList<>();
+  private final CommandTracker prepareCommand = new CommandTracker();
   private boolean prepared;
   private boolean formerWriterFenced;
   private String applierWork = "";
@@ -200,7 +203,14 @@ public final class Promotion {
   private long lastInSyncSequence;
   private long inSyncProposedAtNanos = LeaseClock.NEVER;
   private long leaseFreshSinceNanos = LeaseClock.NEVER;
-  private long commandId;
+
+  /** The command of the current stage: a change of semi-sync, or the statement of WRITABLE. */
+  private final CommandTracker command = new CommandTracker();
+
+  /** Whether semi-sync is known to be as the current stage needs it. */
+  private boolean semiSyncSettled;
+
+  private CommandRouter.ResultHandler adoptionHandler = (_, _) -> {};
   private boolean semiSyncRequested;
   private boolean retried;
   private long writableSentAtNanos = LeaseClock.NEVER;
@@ -227,6 +237,7 @@ public final class Promotion {
     this.topology = context.topology();
     this.lease = context.lease();
     this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.localPool = context.localPool();
     this.replicaSelector = replicaSelector;
     this.strictMode = strictMode;
@@ -360,8 +371,8 @@ public final class Promotion {
       return;
     }
     for (ServerAddress remoteServer : topology.service().pools().getOrDefault(former, List.of())) {
-      long id = commandIds.next();
-      remoteFenceIds.add(id);
+      remoteFences.add(new CommandTracker());
+      long id = remoteFences.getLast().begin(commandIds, step.nowNanos());
       String message = "epoch " + epoch + " belongs to " + localSite;
       step.emit(
           new SiteCommand.FenceRemoteServer(
@@ -370,7 +381,7 @@ public final class Promotion {
   }
 
   private void requestPrepare(StepContext step) {
-    prepareId = commandIds.next();
+    long prepareId = prepareCommand.begin(commandIds, step.nowNanos());
     long budgetNanos =
         handoverPosition.isPresent() ? HANDOVER_PREPARE_BUDGET_NANOS : PREPARE_BUDGET_NANOS;
     step.emit(new SiteCommand.PreparePromotion(service, address(), prepareId, budgetNanos));
@@ -380,7 +391,7 @@ public final class Promotion {
    * Consumes the result and returns true if it belongs to one of this promotion's remote fences.
    */
   public boolean acceptRemoteFenceResult(SiteEvent.FenceDone result) {
-    return remoteFenceIds.remove(result.commandId());
+    return remoteFences.removeIf(fence -> fence.isAwaiting(result.commandId()));
   }
 
   /**
@@ -390,7 +401,7 @@ public final class Promotion {
    * @return whether this result completed the application of the relay log
    */
   boolean onPrepareDone(SiteEvent.PrepareDone result, StepContext step) {
-    if (stage != Stage.OTHERS || result.commandId() != prepareId) {
+    if (stage != Stage.OTHERS || !prepareCommand.complete(result.commandId(), step.nowNanos())) {
       return false;
     }
     applierWork = "";
@@ -454,26 +465,23 @@ public final class Promotion {
     }
   }
 
-  /**
-   * Handles the result of a semi-sync or adoption command.
-   *
-   * @return whether it ends an adoption
-   */
-  boolean onChangeDone(SiteEvent.ChangeDone result) {
-    if (result.commandId() != commandId) {
-      return false;
-    }
-    if (adoption) {
-      stage = result.ok() ? Stage.DONE : Stage.FAILED;
-      return true;
-    }
+  private void onSemiSyncResult(SiteEvent.ChangeDone result) {
     if (result.ok() && (stage == Stage.JOIN || stage == Stage.SEMISYNC)) {
       // After a failure no partner joins, and polls meanwhile show whether the server is down.
-      commandId = 0;
+      semiSyncSettled = true;
     } else if (stage == Stage.SEMISYNC) {
       fail("could not disable semi-sync: " + result.detail());
     }
-    return false;
+  }
+
+  /** Sets the handler for the result of the command that ends an adoption. */
+  void startAdoption(CommandRouter.ResultHandler handler) {
+    adoptionHandler = handler;
+  }
+
+  /** Ignores the results of all commands that are still in flight. */
+  void end() {
+    command.abandon();
   }
 
   /**
@@ -482,7 +490,7 @@ public final class Promotion {
    * @return true if the command failed and will be retried
    */
   boolean onMakeWritableDone(SiteEvent.MakeWritableDone result, long nowNanos) {
-    if (stage != Stage.WRITABLE || result.commandId() != commandId) {
+    if (stage != Stage.WRITABLE || !command.complete(result.commandId(), nowNanos)) {
       return false;
     }
     if (result.ok()) {
@@ -570,7 +578,7 @@ public final class Promotion {
       firstInSyncSequence = firstInSyncSequence == 0 ? lastInSyncSequence : firstInSyncSequence;
     }
     if (stage == Stage.FRESH
-        && (remoteFenceIds.isEmpty() || nowNanos >= startedAtNanos + REMOTE_FENCE_BUDGET_NANOS)
+        && (remoteFences.isEmpty() || nowNanos >= startedAtNanos + REMOTE_FENCE_BUDGET_NANOS)
         && lease.isRecentlyRenewed(nowNanos)
         && (adoption || hasLeaseHeadroom(nowNanos))) {
       stage = Stage.SEMISYNC;
@@ -580,10 +588,11 @@ public final class Promotion {
       if (!adoption && !hasPartner() && semiSyncMayBeOn) {
         setSemiSync(false, step);
       } else {
-        commandId = 0;
+        command.abandon();
+        semiSyncSettled = true;
       }
     }
-    if (stage == Stage.SEMISYNC && commandId == 0) {
+    if (stage == Stage.SEMISYNC && semiSyncSettled) {
       if (!adoption && !hasPartner() && strictMode.isEnforced()) {
         stage = Stage.READ_ONLY;
       } else if (lease.isRecentlyRenewed(nowNanos)) {
@@ -608,7 +617,10 @@ public final class Promotion {
   private void makeWritable(StepContext step) {
     stage = Stage.WRITABLE;
     writableSentAtNanos = step.nowNanos();
-    commandId = commandIds.next();
+    long commandId =
+        adoption
+            ? commandRouter.begin(command, step, adoptionHandler)
+            : command.begin(commandIds, step.nowNanos());
     step.emit(
         new SiteCommand.HoldDeadManLock(service, address(), lease.deadManLockDeadlineNanos()));
     if (adoption) {
@@ -625,7 +637,8 @@ public final class Promotion {
 
   /** Requests that the server being promoted start or stop waiting for semi-sync ACKs. */
   private void setSemiSync(boolean enabled, StepContext step) {
-    commandId = commandIds.next();
+    semiSyncSettled = false;
+    long commandId = commandRouter.begin(command, step, (result, _) -> onSemiSyncResult(result));
     server.replicationChanges.recordSemiSyncCommand(step.nowNanos());
     step.emit(
         new SiteCommand.SetSemiSync(
@@ -640,7 +653,7 @@ public final class Promotion {
     }
     localPool.pollWithin(address(), PARTNER_POLL_NANOS, step);
     Optional<RelayLogId> relayLog =
-        commandId == 0
+        semiSyncSettled
             ? partner.flatMap(
                 site -> inSyncController.findAcknowledgingRelayLog(site, server, step))
             : Optional.empty();

@@ -132,14 +132,6 @@ public final class PromotionCoordinator {
     promotionQueue.startNextPromotion(step);
   }
 
-  /** Passes the result of a semi-sync command to the promotion in progress, if there is one. */
-  public void onCommandResult(SiteEvent.ChangeDone result) {
-    Promotion promotion = promotionState.currentPromotion();
-    if (promotion != null) {
-      boolean unused = promotion.onChangeDone(result);
-    }
-  }
-
   /**
    * Starts or advances the current promotion, after checking again that it is safe. A failed
    * promotion's server is fenced.

@@ -61,6 +61,9 @@ public final class PromotionState implements PromotionProgress {
   }
 
   void endPromotion() {
+    if (promotion != null) {
+      promotion.end();
+    }
     promotion = null;
   }
 
@@ -69,6 +72,9 @@ public final class PromotionState implements PromotionProgress {
   }
 
   void endAdoption() {
+    if (adoption != null) {
+      adoption.end();
+    }
     adoption = null;
   }
 

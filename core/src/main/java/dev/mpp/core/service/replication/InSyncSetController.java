@@ -1,9 +1,7 @@
 package dev.mpp.core.service.replication;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
-import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -75,7 +73,6 @@ public final class InSyncSetController {
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final CommandIds commandIds;
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
@@ -89,7 +86,7 @@ public final class InSyncSetController {
   private final StrictSemiSync strictMode;
   private final SiteId localSite;
   private final InSyncSetProposer proposer;
-  private final SemiSyncCommandTracker commands = new SemiSyncCommandTracker();
+  private final SemiSyncCommandTracker commands;
 
   // Replaced for each new ACTIVE server.
   private SemiSyncSourceMonitor sourceMonitor = new SemiSyncSourceMonitor();
@@ -123,7 +120,7 @@ public final class InSyncSetController {
       StrictSemiSync strictMode) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.commandIds = context.commandIds();
+    this.commands = new SemiSyncCommandTracker(context.commandRouter());
     this.ownership = context.ownership();
     this.journal = context.journal();
     this.localPool = context.localPool();
@@ -162,14 +159,6 @@ public final class InSyncSetController {
         || (enabledByMpp
             && noReplicaSinceNanos != LeaseClock.NEVER
             && localPool.activeServer() != null);
-  }
-
-  /**
-   * Records the completion of the pending semi-sync command and invalidates earlier polls. A failed
-   * setting change starts a waiting period, because it may still take effect.
-   */
-  public void onChangeDone(SiteEvent.ChangeDone result, long nowNanos) {
-    commands.recordResult(result.commandId(), result.ok(), nowNanos);
   }
 
   /**
@@ -743,8 +732,7 @@ public final class InSyncSetController {
   /** Sends a semi-sync command unless one is pending. */
   private void send(Action action, LocalServerState active, StepContext step) {
     if (commands.canSend(step.nowNanos())) {
-      long commandId = commandIds.next();
-      commands.recordSent(commandId, action, step.nowNanos());
+      long commandId = commands.begin(action, step);
       step.emit(new SiteCommand.SetSemiSync(topology.name(), active.address, commandId, action));
       pollSoon(active, step);
     }

@@ -16,6 +16,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.SemiSyncAssignment;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.command.CommandRouter;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
@@ -62,6 +63,7 @@ public final class ReplicationReconciler {
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final PersistentServerStates persistentStates;
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
@@ -83,6 +85,7 @@ public final class ReplicationReconciler {
     this.topology = context.topology();
     this.lease = context.lease();
     this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.persistentStates = context.persistentStates();
     this.ownership = context.ownership();
     this.journal = context.journal();
@@ -493,15 +496,9 @@ public final class ReplicationReconciler {
         && (localPool.pool().active().isEmpty() || directory.isLocalSiteDeposed());
   }
 
-  /**
-   * Completes a server's pending replication command and polls the server. Results of other
-   * commands are ignored.
-   */
-  public void onCommandResult(SiteEvent.ChangeDone result, StepContext step) {
-    LocalServerState server = localPool.localServerOrNull(result.server());
-    if (server != null && server.replicationChanges.pendingCommandId() == result.commandId()) {
-      server.replicationChanges.endCommand(
-          step.nowNanos()); // Polls from before this result must not trigger another command.
+  /** Journals a failure and polls the server, unless it has left the pool. */
+  private void onCommandResult(SiteEvent.ChangeDone result, StepContext step) {
+    if (localPool.localServerOrNull(result.server()) != null) {
       if (!result.ok()) {
         journal.append(step, JournalKind.REPLICATION, result.server(), "FAILED", result.detail());
       }
@@ -646,7 +643,6 @@ public final class ReplicationReconciler {
 
   /** Returns a new command ID and marks the server busy until its result arrives. */
   public long beginReplicationCommand(LocalServerState server, StepContext step) {
-    server.replicationChanges.beginCommand(commandIds.next(), step.nowNanos());
-    return server.replicationChanges.pendingCommandId();
+    return server.replicationChanges.beginCommand(commandRouter, step, this::onCommandResult);
   }
 }

@@ -1,7 +1,10 @@
 package dev.mpp.core.service.replication;
 
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
+import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.replication.SemiSyncAssessment.PollValidity;
 import dev.mpp.core.service.server.PollHistory;
 
@@ -17,11 +20,10 @@ final class SemiSyncCommandTracker {
   /** MySQL keeps counting a killed session for a second or two. */
   private static final long STALE_CLIENT_COUNT_NANOS = 3_000_000_000L;
 
-  /** The ID of the unanswered semi-sync command, or 0. */
-  private long commandId;
+  private final CommandRouter router;
+  private final CommandTracker command = new CommandTracker();
 
   private Action lastAction = Action.OFF;
-  private long lastCommandAtNanos = LeaseClock.NEVER;
 
   /** Whether no acknowledging session remains, so that the next replica may be assigned. */
   private boolean ackSessionsKilled;
@@ -33,27 +35,28 @@ final class SemiSyncCommandTracker {
 
   private long unsettledUntilNanos = LeaseClock.NEVER;
 
+  SemiSyncCommandTracker(CommandRouter router) {
+    this.router = router;
+  }
+
   /** Returns whether no command is pending or the pending command has timed out. */
   boolean canSend(long nowNanos) {
-    return commandId == 0 || nowNanos >= lastCommandAtNanos + COMMAND_TIMEOUT_NANOS;
+    return !isPending() || nowNanos >= command.sentAtNanos() + COMMAND_TIMEOUT_NANOS;
   }
 
-  void recordSent(long id, Action action, long nowNanos) {
+  /** Starts to await a command, and returns the ID with which the caller must emit it. */
+  long begin(Action action, StepContext step) {
     if (isPending() && lastAction != Action.DISCONNECT_REPLICAS) {
-      recordUnknownResult(nowNanos); // The superseded command's answer will be ignored.
+      recordUnknownResult(step.nowNanos()); // The superseded command's answer will be ignored.
     }
-    commandId = id;
     lastAction = action;
-    lastCommandAtNanos = nowNanos;
     pollsValidFromNanos = Long.MAX_VALUE;
+    return router.begin(
+        command, step, (result, later) -> recordResult(result.ok(), later.nowNanos()));
   }
 
-  /** Completes the pending command and invalidates earlier polls. Other IDs are ignored. */
-  void recordResult(long id, boolean ok, long nowNanos) {
-    if (id != commandId) {
-      return;
-    }
-    commandId = 0;
+  /** Invalidates earlier polls. A failed setting change may still take effect. */
+  private void recordResult(boolean ok, long nowNanos) {
     ackSessionsKilled = lastAction == Action.DISCONNECT_REPLICAS && ok;
     ackSessionsKilledAtNanos = ackSessionsKilled ? nowNanos : ackSessionsKilledAtNanos;
     pollsValidFromNanos = nowNanos;
@@ -84,7 +87,7 @@ final class SemiSyncCommandTracker {
   }
 
   boolean isPending() {
-    return commandId != 0;
+    return command.isPending();
   }
 
   boolean mayStillTakeEffect(long nowNanos) {
@@ -96,12 +99,12 @@ final class SemiSyncCommandTracker {
   }
 
   long lastCommandAtNanos() {
-    return lastCommandAtNanos;
+    return command.sentAtNanos();
   }
 
   boolean isKillDue(long nowNanos) {
     return lastAction != Action.DISCONNECT_REPLICAS
-        || nowNanos >= lastCommandAtNanos + KILL_RETRY_NANOS;
+        || nowNanos >= command.sentAtNanos() + KILL_RETRY_NANOS;
   }
 
   boolean areAckSessionsKilled() {
@@ -119,9 +122,8 @@ final class SemiSyncCommandTracker {
 
   /** Forgets everything except the waiting period for a command with an unknown result. */
   void reset() {
-    commandId = 0;
+    command.reset();
     lastAction = Action.OFF;
-    lastCommandAtNanos = LeaseClock.NEVER;
     ackSessionsKilled = false;
     ackSessionsKilledAtNanos = LeaseClock.NEVER;
     pollsValidFromNanos = LeaseClock.NEVER;

@@ -11,6 +11,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.consistency.OlderCopyDetector;
 import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
@@ -55,8 +56,8 @@ public final class StrictSemiSync {
   /** The ACTIVE server that is read-only or just being made writable; null if there is none. */
   private @Nullable LocalServerState suspended;
 
-  /** The command that makes it writable; 0 before that is sent. */
-  private long resumeCommandId;
+  /** The command that makes it writable. After a failure, it stays pending until the fence. */
+  private final CommandTracker resumeCommand = new CommandTracker();
 
   /** Whether no server has been writable under this lease store yet. */
   private boolean firstPromotion;
@@ -97,12 +98,12 @@ public final class StrictSemiSync {
 
   /** Whether the command that makes the suspended server writable is unanswered. */
   boolean isResuming() {
-    return resumeCommandId != 0;
+    return resumeCommand.isPending();
   }
 
   /** Whether clients may be committing, so that semi-sync must not be switched off. */
   boolean forbidsAsync() {
-    return isEnforced() && (suspended == null || resumeCommandId != 0);
+    return isEnforced() && (suspended == null || resumeCommand.isPending());
   }
 
   /** Whether the last poll of the ACTIVE server has to show that semi-sync is in force. */
@@ -138,7 +139,7 @@ public final class StrictSemiSync {
   /** Clears the write suspension and fence request when the local server stops being ACTIVE. */
   public void onActiveSteppedDown() {
     suspended = null;
-    resumeCommandId = 0;
+    resumeCommand.abandon();
     fenceReason = Optional.empty();
     graceUntilNanos = LeaseClock.NEVER;
   }
@@ -166,7 +167,7 @@ public final class StrictSemiSync {
     firstPromotion &= !ownership.isHeldByOtherSite();
     LocalServerState server = suspended;
     if (server == null
-        || resumeCommandId != 0
+        || resumeCommand.isPending()
         || server.fence.isPending()
         || fenceReason.isPresent()
         || !server.polls.wasPolledSince(server.writability.promotedAtNanos())) {
@@ -266,7 +267,7 @@ public final class StrictSemiSync {
 
   /** Requests the dead-man lock and a command that makes the suspended server writable again. */
   private void resume(LocalServerState server, StepContext step) {
-    resumeCommandId = commandIds.next();
+    long commandId = resumeCommand.begin(commandIds, step.nowNanos());
     server.writability.beginMakeWritable();
     server.writability.markPossiblyWritable();
     server.auditor.reset();
@@ -277,7 +278,7 @@ public final class StrictSemiSync {
         new SiteCommand.MakeWritable(
             topology.name(),
             server.address,
-            resumeCommandId,
+            commandId,
             lease.entry().epoch(),
             firstPromotion,
             isEnforced(),
@@ -290,7 +291,9 @@ public final class StrictSemiSync {
    */
   public void onWritableResult(SiteEvent.MakeWritableDone result, StepContext step) {
     LocalServerState server = suspended;
-    if (server == null || result.commandId() != resumeCommandId || server.fence.isPending()) {
+    if (server == null
+        || !resumeCommand.isAwaiting(result.commandId())
+        || server.fence.isPending()) {
       return;
     }
     if (!result.ok()) {
@@ -298,7 +301,7 @@ public final class StrictSemiSync {
       return;
     }
     suspended = null;
-    resumeCommandId = 0;
+    resumeCommand.complete(result.commandId(), step.nowNanos());
     firstPromotion = false;
     // Earlier polls still show the server read-only.
     server.writability.recordWritesResumed(step.nowNanos());

@@ -9,6 +9,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.writability.WritabilityEvidence;
 
 /**
@@ -32,10 +33,7 @@ public final class PendingFence {
   private boolean pending;
   private String reason = "";
   private long startedAtNanos = LeaseClock.NEVER;
-  private long inFlightCommandId;
-  private long sentAtNanos = LeaseClock.NEVER;
-  private long nextAttemptAtNanos = LeaseClock.NEVER;
-  private String lastFailure = "";
+  private final CommandTracker attempt = new CommandTracker();
 
   private long noReplicaSinceNanos = LeaseClock.NEVER;
 
@@ -47,9 +45,8 @@ public final class PendingFence {
   /** Whether an attempt has disconnected all clients and left {@code read_only} pending. */
   private boolean quiesced;
 
-  private long hookCommandId;
+  private final CommandTracker hook = new CommandTracker();
   private long hookFenceStartNanos = LeaseClock.NEVER;
-  private long nextHookAtNanos = LeaseClock.NEVER;
 
   PendingFence(ServiceName service, ServerAddress server, LeaseTiming timing) {
     this.service = service;
@@ -89,7 +86,7 @@ public final class PendingFence {
   }
 
   public String lastFailure() {
-    return lastFailure;
+    return attempt.lastOutcome();
   }
 
   /**
@@ -132,12 +129,10 @@ public final class PendingFence {
     stalledBehindSemiSync = false;
     quiesced = false;
     possiblyWritable = mayBeWritable;
-    nextHookAtNanos = LeaseClock.NEVER;
+    hook.scheduleAt(LeaseClock.NEVER);
     reason = fenceReason;
     startedAtNanos = step.nowNanos();
-    inFlightCommandId = 0;
-    nextAttemptAtNanos = step.nowNanos();
-    lastFailure = "";
+    attempt.reset();
     noReplicaSinceNanos = LeaseClock.NEVER;
     step.emit(new SiteCommand.ReleaseDeadManLock(service, server));
   }
@@ -148,8 +143,8 @@ public final class PendingFence {
    */
   public void restartAttempt(StepContext step) {
     if (pending) {
-      inFlightCommandId = 0;
-      nextAttemptAtNanos = step.nowNanos();
+      attempt.abandon();
+      attempt.scheduleAt(step.nowNanos());
     }
   }
 
@@ -158,17 +153,16 @@ public final class PendingFence {
    * unanswered beyond its timeout is abandoned.
    */
   public void attemptIfDue(StepContext step, CommandIds ids) {
-    if (inFlightCommandId != 0
-        && step.nowNanos() - sentAtNanos > timing.fenceBudgetNanos() + LOST_ATTEMPT_MARGIN_NANOS) {
-      inFlightCommandId = 0;
-      lastFailure = "a fence attempt timed out";
+    if (attempt.isPending()
+        && step.nowNanos() - attempt.sentAtNanos()
+            > timing.fenceBudgetNanos() + LOST_ATTEMPT_MARGIN_NANOS) {
+      attempt.abandon();
+      attempt.recordOutcome("a fence attempt timed out");
     }
-    if (pending && inFlightCommandId == 0 && step.nowNanos() >= nextAttemptAtNanos) {
-      inFlightCommandId = ids.next();
-      sentAtNanos = step.nowNanos();
+    if (pending && !attempt.isPending() && attempt.isDue(step.nowNanos())) {
+      long id = attempt.begin(ids, step.nowNanos());
       step.emit(
-          new SiteCommand.FenceServer(
-              service, server, inFlightCommandId, timing.fenceBudgetNanos(), reason));
+          new SiteCommand.FenceServer(service, server, id, timing.fenceBudgetNanos(), reason));
     }
   }
 
@@ -181,21 +175,20 @@ public final class PendingFence {
    *     false if it was ignored
    */
   public boolean acceptResult(SiteEvent.FenceDone result, StepContext step) {
-    if (!pending || result.commandId() != inFlightCommandId) {
+    if (!attempt.complete(result.commandId(), step.nowNanos())) {
       return false;
     }
-    inFlightCommandId = 0;
-    nextAttemptAtNanos = step.nowNanos() + RETRY_NANOS;
+    attempt.scheduleAt(step.nowNanos() + RETRY_NANOS);
     quiesced |= result.outcome() == FenceOutcome.QUIESCED;
-    lastFailure = isVerifiedBy(result) ? "" : result.outcome().code() + ": " + result.detail();
+    attempt.recordOutcome(
+        isVerifiedBy(result) ? "" : result.outcome().code() + ": " + result.detail());
     return true;
   }
 
   /** Schedules another attempt without counting the answered attempt as a success or a failure. */
   public void retryInconclusive(long commandId, long nowNanos) {
-    if (pending && commandId == inFlightCommandId) {
-      inFlightCommandId = 0;
-      nextAttemptAtNanos = nowNanos + RETRY_NANOS;
+    if (attempt.complete(commandId, nowNanos)) {
+      attempt.scheduleAt(nowNanos + RETRY_NANOS);
     }
   }
 
@@ -204,19 +197,14 @@ public final class PendingFence {
    * time, and are repeated after a delay.
    */
   public boolean isHookDue(long nowNanos) {
-    return possiblyWritable
-        && hookCommandId == 0
-        && (nextHookAtNanos == LeaseClock.NEVER || nowNanos >= nextHookAtNanos);
+    return possiblyWritable && !hook.isPending() && hook.isDue(nowNanos);
   }
 
-  /**
-   * Associates the running hook with the current fence and sets the earliest time for the next
-   * hook.
-   */
-  public void onHookStarted(long commandId, long nowNanos) {
-    hookCommandId = commandId;
+  /** Starts to await a hook for the current fence, and returns the ID of its command. */
+  public long beginHook(CommandIds ids, long nowNanos) {
     hookFenceStartNanos = startedAtNanos;
-    nextHookAtNanos = nowNanos + HOOK_RETRY_NANOS;
+    hook.scheduleAt(nowNanos + HOOK_RETRY_NANOS);
+    return hook.begin(ids, nowNanos);
   }
 
   /**
@@ -224,17 +212,16 @@ public final class PendingFence {
    * deadline.
    */
   public boolean isHookRunning() {
-    return hookCommandId != 0;
+    return hook.isPending();
   }
 
   /** Records the end of the running hook, or returns false if the result is for another run. */
   public boolean acceptHookResult(SiteEvent.HookDone result, long nowNanos) {
-    if (result.commandId() != hookCommandId) {
+    if (!hook.complete(result.commandId(), nowNanos)) {
       return false;
     }
-    hookCommandId = 0;
     if (hookFenceStartNanos == startedAtNanos) {
-      nextHookAtNanos = nowNanos + HOOK_RETRY_NANOS; // The hook ran for the current fence.
+      hook.scheduleAt(nowNanos + HOOK_RETRY_NANOS); // The hook ran for the current fence.
     }
     return true;
   }
@@ -270,6 +257,6 @@ public final class PendingFence {
 
   public void markVerified() {
     pending = false;
-    inFlightCommandId = 0;
+    attempt.abandon();
   }
 }

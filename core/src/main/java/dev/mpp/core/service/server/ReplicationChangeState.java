@@ -1,7 +1,10 @@
 package dev.mpp.core.service.server;
 
+import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import java.util.Optional;
 
 /**
@@ -10,43 +13,33 @@ import java.util.Optional;
  * thread only.
  */
 public final class ReplicationChangeState {
-  private long pendingCommandId;
-  private long lastCommandAtNanos = LeaseClock.NEVER;
+  private final CommandTracker command = new CommandTracker();
   private long semiSyncCommandAtNanos = LeaseClock.NEVER;
   private long ackModeCorrectedAtNanos = LeaseClock.NEVER;
   private Optional<GtidSet> relayBypassTarget = Optional.empty();
 
-  /** Records that a replication command was sent and awaits its result. */
-  public void beginCommand(long commandId, long nowNanos) {
-    pendingCommandId = commandId;
-    lastCommandAtNanos = nowNanos;
+  /** Starts to await a replication command, and returns the ID with which to emit it. */
+  public long beginCommand(
+      CommandRouter router, StepContext step, CommandRouter.ResultHandler handler) {
+    return router.begin(command, step, handler);
   }
 
-  /** Completes the pending replication command and restarts the retry delay. */
-  public void endCommand(long nowNanos) {
-    pendingCommandId = 0;
-    lastCommandAtNanos = nowNanos;
-  }
-
-  /** Allows the next replication command to be sent immediately. */
+  /** Allows the next replication command to be sent immediately, unless one is pending. */
   public void skipRetryDelay() {
-    lastCommandAtNanos = LeaseClock.NEVER;
+    if (!command.isPending()) {
+      command.reset();
+    }
   }
 
   public boolean hasPendingCommand() {
-    return pendingCommandId != 0;
-  }
-
-  /** Returns the ID of the unanswered replication command, or 0. */
-  public long pendingCommandId() {
-    return pendingCommandId;
+    return command.isPending();
   }
 
   /**
    * Returns when the last replication command was sent or answered, or {@link LeaseClock#NEVER}.
    */
   public long lastCommandAtNanos() {
-    return lastCommandAtNanos;
+    return Math.max(command.sentAtNanos(), command.answeredAtNanos());
   }
 
   /** Records when source-side semi-sync was changed, unless a later change is already known. */

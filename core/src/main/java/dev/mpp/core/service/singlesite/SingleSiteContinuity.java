@@ -1,6 +1,5 @@
 package dev.mpp.core.service.singlesite;
 
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -11,6 +10,8 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.command.CommandRouter;
+import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
@@ -65,7 +66,7 @@ public final class SingleSiteContinuity implements WriterContinuity {
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
-  private final CommandIds commandIds;
+  private final CommandRouter commandRouter;
   private final ServiceOwnership ownership;
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
@@ -77,8 +78,7 @@ public final class SingleSiteContinuity implements WriterContinuity {
   /** Earlier replica lists that may still be in force; cleared once a new replica list succeeds. */
   private final List<SiteEvent.UnattendedWriterRestored> earlierLists = new ArrayList<>();
 
-  /** The ID of the unanswered command, or 0. */
-  private long pendingCommandId;
+  private final CommandTracker command = new CommandTracker();
 
   /** Since when no replica has been connected to a former writer that was removed from the pool. */
   private long removedWriterAbandonedSinceNanos = LeaseClock.NEVER;
@@ -87,9 +87,6 @@ public final class SingleSiteContinuity implements WriterContinuity {
 
   /** The last replica list that was sent. */
   private List<ServerAddress> listedReplicas = List.of();
-
-  private String lastJournaledDetail = "";
-  private long nextAttemptAtNanos = LeaseClock.NEVER;
 
   /**
    * Servers that must have fenced themselves, each with the start time of the fence that waited for
@@ -107,7 +104,7 @@ public final class SingleSiteContinuity implements WriterContinuity {
       ReplicationReconciler replication) {
     this.topology = context.topology();
     this.lease = context.lease();
-    this.commandIds = context.commandIds();
+    this.commandRouter = context.commandRouter();
     this.ownership = context.ownership();
     this.journal = context.journal();
     this.localPool = context.localPool();
@@ -123,9 +120,7 @@ public final class SingleSiteContinuity implements WriterContinuity {
    */
   public void resetReplicaList() {
     listInForce = false;
-    lastJournaledDetail = "";
-    pendingCommandId = 0;
-    nextAttemptAtNanos = LeaseClock.NEVER;
+    command.reset();
   }
 
   /**
@@ -134,7 +129,7 @@ public final class SingleSiteContinuity implements WriterContinuity {
    */
   public void onPoolChanged(List<ServerAddress> previousServers, long nowNanos) {
     PoolState.Server active = localPool.pool().active().orElse(null);
-    boolean commandPending = pendingCommandId != 0;
+    boolean commandPending = command.isPending();
     if (active != null && (listInForce || commandPending)) {
       List<ServerAddress> others =
           previousServers.stream().filter(address -> !address.equals(active.address())).toList();
@@ -144,7 +139,7 @@ public final class SingleSiteContinuity implements WriterContinuity {
     resetReplicaList();
     if (commandPending) {
       // Make sure that the older command reaches the server first.
-      nextAttemptAtNanos = nowNanos + 2 * RETRY_NANOS;
+      command.scheduleAt(nowNanos + 2 * RETRY_NANOS);
     }
   }
 
@@ -226,16 +221,16 @@ public final class SingleSiteContinuity implements WriterContinuity {
       return;
     }
     List<ServerAddress> servers = replicasToCheck(server);
-    if (step.nowNanos() < nextAttemptAtNanos
-        && (pendingCommandId != 0 || !listInForce || servers.equals(listedReplicas))) {
+    if (!command.isDue(step.nowNanos())
+        && (command.isPending() || !listInForce || servers.equals(listedReplicas))) {
       return;
     }
     listedReplicas = servers;
-    nextAttemptAtNanos = step.nowNanos() + RETRY_NANOS;
-    pendingCommandId = commandIds.next();
+    command.scheduleAt(step.nowNanos() + RETRY_NANOS);
+    long commandId = commandRouter.begin(command, step, this::onListResult);
     step.emit(
         new SiteCommand.KeepWritableUnattended(
-            topology.name(), server.address, pendingCommandId, listedReplicas));
+            topology.name(), server.address, commandId, listedReplicas));
   }
 
   /**
@@ -261,18 +256,13 @@ public final class SingleSiteContinuity implements WriterContinuity {
    * Handles the result of sending the replica list. Success replaces all earlier replica lists;
    * failure leaves them in force.
    */
-  public void onChangeDone(SiteEvent.ChangeDone done, StepContext step) {
-    if (pendingCommandId == 0 || done.commandId() != pendingCommandId) {
-      return;
-    }
-    pendingCommandId = 0;
+  private void onListResult(SiteEvent.ChangeDone done, StepContext step) {
     listInForce |= done.ok(); // A failed command leaves the previous replica list in force.
     if (done.ok()) {
       earlierLists.clear();
-      nextAttemptAtNanos = step.nowNanos() + REFRESH_INTERVAL_NANOS;
+      command.scheduleAt(step.nowNanos() + REFRESH_INTERVAL_NANOS);
     }
-    if (!done.detail().equals(lastJournaledDetail)) {
-      lastJournaledDetail = done.detail();
+    if (command.recordOutcome(done.detail())) {
       journal.append(
           step,
           JournalKind.UNATTENDED_WRITES,

@@ -4,6 +4,7 @@ import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.service.command.CommandRouter;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.settings.SiteSettings;
 
@@ -20,6 +21,7 @@ public record ServiceContext(
     ServiceTopology topology,
     LeaseClock lease,
     CommandIds commandIds,
+    CommandRouter commandRouter,
     SiteMaintenanceRegistry siteMaintenance,
     PersistentServerStates persistentStates,
     ServiceOwnership ownership,
@@ -50,6 +52,7 @@ public record ServiceContext(
         topology,
         lease,
         commandIds,
+        new CommandRouter(commandIds),
         siteMaintenance,
         persistentStates,
         ownership,

@@ -6,19 +6,26 @@ import static dev.mpp.core.fixture.ControllerFixture.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.StepContext;
 import dev.mpp.core.fixture.FactsBuilder;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.service.command.CommandRouter;
 import dev.mpp.core.service.replication.SemiSyncAssessment.PollValidity;
 import dev.mpp.core.service.server.LocalServerState;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests which polls count as current around semi-sync commands. */
 final class SemiSyncCommandTrackerTest {
   private static final long SECOND = 1_000_000_000L;
 
-  private final SemiSyncCommandTracker commands = new SemiSyncCommandTracker();
+  private final CommandRouter router = new CommandRouter(new CommandIds());
+  private final SemiSyncCommandTracker commands = new SemiSyncCommandTracker(router);
   private final LocalServerState server =
       new LocalServerState(SERVICE, FIRST_SERVER, TIMING, () -> 0);
 
@@ -28,19 +35,28 @@ final class SemiSyncCommandTrackerTest {
     return commands.validityOf(server.polls, second * SECOND);
   }
 
+  private static StepContext at(long nowNanos) {
+    return new StepContext(nowNanos, Map.of(), () -> fail("nothing is proposed"), _ -> 0);
+  }
+
+  /** The commands of a test have the IDs 1, 2 and so on. */
+  private void answer(long id, boolean ok, long nowNanos) {
+    router.deliver(new SiteEvent.ChangeDone(SERVICE, FIRST_SERVER, id, ok, ""), at(nowNanos));
+  }
+
   @Test
   void requiresPollThatBeganAfterAnswer() {
-    commands.recordSent(1, Action.ON, 0);
+    commands.begin(Action.ON, at(0));
     assertEquals(PollValidity.COMMAND_PENDING, pollAt(1));
-    commands.recordResult(1, true, 2 * SECOND);
+    answer(1, true, 2 * SECOND);
     assertEquals(PollValidity.OUTDATED, commands.validityOf(server.polls, 2 * SECOND));
     assertEquals(PollValidity.CURRENT, pollAt(2));
   }
 
   @Test
   void waitsForFailedCommandEvenAfterReset() {
-    commands.recordSent(1, Action.OFF, 0);
-    commands.recordResult(1, false, SECOND);
+    commands.begin(Action.OFF, at(0));
+    answer(1, false, SECOND);
     commands.reset();
     assertEquals(PollValidity.UNSETTLED, pollAt(5));
     assertEquals(PollValidity.CURRENT, pollAt(6));
@@ -48,31 +64,31 @@ final class SemiSyncCommandTrackerTest {
 
   @Test
   void ignoresAnswerToCommandThatTimedOut() {
-    commands.recordSent(1, Action.ON, 0);
+    commands.begin(Action.ON, at(0));
     assertFalse(commands.canSend(3 * SECOND));
     assertTrue(commands.canSend(4 * SECOND));
-    commands.recordSent(2, Action.OFF, 4 * SECOND);
-    commands.recordResult(1, true, 5 * SECOND);
+    commands.begin(Action.OFF, at(4 * SECOND));
+    answer(1, true, 5 * SECOND);
     assertTrue(commands.isPending());
   }
 
   @Test
   void waitsForSupersededCommand() {
-    commands.recordSent(1, Action.OFF, 0);
-    commands.recordSent(2, Action.ON, 4 * SECOND);
-    commands.recordResult(2, true, 4 * SECOND);
+    commands.begin(Action.OFF, at(0));
+    commands.begin(Action.ON, at(4 * SECOND));
+    answer(2, true, 4 * SECOND);
     assertEquals(PollValidity.UNSETTLED, pollAt(8));
     assertEquals(PollValidity.CURRENT, pollAt(9));
   }
 
   @Test
   void allowsAssignmentOnlyAfterSuccessfulKill() {
-    commands.recordSent(1, Action.DISCONNECT_REPLICAS, 0);
-    commands.recordResult(1, false, 1);
+    commands.begin(Action.DISCONNECT_REPLICAS, at(0));
+    answer(1, false, 1);
     assertFalse(commands.areAckSessionsKilled());
     assertFalse(commands.isKillDue(SECOND - 1));
-    commands.recordSent(2, Action.DISCONNECT_REPLICAS, SECOND);
-    commands.recordResult(2, true, SECOND);
+    commands.begin(Action.DISCONNECT_REPLICAS, at(SECOND));
+    answer(2, true, SECOND);
     assertTrue(commands.areAckSessionsKilled());
   }
 }

@@ -1,10 +1,18 @@
 package dev.mpp.core.service.server;
 
+import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
+import static dev.mpp.core.fixture.ControllerFixture.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.mpp.core.event.CommandIds;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.service.command.CommandRouter;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -12,11 +20,16 @@ import org.junit.jupiter.api.Test;
 final class ReplicationChangeStateTest {
   private final ReplicationChangeState changes = new ReplicationChangeState();
 
+  private static StepContext at(long nowNanos) {
+    return new StepContext(nowNanos, Map.of(), () -> fail("nothing is proposed"), _ -> 0);
+  }
+
   @Test
   void countsRetryDelayFromAnswer() {
-    changes.beginCommand(7, 10);
+    var router = new CommandRouter(new CommandIds());
+    long id = changes.beginCommand(router, at(10), (_, _) -> {});
     assertTrue(changes.hasPendingCommand());
-    changes.endCommand(20);
+    router.deliver(new SiteEvent.ChangeDone(SERVICE, FIRST_SERVER, id, true, ""), at(20));
     assertFalse(changes.hasPendingCommand());
     assertEquals(20, changes.lastCommandAtNanos());
   }

@@ -326,6 +326,29 @@ class ArchitectureTest {
   }
 
   @Test
+  void fencingDependsOnNeitherPromotionNorEligibility() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.mpp.core.service.fencing")
+        .should()
+        .transitivelyDependOnClassesThat(
+            inPackages("dev.mpp.core.service.promotion", "dev.mpp.core.service.eligibility"))
+        .check(PRODUCTION_CLASSES);
+  }
+
+  @Test
+  void fencingPromotionAndHandoverDoNotDependOnFailsafeMode() {
+    mustNotUse(
+        inPackages(
+            "dev.mpp.core.service.fencing",
+            "dev.mpp.core.service.promotion",
+            "dev.mpp.core.service.lifecycle",
+            "dev.mpp.core.service.continuity",
+            "dev.mpp.core.service.singlesite"),
+        inPackages("dev.mpp.core.service.failsafe"));
+  }
+
+  @Test
   void serviceComponentsKeepMutableFieldsPrivate() {
     fields()
         .that()

@@ -140,12 +140,11 @@ public final class LeaseClock {
 
   /** Returns whether the command restarts the holder's lease duration. */
   public static boolean startsLeasePeriod(LeaseCommand command) {
-    return command instanceof LeaseCommand.Claim
+    return command.requestsNewEpoch()
         || command instanceof LeaseCommand.Renew
         || command instanceof LeaseCommand.TakeOverInstance
         || command instanceof LeaseCommand.ExtendForRestart
-        || command instanceof LeaseCommand.ResumeAfterRestart
-        || command instanceof LeaseCommand.ResumeFromFailsafe;
+        || command instanceof LeaseCommand.ResumeAfterRestart;
   }
 
   /**

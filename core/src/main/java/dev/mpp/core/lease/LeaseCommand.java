@@ -16,6 +16,11 @@ import java.util.Set;
 public sealed interface LeaseCommand {
   CommandOrigin origin();
 
+  /** Returns whether accepting this command grants its origin the lease in a new epoch. */
+  default boolean requestsNewEpoch() {
+    return this instanceof Claim || this instanceof ResumeFromFailsafe;
+  }
+
   /** Returns the stable name under which the journal records this command. */
   default String journalName() {
     return switch (this) {

@@ -50,6 +50,7 @@ import dev.mpp.core.service.promotion.PromotionQueue;
 import dev.mpp.core.service.promotion.PromotionRiskRecorder;
 import dev.mpp.core.service.promotion.PromotionState;
 import dev.mpp.core.service.promotion.TruncatedTailRecovery;
+import dev.mpp.core.service.promotion.WritePermissionController;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.ReplicationReconciler;
 import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
@@ -98,6 +99,7 @@ final class ServiceComponents {
   final PromotionCoordinator promotionCoordinator;
   final DeadManLockRenewer deadManLocks;
   final AdoptionCoordinator adoptionCoordinator;
+  final WritePermissionController writePermission;
   final FencingCoordinator fencing;
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
@@ -233,17 +235,12 @@ final class ServiceComponents {
             promotionCoordinator,
             deadManLocks);
 
+    writePermission =
+        new WritePermissionController(
+            context, promotionState, eligibility, promotionGate, promotionQueue, poolDriver);
     fencing =
         new FencingCoordinator(
-            context,
-            promotionState,
-            strictMode,
-            continuity,
-            eligibility,
-            promotionGate,
-            promotionQueue,
-            poolDriver,
-            promotionCoordinator);
+            context, promotionState, strictMode, continuity, promotionCoordinator);
     holdDown = new HoldDownController(context, writeEvidence, lossEstimator, poolDriver);
     stallFailover = new StallFailoverController(context, inSyncController, candidates, poolDriver);
     pollHandler =

@@ -29,6 +29,7 @@ import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.lifecycle.ProcessHandover;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.role.ServiceRole;
+import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PendingFence;
 import dev.mpp.core.service.server.PersistentServerStates;
@@ -342,10 +343,7 @@ public final class ServiceController implements RunningService {
     if (proposedLocally && command instanceof LeaseCommand.Handover handover) {
       components.switchoverController.onHandoverResult(handover.origin().sequence(), outcome, step);
     }
-    if (proposedLocally
-        && accepted
-        && (command instanceof LeaseCommand.Claim
-            || command instanceof LeaseCommand.ResumeFromFailsafe)) {
+    if (proposedLocally && accepted && command.requestsNewEpoch()) {
       components.promotionGate.requireNewPolls(step.nowNanos());
       context.localPool().pollAll(0, step);
     }
@@ -384,7 +382,7 @@ public final class ServiceController implements RunningService {
     PoolHealth health = currentPoolHealth(nowNanos);
     ReachAssessment reach = site.reach(this);
     components.isolation.update(reach, service(), nowNanos);
-    runComponents(health, step);
+    runSteps(health, step);
     if (site.isEvaluationSelective()
         && health.ok()
         && reach.level() == ReachAssessment.Level.SUFFICIENT) {
@@ -411,38 +409,70 @@ public final class ServiceController implements RunningService {
   }
 
   /**
-   * Performs all work that is due, in a fixed order: update GTID positions and operator commands,
-   * fence, promote, and finally reconcile replication.
+   * Performs all work that is due. The steps are those of "Service evaluation" in
+   * docs/architecture.md, and fencing always precedes promotion.
    *
    * @param currentHealth the pool's health from the checkpoints, peers and servers, before any
    *     hold-down
    */
-  private void runComponents(PoolHealth currentHealth, StepContext step) {
+  private void runSteps(PoolHealth currentHealth, StepContext step) {
     deferred = false;
+    reviewWriters(step);
+    trackTransactions(step);
+    assessPool(currentHealth, step);
+    context.ownership().recordUnmanaging(components.unmanageController.advance(step));
+    if (context.ownership().isUnmanaging()) {
+      leaveServersUnchanged(step);
+      return;
+    }
+    advancePlannedChanges(step);
+    fence(step);
+    promote(step);
+    maintainLease(step);
+    protectWrites(step);
+    anticipateFailover(step);
+    reconcileReplicas(step);
+    publishDecision(step);
+  }
+
+  /** Updates which server may be writable already, and which may become the first ACTIVE one. */
+  private void reviewWriters(StepContext step) {
     components.forcedTakeover.expireForcedTakeover(step);
     components.failsafe.update(step);
     components.permitExpiry.update(step);
     components.processHandover.fenceAtStartupIfDue(step);
     components.poolDriver.evaluateFirstActive(step);
+  }
+
+  /** Updates which transactions each server has. */
+  private void trackTransactions(StepContext step) {
     components.writeEvidence.update(step);
     components.positionTracker.update(step);
     components.riskTracker.exchangeRiskNotifications(step);
     components.lossReporter.update(step);
+  }
+
+  /** Decides whether the pool may serve, and tracks an unresolved split brain. */
+  private void assessPool(PoolHealth currentHealth, StepContext step) {
     context
         .localPool()
         .recordPoolHealth(components.holdDown.applyPoolHoldDown(currentHealth, step));
     components.pairPeer.detectServiceGap(step.nowNanos());
     components.splitBrain.update(
         context.localPool().pool(), server -> isReconciled(server, step.nowNanos()), step);
-    context.ownership().recordUnmanaging(components.unmanageController.advance(step));
-    if (context.ownership().isUnmanaging()) {
-      components.localSwitchover.cancel("the service is being released", step);
-      components.deadManLocks.renewDeadManLock(step);
-      components.roleDecider.refreshDecision(step);
-      components.viewBuilder.invalidate();
-      nextDeadlineNanos = step.nowNanos() + BUSY_INTERVAL_NANOS;
-      return;
-    }
+  }
+
+  /** Replaces all later steps during {@code mpp service release}. */
+  private void leaveServersUnchanged(StepContext step) {
+    components.localSwitchover.cancel("the service is being released", step);
+    components.deadManLocks.renewDeadManLock(step);
+    components.roleDecider.refreshDecision(step);
+    components.viewBuilder.invalidate();
+    nextDeadlineNanos = step.nowNanos() + BUSY_INTERVAL_NANOS;
+  }
+
+  /** Applies pauses and overrides, and advances switchovers, all of which can require a fence. */
+  private void advancePlannedChanges(StepContext step) {
     components.operatorCommands.syncPauseAndOverrides(step);
     if (components.processHandover.isKeepingLease()) {
       components.localSwitchover.cancel("this node is restarting", step);
@@ -452,21 +482,38 @@ public final class ServiceController implements RunningService {
     if (components.processHandover.mayRelease(step.nowNanos())) {
       components.switchoverController.advance(step);
     }
+  }
 
-    components.fencing.enforceWritePermission(step);
+  /** Fences the servers that must not be writable, and retries unverified fences. */
+  private void fence(StepContext step) {
+    Optional<FenceReason> reason = components.fencing.updateFenceReason(step.nowNanos());
+    components.writePermission.update(reason, step);
+    if (reason.isPresent()) {
+      components.fencing.fenceWriters(reason.get(), step);
+    }
     components.singleSite.awaitUnattendedWriters(step);
     components.fencing.advancePendingFences(step);
+  }
 
+  /** Promotes a server, or makes a server ACTIVE that is already writable. */
+  private void promote(StepContext step) {
     components.promotionCoordinator.advancePromotion(step);
     components.adoptionCoordinator.advanceAdoption(step);
     if (components.adoptionCoordinator.resumeDiscoveredWriter(step)) {
       components.processHandover.cancelStartupFence();
     }
+  }
+
+  /** Renews the dead-man lock, and claims, confirms, extends or releases the lease. */
+  private void maintainLease(StepContext step) {
     components.deadManLocks.renewDeadManLock(step);
     components.processHandover.advanceRestart(step);
     components.roleDecider.decideAndPropose(
         components.processHandover.mayRelease(step.nowNanos()), step);
+  }
 
+  /** Keeps the ACTIVE server's commits replicated, and the server able to outlive this process. */
+  private void protectWrites(StepContext step) {
     components.singleSite.renewReplicaList(step);
     components.inSyncController.update(
         components.promotionQueue.awaitsSemiSyncReplicaStop(),
@@ -481,12 +528,24 @@ public final class ServiceController implements RunningService {
         step);
     components.failsafeController.update(step);
     components.heartbeatRepair.update(step);
+  }
+
+  /** Starts an automatic switchover, and polls sooner where a failover may depend on the result. */
+  private void anticipateFailover(StepContext step) {
     components.switchoverController.startAutomaticSwitchoverIfDue(
         context.ownership().isServingStably(step.nowNanos()), step);
     components.crashDetector.update(step);
     components.pollHandler.pollQuicklyIfAwaited(step);
+  }
+
+  /** Brings each replica to its desired replication, and returns repaired servers to service. */
+  private void reconcileReplicas(StepContext step) {
     components.replication.reconcile(step);
     components.holdDown.recoverProvenServers(step);
+  }
+
+  /** Updates what routers, peers and operators see, and schedules the next evaluation. */
+  private void publishDecision(StepContext step) {
     components.trafficDrain.releaseIfDue(step);
     components.roleDecider.refreshDecision(step);
     if (!context.ownership().hasServed() && role() instanceof ServiceRole.Active) {
@@ -500,7 +559,7 @@ public final class ServiceController implements RunningService {
   /**
    * Defers the next time-driven evaluation by up to a second if the service is healthy and no
    * operation is in progress. Never defers it beyond the instant at which this site must fence or
-   * may claim. Call directly after {@link #runComponents}. See ADR 55.
+   * may claim. Call directly after {@link #runSteps}. See ADR 55.
    */
   private void deferEvaluationIfSteady(long nowNanos) {
     LeaseClock lease = context.lease();

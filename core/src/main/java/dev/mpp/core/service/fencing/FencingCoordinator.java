@@ -11,17 +11,9 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.continuity.WriterContinuity;
-import dev.mpp.core.service.eligibility.EligibilityRule;
-import dev.mpp.core.service.eligibility.PromotionGate;
-import dev.mpp.core.service.promotion.PoolDriver;
-import dev.mpp.core.service.promotion.Promotion;
-import dev.mpp.core.service.promotion.PromotionCoordinator;
-import dev.mpp.core.service.promotion.PromotionQueue;
-import dev.mpp.core.service.promotion.PromotionState;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
@@ -30,6 +22,7 @@ import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.server.WritabilityState;
 import dev.mpp.core.service.state.LocalPoolState;
+import dev.mpp.core.service.state.PromotionProgress;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
@@ -46,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which local servers must be read-only, fences them immediately and tracks each fence
  * until it is verified. It runs before the role decision and identically in every role, so that no
- * role can overlook a reason to fence. Event-loop thread only.
+ * role can overlook a reason to fence. It depends on neither promotion nor eligibility, and reports
+ * to a {@link FenceListener}. Event-loop thread only.
  */
 public final class FencingCoordinator {
 
@@ -58,14 +52,10 @@ public final class FencingCoordinator {
   private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
-  private final PromotionState promotionState;
+  private final PromotionProgress promotionProgress;
   private final StrictSemiSync strictMode;
   private final WriterContinuity continuity;
-  private final EligibilityRule eligibility;
-  private final PromotionGate promotionGate;
-  private final PromotionQueue promotionQueue;
-  private final PoolDriver poolDriver;
-  private final PromotionCoordinator promotionCoordinator;
+  private final FenceListener listener;
 
   /** The running hooks for servers of other sites. */
   private final List<CommandTracker> remoteHooks = new ArrayList<>();
@@ -75,14 +65,10 @@ public final class FencingCoordinator {
 
   public FencingCoordinator(
       ServiceContext context,
-      PromotionState promotionState,
+      PromotionProgress promotionProgress,
       StrictSemiSync strictMode,
       WriterContinuity continuity,
-      EligibilityRule eligibility,
-      PromotionGate promotionGate,
-      PromotionQueue promotionQueue,
-      PoolDriver poolDriver,
-      PromotionCoordinator promotionCoordinator) {
+      FenceListener listener) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.commandIds = context.commandIds();
@@ -91,60 +77,31 @@ public final class FencingCoordinator {
     this.journal = context.journal();
     this.localPool = context.localPool();
     this.directory = context.directory();
-    this.promotionState = promotionState;
+    this.promotionProgress = promotionProgress;
     this.strictMode = strictMode;
     this.continuity = continuity;
-    this.eligibility = eligibility;
-    this.promotionGate = promotionGate;
-    this.promotionQueue = promotionQueue;
-    this.poolDriver = poolDriver;
-    this.promotionCoordinator = promotionCoordinator;
+    this.listener = listener;
   }
 
   public void markActiveFoundReadOnly() {
     activeFoundReadOnly = true;
   }
 
-  /**
-   * Updates the pool's write permission. If writes are not allowed, fences every server that is
-   * ACTIVE or being promoted.
-   */
-  public void enforceWritePermission(StepContext step) {
-
-    boolean hasActive = localPool.pool().active().isPresent();
-    activeFoundReadOnly &= hasActive;
-    Optional<FenceReason> fenceReason = findFenceReason(activeFoundReadOnly, step.nowNanos());
-    boolean hasWriter =
-        hasActive || promotionState.hasPromotion() || promotionQueue.isWaitingForTransactions();
-    boolean allowed =
-        fenceReason.isEmpty() && (hasWriter || promotionGate.isReadyToPromote(step.nowNanos()));
-    if (allowed == localPool.pool().writesAllowed() && (allowed || !hasWriter)) {
-      return;
-    }
-    String reason =
-        allowed
-            ? "lease of epoch " + lease.entry().epoch()
-            : fenceReason.isEmpty()
-                ? eligibility.evaluate(step.nowNanos()).reason()
-                : fenceReason.get().message();
-    if (allowed != localPool.pool().writesAllowed()) {
-      poolDriver.applyPoolEvent(new PoolEvent.WritePermission(allowed, reason), step);
-    }
-    if (!allowed) {
-      for (LocalServerState server : localPool.localServers()) {
-        if (localPool.isActive(server.address) || promotionState.isPromoting(server.address)) {
-          server.fence.request(reason, step);
-        }
+  /** Requests a fence of every server that is ACTIVE or being promoted. */
+  public void fenceWriters(FenceReason reason, StepContext step) {
+    for (LocalServerState server : localPool.localServers()) {
+      if (localPool.isActive(server.address) || promotionProgress.isPromoting(server.address)) {
+        server.fence.request(reason.message(), step);
       }
     }
   }
 
   /**
-   * Returns why all local servers must be read-only now, or empty if writes are allowed.
-   *
-   * @param activeFoundReadOnly whether a poll found the ACTIVE server unexpectedly read-only
+   * Returns why all local servers must be read-only now, or empty if writes are allowed. Forgets
+   * that the ACTIVE server was found read-only once that server has stepped down.
    */
-  private Optional<FenceReason> findFenceReason(boolean activeFoundReadOnly, long nowNanos) {
+  public Optional<FenceReason> updateFenceReason(long nowNanos) {
+    activeFoundReadOnly &= localPool.pool().active().isPresent();
     if (activeFoundReadOnly) {
       return Optional.of(FenceReason.FOUND_READ_ONLY);
     }
@@ -171,7 +128,7 @@ public final class FencingCoordinator {
 
   /** Returns whether no local server can be writable, given all commands and results so far. */
   public boolean areAllServersFenced(long nowNanos) {
-    return !promotionState.hasPromotionOrAdoption()
+    return !promotionProgress.hasPromotionOrAdoption()
         && localPool.pool().servers().stream()
             .noneMatch(poolServer -> mayBeWritable(poolServer, nowNanos));
   }
@@ -223,9 +180,7 @@ public final class FencingCoordinator {
                 0,
                 WritabilityState.FIREWALL_MESSAGE)
             : done;
-    Promotion promotion = promotionState.currentPromotion();
-    if (promotion != null && promotion.acceptRemoteFenceResult(result)) {
-      promotionCoordinator.onRemoteFenceDone(result);
+    if (listener.acceptRemoteFenceResult(result)) {
       runHooksIfDue(result, null, step);
     }
     if (server == null || !server.fence.acceptResult(result, step)) {
@@ -292,10 +247,7 @@ public final class FencingCoordinator {
     }
   }
 
-  /**
-   * Marks the fence as verified, journals and publishes it, ends any promotion of the server and
-   * notifies the pool.
-   */
+  /** Marks the fence as verified, journals and publishes it, and notifies the listener. */
   private void completeFence(LocalServerState server, String detail, StepContext step) {
     String reason = server.fence.reason();
     server.fence.markVerified();
@@ -304,10 +256,7 @@ public final class FencingCoordinator {
     // Another site's poll counts only after that site has received the next view.
     step.emit(new SiteCommand.PublishSnapshot());
     localPool.pollWithin(server.address, 0, step);
-    promotionCoordinator.endPromotionAfterFence(server, step);
-    if (localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
-      poolDriver.applyPoolEvent(new PoolEvent.Fenced(server.address, detail), step);
-    }
+    listener.onFenceEnded(server, detail, step);
   }
 
   /**
@@ -336,9 +285,7 @@ public final class FencingCoordinator {
             server.address,
             writability.reason() == Writability.Reason.STALLED ? "STALLED" : "DEAD-MAN",
             reason + describeUnverifiedFence(server, writability));
-        promotionCoordinator.endPromotionAfterFence(server, step);
-        poolDriver.applyPoolEvent(
-            new PoolEvent.Fenced(server.address, "by its dead-man switch"), step);
+        listener.onFenceEnded(server, "by its dead-man switch", step);
       }
       server.fence.attemptIfDue(step, commandIds);
     }

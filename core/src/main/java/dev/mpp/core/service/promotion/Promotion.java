@@ -390,7 +390,7 @@ public final class Promotion {
   /**
    * Consumes the result and returns true if it belongs to one of this promotion's remote fences.
    */
-  public boolean acceptRemoteFenceResult(SiteEvent.FenceDone result) {
+  boolean acceptRemoteFenceResult(SiteEvent.FenceDone result) {
     return remoteFences.removeIf(fence -> fence.isAwaiting(result.commandId()));
   }
 

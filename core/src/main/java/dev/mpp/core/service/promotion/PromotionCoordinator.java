@@ -21,6 +21,7 @@ import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.continuity.FormerWriterMonitor;
 import dev.mpp.core.service.continuity.WriterDiscovery;
+import dev.mpp.core.service.fencing.FenceListener;
 import dev.mpp.core.service.replication.InSyncSetController;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
@@ -48,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * servers that are already writable, and {@link DeadManLockRenewer} renews the dead-man lock.
  * Event-loop thread only.
  */
-public final class PromotionCoordinator {
+public final class PromotionCoordinator implements FenceListener {
 
   /** How many times the permit's wait a promotion may spend without evidence before it fails. */
   private static final int PERMIT_WAITS_BEFORE_FAILURE = 2;
@@ -231,9 +232,22 @@ public final class PromotionCoordinator {
         : Optional.empty();
   }
 
-  /** Passes on the result of one of the current promotion's remote fences. */
-  public void onRemoteFenceDone(SiteEvent.FenceDone result) {
+  @Override
+  public boolean acceptRemoteFenceResult(SiteEvent.FenceDone result) {
+    Promotion current = promotionState.currentPromotion();
+    if (current == null || !current.acceptRemoteFenceResult(result)) {
+      return false;
+    }
     formerWriter.onRemoteFenceDone(result);
+    return true;
+  }
+
+  @Override
+  public void onFenceEnded(LocalServerState server, String detail, StepContext step) {
+    endPromotionAfterFence(server, step);
+    if (localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
+      poolDriver.applyPoolEvent(new PoolEvent.Fenced(server.address, detail), step);
+    }
   }
 
   /**
@@ -424,7 +438,7 @@ public final class PromotionCoordinator {
    * Ends the server's promotion once it is fenced, if the promotion has failed or the pool no
    * longer wants it.
    */
-  public void endPromotionAfterFence(LocalServerState server, StepContext step) {
+  private void endPromotionAfterFence(LocalServerState server, StepContext step) {
     Promotion current = promotionState.currentPromotion();
     if (current == null || !current.address().equals(server.address)) {
       return;

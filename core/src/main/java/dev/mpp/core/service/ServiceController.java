@@ -679,7 +679,7 @@ public final class ServiceController implements RunningService {
   /** Returns the current role and its reason in one sentence. */
   @Override
   public String summary(long nowNanos) {
-    return components.viewBuilder.summary(components.roleDecider.lastDecision());
+    return components.viewBuilder.summary(components.roleDecider.lastDecision(), nowNanos);
   }
 
   /** Returns whether this site reports that it could take over from another site. */

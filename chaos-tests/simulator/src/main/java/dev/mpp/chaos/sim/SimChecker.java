@@ -145,6 +145,13 @@ final class SimChecker {
     }
   }
 
+  /** Records a finding of {@link FenceReportChecker}. */
+  void recordFalseFenceReport(ServerAddress server, long reportedAtNanos, String message) {
+    recordViolation(
+        "server %s was reported as fenced at %.3f s while it was writable: %s",
+        server, reportedAtNanos / 1e9, message);
+  }
+
   /** Records a finding of {@link PauseChecker}. */
   void recordPromotionDuringPause(ServerAddress server, long nowNanos) {
     recordViolation("the role moved to %s at %.3f s during a pause", server, nowNanos / 1e9);

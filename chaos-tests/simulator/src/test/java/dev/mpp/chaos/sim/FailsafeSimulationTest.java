@@ -11,8 +11,10 @@ import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.ServerOverride;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -181,6 +183,48 @@ final class FailsafeSimulationTest {
     Stream.of(world.sites).filter(s -> s != source && s != target).forEach(s -> s.kill(false));
     world.advance(40 * SECOND_NANOS);
     assertTrue(active.isWritable(), this::trace);
+  }
+
+  /** The checker also fails this test if the journal calls the server read-only. */
+  @Test
+  void reportsServerWithPermitAsNotFencedUntilItsReplicaDisconnects() {
+    deploy(2, 1, Feature.FAILSAFE);
+    SimSite site = world.sites[active.site];
+    site.dispatch(new SiteEvent.OperatorPause(service.name, true, "ann", "maintenance"));
+    world.advance(2 * SECOND_NANOS);
+    world.faults.dropMpp(active);
+    world.advance(5 * SECOND_NANOS);
+    site.dispatch(
+        new SiteEvent.OperatorOverride(
+            service.name,
+            active.address,
+            ServerOverride.parse("state", "FAILED_OFFLINE"),
+            0,
+            0,
+            "ann",
+            "it does not answer",
+            Optional.empty()));
+    world.advance(60 * SECOND_NANOS);
+    assertTrue(active.isWritable(), this::trace);
+    assertEquals(List.of(), world.checker.violations());
+    assertTrue(trace().contains("may still be writable in failsafe mode"), this::trace);
+    assertFalse(trace().contains("has already made it read-only"), this::trace);
+
+    service.servers.stream().filter(server -> server != active).forEach(SimServer::stopIoThread);
+    runUntil(() -> trace().contains("has already made it read-only"));
+    assertFalse(active.isWritable(), this::trace);
+  }
+
+  @Test
+  void takeoverPromptDoesNotClaimThatWritesHaveEnded() {
+    deploy(2, 1, Feature.FAILSAFE);
+    world.sites[active.site].kill(false);
+    world.advance(20 * SECOND_NANOS);
+    trace.clear();
+    assertTrue(world.sites[1 - active.site].requestTakeover(service.name, "test"), this::trace);
+    assertTrue(active.isWritable());
+    assertTrue(trace().contains("any later commits are unknown"), this::trace);
+    assertFalse(trace().contains("could no longer accept writes"), this::trace);
   }
 
   private void startLargeTransactionAtStandby(long durationNanos) {

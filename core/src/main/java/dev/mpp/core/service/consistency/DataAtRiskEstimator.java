@@ -113,7 +113,10 @@ public final class DataAtRiskEstimator {
     }
     long writesEndedAtNanos =
         writablePeriod.writesEndedAtNanos(reference, pairPeer.mayHaveServedAlone(), nowNanos);
-    return positionHistory.dataAtRisk(reference, writesEndedAtNanos, executed, received);
+    DataAtRisk risk = positionHistory.dataAtRisk(reference, writesEndedAtNanos, executed, received);
+    return entry.canWriterOutliveLease() && !reference.fenced()
+        ? risk.withUnknownEndOfWrites()
+        : risk;
   }
 
   /**

@@ -10,7 +10,8 @@ import dev.mpp.core.service.server.ActivePosition;
  * again. Event-loop thread only.
  *
  * <p>Writes end when the former ACTIVE site released its lease or the lease expired as seen from
- * here, whichever this site's claim relies on.
+ * here, whichever this site's claim relies on. That does not hold for a writer with a permit, whose
+ * writes end only during the next promotion (R29).
  */
 public final class WritablePeriodTracker {
   private final LeaseClock lease;
@@ -132,7 +133,8 @@ public final class WritablePeriodTracker {
     }
     if (writesStoppedAtNanos != LeaseClock.NEVER
         && writesStoppedAtNanos >= last.receivedAtNanos()
-        && !peerMayHaveServedAlone) {
+        && !peerMayHaveServedAlone
+        && !lease.entry().canWriterOutliveLease()) {
       return writesStoppedAtNanos;
     }
     return lastActiveVisible ? last.receivedAtNanos() : Math.max(nowNanos, last.receivedAtNanos());

@@ -60,6 +60,9 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
   /** An upper bound for the arrival of the last transaction in {@link #received}. */
   private long lastReceiptAtNanos = LeaseClock.NEVER;
 
+  /** Since when the replica of a local writer has been seen without a connection. */
+  private long disconnectedSinceNanos = LeaseClock.NEVER;
+
   private Optional<FailsafeGrant> grant = Optional.empty();
 
   /**
@@ -93,8 +96,29 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
       received = null;
       lastFacts = null;
       connectionLost = false;
+      disconnectedSinceNanos = LeaseClock.NEVER;
     }
     findReplica(step).ifPresent(replica -> observe(replica.requireFacts(), step.nowNanos()));
+    informLocalServers(step);
+  }
+
+  /**
+   * Gives a local writer the evidence about its permit, for the reports on an unverified fence. A
+   * replica that has lost its connection renews no permit, even if it reconnects.
+   */
+  private void informLocalServers(StepContext step) {
+    LocalServerState writer = localWriter();
+    ServerObservation replica = writer == null ? null : findReplica(step).orElse(null);
+    boolean disconnected = replica != null && !replica.requireFacts().isConnectedToSource();
+    disconnectedSinceNanos =
+        LeaseClock.trackTrueSince(disconnected, disconnectedSinceNanos, step.nowNanos());
+    Permit permit =
+        disconnected
+            ? new Permit.ReplicaStopped(disconnectedSinceNanos)
+            : replica == null ? new Permit.ReplicaUnreachable() : new Permit.ReplicaReceiving();
+    for (LocalServerState server : localPool.localServers()) {
+      server.deadMan.recordPermit(server == writer ? Optional.of(permit) : Optional.empty());
+    }
   }
 
   private void observe(ServerFacts replica, long nowNanos) {

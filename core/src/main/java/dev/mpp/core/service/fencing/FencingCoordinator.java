@@ -8,7 +8,7 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolState;
@@ -29,10 +29,13 @@ import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.writability.Writability;
+import dev.mpp.core.service.writability.WritabilityRule;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +62,9 @@ public final class FencingCoordinator {
 
   /** The running hooks for servers of other sites. */
   private final List<CommandTracker> remoteHooks = new ArrayList<>();
+
+  /** The servers whose pending fence was last journaled as NOT FENCED. */
+  private final Set<ServerAddress> reportedUnfenced = new HashSet<>();
 
   /** Whether the server that is still ACTIVE was found read-only. */
   private boolean activeFoundReadOnly;
@@ -251,6 +257,7 @@ public final class FencingCoordinator {
   private void completeFence(LocalServerState server, String detail, StepContext step) {
     String reason = server.fence.reason();
     server.fence.markVerified();
+    reportedUnfenced.remove(server.address);
 
     journal.append(step, JournalKind.FENCE, server.address, "FENCED", reason + " — " + detail);
     // Another site's poll counts only after that site has received the next view.
@@ -277,15 +284,11 @@ public final class FencingCoordinator {
       Writability writability = localPool.assessWritability(server, step.nowNanos());
       if (writability.allowsSuccession()
           && localPool.hasPendingCommand(server.address, PoolState.Pending.FENCING)) {
-        String reason =
-            server.fence.reason() + " — not verified (" + server.fence.lastFailure() + "): ";
-        journal.append(
-            step,
-            JournalKind.FENCE,
-            server.address,
-            writability.reason() == Writability.Reason.STALLED ? "STALLED" : "DEAD-MAN",
-            reason + describeUnverifiedFence(server, writability));
-        listener.onFenceEnded(server, "by its dead-man switch", step);
+        journalUnverifiedFence(server, writability, step);
+        listener.onFenceEnded(server, writability.reason().description(), step);
+      } else if (writability instanceof Writability.Fenced
+          && reportedUnfenced.contains(server.address)) {
+        journalUnverifiedFence(server, writability, step);
       }
       server.fence.attemptIfDue(step, commandIds);
     }
@@ -337,19 +340,29 @@ public final class FencingCoordinator {
                         && observation.address().equals(server.address));
   }
 
-  /** Describes what can be assumed about a server whose dead-man timeout has passed. */
-  private static String describeUnverifiedFence(LocalServerState server, Writability writability) {
-    if (server.polls.pollFailure() == PollFailure.REFUSED) {
-      return "the server is not listening; after a restart it either boots read-only or"
-          + " is fenced by its dead-man switch";
+  /** Journals what {@link WritabilityRule} concludes about a server that MPP could not fence. */
+  private void journalUnverifiedFence(
+      LocalServerState server, Writability writability, StepContext step) {
+    String outcome;
+    if (writability instanceof Writability.Fenced) {
+      reportedUnfenced.remove(server.address);
+      outcome =
+          switch (writability.reason()) {
+            case STALLED -> "STALLED";
+            case DECLARED_DOWN -> "DECLARED DOWN";
+            default -> "DEAD-MAN";
+          };
+    } else {
+      reportedUnfenced.add(server.address);
+      outcome = "NOT FENCED";
     }
-    if (writability.reason() == Writability.Reason.STALLED) {
-      return "its commits are stalled and need a semi-sync ACK; the semi-sync replica stops"
-          + " its I/O thread before another server is promoted";
-    }
-    return "if the server is running, its dead-man switch has already made it"
-        + " read-only; if it is frozen, it may acknowledge commits for about a second"
-        + " after it resumes";
+    String reason =
+        "%s — not verified (%s): %s"
+            .formatted(
+                server.fence.reason(),
+                server.fence.lastFailure(),
+                writability.reason().description());
+    journal.append(step, JournalKind.FENCE, server.address, outcome, reason);
   }
 
   // Fence hooks

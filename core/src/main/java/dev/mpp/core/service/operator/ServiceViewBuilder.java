@@ -40,6 +40,7 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.switchover.SwitchoverController;
+import dev.mpp.core.service.writability.Writability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -124,7 +125,7 @@ public final class ServiceViewBuilder {
   }
 
   /** Returns the last decision and its reason in one sentence. */
-  public String summary(RoleDecision decision) {
+  public String summary(RoleDecision decision, long nowNanos) {
     String text = cachedSummary;
     if (text == null) {
       text =
@@ -132,12 +133,25 @@ public final class ServiceViewBuilder {
               + (singleSite.unattendedWriterNotice().isEmpty()
                   ? ""
                   : " " + singleSite.unattendedWriterNotice() + ".");
+      text += describeServerOnPermit(nowNanos);
       if (ownership.switchoverPhase() != SwitchoverPhase.NONE) {
         text = "SWITCHOVER %s: %s".formatted(ownership.switchoverPhase(), text);
       }
       cachedSummary = text;
     }
     return text;
+  }
+
+  /** Describes a server that this site has stopped waiting for although it may be writable. */
+  private String describeServerOnPermit(long nowNanos) {
+    for (LocalServerState server : localPool.localServers()) {
+      Writability writability = localPool.assessWritability(server, nowNanos);
+      if (writability.restsOnPermit()) {
+        return "; %s is not fenced: %s"
+            .formatted(server.address, writability.reason().description());
+      }
+    }
+    return "";
   }
 
   /**
@@ -200,7 +214,7 @@ public final class ServiceViewBuilder {
         pool.config().name(),
         localPool.poolHealth().ok() && !isolated ? HealthLevel.OK : HealthLevel.FAIL,
         eligibility.eligible(),
-        pool.active().isPresent() ? summary(decision) : reason,
+        pool.active().isPresent() ? summary(decision, nowNanos) : reason,
         Optional.ofNullable(candidates.bestCandidate())
             .map(server -> server.polls.requireFacts().executed()),
         eligibility.progress(),

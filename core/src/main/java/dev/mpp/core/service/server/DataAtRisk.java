@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param windowNanos an upper bound on the period in which all possibly missing transactions were
  *     committed; 0 if none can be missing, {@link #UNKNOWN} if it extends beyond the observations
  * @param observationAgeNanos the age of the observation when the former ACTIVE server stopped being
- *     writable
+ *     writable; {@link #UNKNOWN} if it is not known when that was or will be
  */
 public record DataAtRisk(
     Basis kind,
@@ -76,6 +76,11 @@ public record DataAtRisk(
    */
   public static DataAtRisk handedOver(GtidSet position) {
     return withoutObservation(Basis.HANDED_OVER, position.toString());
+  }
+
+  /** Returns this assessment for a former ACTIVE server that may still be accepting writes. */
+  public DataAtRisk withUnknownEndOfWrites() {
+    return new DataAtRisk(kind, formerActive, missing, windowNanos, UNKNOWN, detail);
   }
 
   /** Whether it is certain that nothing is lost. */

@@ -10,6 +10,7 @@ import dev.mpp.core.service.writability.WritabilityEvidence.DeadMan;
 import dev.mpp.core.service.writability.WritabilityEvidence.ExtendedBy;
 import dev.mpp.core.service.writability.WritabilityEvidence.Fence;
 import dev.mpp.core.service.writability.WritabilityEvidence.LockExtension;
+import dev.mpp.core.service.writability.WritabilityEvidence.Permit;
 import dev.mpp.core.service.writability.WritabilityEvidence.ReplicaCheck;
 import dev.mpp.core.service.writability.WritabilityRule;
 import java.util.Optional;
@@ -32,6 +33,8 @@ public final class DeadManEvidence {
 
   /** Whether the server stays writable without MPP for as long as it has a replica. */
   private boolean checksReplicas;
+
+  private Optional<Permit> permit = Optional.empty();
 
   /** Whether the previous process saw a working dead-man switch; see {@link #isReliable}. */
   private boolean deadManInherited;
@@ -89,6 +92,13 @@ public final class DeadManEvidence {
   /** Records whether the server belongs to a single site's pool of several servers (ADR 17). */
   public void recordChecksReplicas(boolean checks) {
     checksReplicas = checks;
+  }
+
+  /**
+   * Records whether the server can obtain permits, and the state of the replica that grants them.
+   */
+  public void recordPermit(Optional<Permit> latest) {
+    permit = latest;
   }
 
   /** Records an operator's confirmation that the server is no longer writable. */
@@ -152,6 +162,6 @@ public final class DeadManEvidence {
         checksReplicas
             ? Optional.of(new ReplicaCheck(fence.noReplicaSinceNanos()))
             : Optional.empty(),
-        Optional.empty());
+        permit);
   }
 }

@@ -23,37 +23,54 @@ public sealed interface Writability {
   /** Why a server may or may not accept writes. */
   enum Reason {
     /** A poll showed the server writable after its dead-man switch should have acted. */
-    SEEN_WRITABLE,
+    SEEN_WRITABLE("it was seen writable after its dead-man switch should have acted"),
     /** A command that makes the server writable is unanswered and may overtake any fence. */
-    PROMOTION_IN_FLIGHT,
+    PROMOTION_IN_FLIGHT("a command that makes it writable is unanswered"),
     /** The server is ACTIVE, and no fence has been requested. */
-    ACTIVE,
+    ACTIVE("it is ACTIVE"),
     /** The server's last fence was verified, or MPP has never made the server writable. */
-    VERIFIED,
+    VERIFIED("its fence was verified"),
     /** Stalled commits block the fence, and every commit needs a semi-sync ACK (R27). */
-    STALLED,
+    STALLED(
+        "its commits are stalled and need a semi-sync ACK; the semi-sync replica stops its I/O thread before another server is promoted"),
     /** At a single site, a replica is connected or has only just disconnected (R14). */
-    REPLICA_CHECK,
+    REPLICA_CHECK("it stays writable until it notices that it has no replica"),
     /** The dead-man lock was released, and the switch has not had time to act (R4). */
-    DEAD_MAN_LOCK,
+    DEAD_MAN_LOCK("its dead-man switch has not had time to act"),
     /** The dead-man switch tolerates a missing lock because of a planned restart (R13). */
-    RESTART_GRACE,
+    RESTART_GRACE("the grace period of a planned restart has not ended"),
     /** The site's other instance may still hold the dead-man lock. */
-    OTHER_INSTANCE,
+    OTHER_INSTANCE("the site's other instance may still hold its dead-man lock"),
     /** The fence is unverified, and the dead-man switch is not known to work. */
-    NO_DEAD_MAN,
+    NO_DEAD_MAN("its dead-man switch is not known to work"),
     /** The replica whose ACKs renew the server's permit is still receiving (R29). */
-    PERMIT_RENEWED,
+    PERMIT_RENEWED(
+        "it may still be writable in failsafe mode, because its replica is connected; no other server is promoted before that replica has stopped"),
     /** That replica is unreachable, so it may be renewing the permit (R29). */
-    PERMIT_UNKNOWN,
+    PERMIT_UNKNOWN(
+        "it may still be writable in failsafe mode, because its unreachable replica may be connected; no other server is promoted before that replica has stopped"),
     /** That replica renews no further permit, but the last permit may still be valid (R29). */
-    PERMIT_EXPIRING,
+    PERMIT_EXPIRING(
+        "it may stay writable in failsafe mode for a few more seconds, until its last permit has expired"),
     /** The server refuses connections, and its replica had lost its connection (R25). */
-    CRASHED,
+    CRASHED("it has crashed"),
     /** The dead-man switch must have acted (A4). */
-    DEAD_MAN,
+    DEAD_MAN(
+        "if the server is running, its dead-man switch has already made it read-only; if it is frozen, it may acknowledge commits for about a second after it resumes"),
     /** The server is unreachable, and an operator has declared it down. */
-    DECLARED_DOWN
+    DECLARED_DOWN(
+        "an operator has declared it down; if it is running, it may still be writable, because its dead-man switch is not known to work");
+
+    private final String description;
+
+    Reason(String description) {
+      this.description = description;
+    }
+
+    /** Returns a clause about the server for the journal and the status. */
+    public String description() {
+      return description;
+    }
   }
 
   /** Returns whether the server was seen writable although it should have fenced itself. */

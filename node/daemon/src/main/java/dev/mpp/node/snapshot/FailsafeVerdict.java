@@ -1,9 +1,12 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,6 +21,34 @@ record FailsafeVerdict(
       NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
     return FailsafeWriter.findRecorded(snapshot, service, nowNanos)
         .flatMap(writer -> new FailsafeVerdict(snapshot, service, writer, nowNanos).evaluate());
+  }
+
+  /**
+   * Returns a warning for a service without an ACTIVE site whose last writer may still have a
+   * permit, or an empty string if a reachable site shows that the writer or its replica has
+   * stopped.
+   */
+  static String describeUnfencedWriter(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    return service
+        .entry()
+        .failsafe()
+        .filter(
+            grant ->
+                snapshot.freshViews(nowNanos).stream()
+                    .flatMap(view -> view.pool(service.name()).stream())
+                    .flatMap(pool -> pool.servers().stream())
+                    .noneMatch(server -> showsEndOfPermit(server, grant)))
+        .map(grant -> grant.server() + " may still be writable in failsafe mode")
+        .orElse("");
+  }
+
+  private static boolean showsEndOfPermit(SiteView.ServerView server, FailsafeGrant grant) {
+    Optional<ServerFacts> facts = server.facts().filter(_ -> server.pollFailure().isEmpty());
+    return server.address().equals(grant.server())
+        ? facts.filter(ServerFacts::isReadOnly).isPresent()
+        : server.address().equals(grant.replica())
+            && facts.filter(replica -> !replica.isConnectedToSource()).isPresent();
   }
 
   private Optional<ServiceVerdict> evaluate() {

@@ -660,7 +660,8 @@ public record ServiceVerdict(
               .orElse("no site has been ACTIVE yet");
       VerdictText problem =
           (faults.isEmpty() ? VerdictText.of(fallbackText) : faultText(List.copyOf(worst.values())))
-              .withPrefix(outagePrefix());
+              .withPrefix(outagePrefix())
+              .withDetail(FailsafeVerdict.describeUnfencedWriter(snapshot, service, nowNanos));
       List<String> targets = failoverTargetNames(Optional.empty());
       return targets.isEmpty()
           ? evaluateWithoutFailoverTarget(FaultCode.NO_ACTIVE_SITE, problem, faults)

@@ -17,6 +17,7 @@ import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.service.writability.Writability;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,16 +146,24 @@ public final class PoolReloadValidator {
     }
     for (LocalServerState server : localPool.localServers()) {
       boolean removed = !remaining.contains(server.address);
-      boolean fenceUnresolved = server.fence.isPending() && !server.deadMan.isWaitOver(nowNanos);
-      if ((removed || topology.isSingleSite())
-          && (fenceUnresolved
-              || server.writability.isMakeWritableInFlight()
-              || promotionState.isAdopting(server.address))) {
+      Writability writability = localPool.assessWritability(server, nowNanos);
+      // A reload that keeps the server may be the way to make it fenceable again.
+      boolean mayBeWritable =
+          removed
+              ? writability.isFenceInProgress() || writability.restsOnPermit()
+              : topology.isSingleSite()
+                  && writability.isFenceInProgress()
+                  && !writability.isSeenWritable();
+      boolean adopting =
+          (removed || topology.isSingleSite()) && promotionState.isAdopting(server.address);
+      if (mayBeWritable || adopting) {
         obstacles.add(
             OperatorResult.refused(
                 server.address
                     + " may be writable: "
-                    + (fenceUnresolved ? server.fence.reason() : "it is being promoted"),
+                    + (mayBeWritable && server.fence.isPending()
+                        ? server.fence.reason()
+                        : "it is being promoted"),
                 RETRY_REMEDY));
       } else if (removed && singleSite.mayStoredListBeStale()) {
         String reason =

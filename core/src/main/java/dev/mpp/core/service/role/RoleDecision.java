@@ -51,7 +51,7 @@ public record RoleDecision(
     /** Claims the lease. */
     record Claim(String reason) implements LeaseRequest {}
 
-    /** Asks for a new epoch for the server that stayed writable in failsafe mode. */
+    /** Asks for a new epoch for the server that stayed writable without a lease. */
     record Resume() implements LeaseRequest {}
 
     /** Confirms that a local server is writable. */

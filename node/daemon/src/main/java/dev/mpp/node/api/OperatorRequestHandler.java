@@ -920,8 +920,7 @@ final class OperatorRequestHandler {
                       .map(explanation -> s.name() + ": " + explanation)
                       .stream())
           .forEach(reply::addWarnings);
-      snapshot.explainWhyVoteIsNeeded(startNanos).ifPresent(reply::addWarnings);
-      snapshot.explainFailsafeOnStop(startNanos).ifPresent(reply::addWarnings);
+      reply.addAllWarnings(snapshot.explainEffectsOfStop(startNanos));
     }
     return submitToController(
         new SiteEvent.ShutdownRequested("stopped by " + user + ": " + reason));

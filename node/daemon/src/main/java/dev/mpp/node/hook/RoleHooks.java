@@ -14,7 +14,6 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.HookConfig.When;
 import dev.mpp.node.config.yaml.Durations;
-import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.scheduling.PeriodicWorker;
 import java.io.IOException;
@@ -338,18 +337,9 @@ public final class RoleHooks extends PeriodicWorker {
 
   static Optional<ServerAddress> localActiveServer(
       NodeSnapshot latest, NodeSnapshot.Service service) {
-    // In failsafe mode the server stays ACTIVE without a lease, and must keep its address.
-    boolean servingLocally =
-        (service.holdsLease() && service.entry().serving())
-            || FailsafeWriter.findRecorded(latest, service, latest.takenAtNanos())
-                .filter(
-                    writer ->
-                        !latest.localView().passive()
-                            && writer.site().equals(latest.localView().site()))
-                .isPresent();
     return latest.localActiveServers(service.name()).stream()
         .findFirst()
-        .filter(_ -> servingLocally);
+        .filter(_ -> latest.isServingLocally(service));
   }
 
   private boolean isStillActive(ServiceName name, ServerAddress server) {

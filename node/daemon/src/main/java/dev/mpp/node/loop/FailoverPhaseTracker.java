@@ -7,12 +7,12 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.node.loop.FailoverTimeline.Kind;
 import dev.mpp.node.loop.FailoverTimeline.Segment;
-import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory.ActiveLocation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -63,8 +63,9 @@ final class FailoverPhaseTracker {
         && last.isHeldBySite(snapshot.localView().site())) {
       before = null; // This site was isolated and did not see when the other site took over.
     }
-    if (!confirmed && FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos)) {
-      renewedAtNanos = Math.max(renewedAtNanos, nowNanos - FailsafeCondition.EVIDENCE_AGE_NANOS);
+    OptionalLong writtenAtNanos = snapshot.findUnleasedWriteNanos(service, nowNanos);
+    if (!confirmed && writtenAtNanos.isPresent()) {
+      renewedAtNanos = Math.max(renewedAtNanos, writtenAtNanos.getAsLong());
       return finish(snapshot, entry);
     }
     boolean expired = service.isLeaseExpired(nowNanos);

@@ -12,7 +12,6 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.SessionKillResult;
-import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
@@ -134,8 +133,7 @@ public final class StaleClientEvictor extends PeriodicWorker {
           && service.roles() instanceof RoleRule.Failover
           && (isolated || serviceState.entry().serving())
           && !current.isObserveOnly(serviceState)
-          && (serviceState.activeSite(nowNanos).isPresent()
-              || FailsafeWriter.findLocally(current, serviceState).isEmpty())) {
+          && !current.seesWriterWithoutLease(serviceState, nowNanos)) {
         Optional<StandbyReadiness.ActiveServer> writer =
             serviceState
                 .activeSite(nowNanos)

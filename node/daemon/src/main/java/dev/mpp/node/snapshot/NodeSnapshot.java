@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -294,6 +295,34 @@ public record NodeSnapshot(
             () ->
                 FailsafeCondition.findRunningWriter(this, service, nowNanos)
                     .map(FailsafeWriter::site));
+  }
+
+  /**
+   * Returns whether the ACTIVE role is at this process, either under its confirmed lease or because
+   * its server continues in failsafe mode.
+   */
+  public boolean isServingLocally(Service service) {
+    return (service.holdsLease() && service.entry().serving())
+        || FailsafeWriter.findRecorded(this, service, takenAtNanos)
+            .filter(writer -> !localView.passive() && writer.site().equals(localView.site()))
+            .isPresent();
+  }
+
+  /** Returns whether no site has a valid lease, but this site's servers show a live writer. */
+  public boolean seesWriterWithoutLease(Service service, long nowNanos) {
+    return service.activeSite(nowNanos).isEmpty()
+        && FailsafeWriter.findLocally(this, service).isPresent();
+  }
+
+  /**
+   * Returns the monotonic time at which the service is proven to have been writable by something
+   * other than a lease, or empty if there is no such proof. A heartbeat still looks fresh for some
+   * seconds after the writer has failed.
+   */
+  public OptionalLong findUnleasedWriteNanos(Service service, long nowNanos) {
+    return FailsafeCondition.isWritableByHeartbeats(this, service, nowNanos)
+        ? OptionalLong.of(nowNanos - FailsafeCondition.EVIDENCE_AGE_NANOS)
+        : OptionalLong.empty();
   }
 
   /** Returns the service's ACTIVE server according to the last known views. */
@@ -586,12 +615,17 @@ public record NodeSnapshot(
         service -> !survivesQuorumLoss(service, nowNanos), "stop accepting writes", nowNanos);
   }
 
-  /** Like {@link #explainWhyVoteIsNeeded}, for the services that would stay writable. */
-  public Optional<String> explainFailsafeOnStop(long nowNanos) {
-    return explainQuorumLossOnStop(
-        service -> survivesQuorumLoss(service, nowNanos),
-        "continue in failsafe mode, without automatic failover",
-        nowNanos);
+  /**
+   * Returns the warnings for stopping this process: {@link #explainWhyVoteIsNeeded}, and the same
+   * for the services that would stay writable.
+   */
+  public List<String> explainEffectsOfStop(long nowNanos) {
+    Optional<String> continuing =
+        explainQuorumLossOnStop(
+            service -> survivesQuorumLoss(service, nowNanos),
+            "continue in failsafe mode, without automatic failover",
+            nowNanos);
+    return Stream.concat(explainWhyVoteIsNeeded(nowNanos).stream(), continuing.stream()).toList();
   }
 
   /** A site with two instances fences its server without a quorum (R30). */

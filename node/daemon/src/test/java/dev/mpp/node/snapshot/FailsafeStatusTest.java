@@ -134,7 +134,7 @@ final class FailsafeStatusTest {
   void voteIsNotNeededWhileFailsafeModeIsReady() {
     NodeSnapshot ready = leased(standbySite(READY), writerSite(READY));
     assertEquals(Optional.empty(), ready.explainWhyVoteIsNeeded(NOW_NANOS));
-    assertTrue(ready.explainFailsafeOnStop(NOW_NANOS).isPresent());
+    assertTrue(ready.explainEffectsOfStop(NOW_NANOS).toString().contains("failsafe mode"));
     NodeSnapshot notReady = leased(standbySite(NONE), writerSite(NONE));
     assertTrue(notReady.explainWhyVoteIsNeeded(NOW_NANOS).isPresent());
   }

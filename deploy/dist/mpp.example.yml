@@ -19,7 +19,6 @@ sites:
 services:
   - name: db.example.com # the name that applications connect to
     rpo: zero # a failover loses no acknowledged commit; alternative: availability
-    failsafe: true # the ACTIVE server stays writable when MPP fails
     mysql: {user: mpp, password-file: secrets/mpp}
     replication-account: {user: repl, password-file: secrets/repl} # lets MPP configure replication
     sites:

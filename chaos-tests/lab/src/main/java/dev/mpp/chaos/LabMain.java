@@ -161,11 +161,10 @@ public final class LabMain implements Callable<Integer> {
   private boolean strict;
 
   @Option(
-      names = "--failsafe",
+      names = "--no-failsafe",
       description =
-          "Enable failsafe mode, in which the loss of an MPP node must not stop writes."
-              + " Implied by the cases of the 'mpp-outages' group.")
-  private boolean failsafe;
+          "Disable failsafe mode, so that the ACTIVE server fences itself when its MPP node is lost. Implied by --resolvers.")
+  private boolean noFailsafe;
 
   @Option(names = "--auto-rejoin", description = "With soak, enable automatic rejoin.")
   private boolean autoRejoin;
@@ -195,13 +194,13 @@ public final class LabMain implements Callable<Integer> {
     }
     List<ChaosCase> chosen =
         soak || names.equals(List.of("manual-changes")) ? List.of() : ChaosCases.named(names);
-    failsafe |= chosen.stream().anyMatch(ChaosCases.MPP_OUTAGES::contains);
-    if (failsafe && (sites < 3 || dataSites < 2 || resolvers)) {
-      throw new LabException(
-          "failsafe mode needs two data sites and a witness, and does not support --resolvers",
-          "omit --sites, --data-sites and --resolvers");
-    }
     LabTopology topology = withFailsafeOption(LabTopology.ofSites(sites));
+    if (chosen.stream().anyMatch(ChaosCases.MPP_OUTAGES::contains)
+        && (!topology.hasFailsafe() || dataSites < 2)) {
+      throw new LabException(
+          "the cases of the 'mpp-outages' group need failsafe mode, with two data sites and a witness",
+          "omit --sites, --data-sites, --resolvers and --no-failsafe");
+    }
     if (noIndependentPaths) {
       topology = topology.withoutIndependentPaths();
     }
@@ -286,7 +285,7 @@ public final class LabMain implements Callable<Integer> {
   }
 
   private LabTopology withFailsafeOption(LabTopology topology) {
-    return failsafe ? topology.withFailsafe() : topology;
+    return noFailsafe || resolvers ? topology.withoutFailsafe() : topology;
   }
 
   private boolean requestsSeveralServers() {

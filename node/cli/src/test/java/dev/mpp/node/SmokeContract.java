@@ -110,7 +110,6 @@ abstract class SmokeContract extends LoopbackSitesTestBase {
             services:
               - name: %s
                 observe: true
-                failsafe: true
                 poll: {interval: 1s, timeout: 10s}
                 switchover-pause: 20s
                 hold-down: 2s

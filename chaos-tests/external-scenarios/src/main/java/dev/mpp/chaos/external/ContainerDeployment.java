@@ -64,7 +64,9 @@ final class ContainerDeployment implements Deployment {
   private static final int MYSQL_PORT = LabPorts.DEFAULT.mysql();
 
   /** Has no checkpoints, because the network contains only the sites. */
-  private final LabTopology config = LabTopology.ofSites(3).withSetting("checkpoints", " []");
+  /** The cases that kill a node test the dead-man switch in a container. */
+  private final LabTopology config =
+      LabTopology.ofSites(3).withSetting("checkpoints", " []").withoutFailsafe();
 
   private final LabConsole console;
   private final ContainerImages images;

@@ -104,7 +104,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
     Set<Route> routes = EnumSet.of(Route.DNS);
     available.forEach(client -> routes.add(client.route));
     // dnsmasq.conf requires this setting; the other resolvers accept either value.
-    LabTopology topology = LabTopology.ofSites(3).withSetting("stale", "refused");
+    // Two incidents show how applications recover after the dead-man switch has acted.
+    LabTopology topology = LabTopology.ofSites(3).withSetting("stale", "refused").withoutFailsafe();
     try (Lab demo =
         options.startLab(topology, LabNode.Program.installed(LabNode.SMALL_JVM_OPTIONS))) {
       new RoutingServices(demo, home.resolve("applications/integrations"), options::note)

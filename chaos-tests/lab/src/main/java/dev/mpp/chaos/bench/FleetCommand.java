@@ -74,12 +74,14 @@ public final class FleetCommand implements Callable<Integer> {
     if (seconds < 1 || pollSeconds < 1 || warmUpSeconds < 0) {
       throw new LabException("--seconds and --poll must be at least 1, and --warm-up at least 0");
     }
-    LabTopology topology =
+    LabTopology fleetTopology =
         LabTopology.ofSites(sites)
             .withServices(services)
             .withSetting(
                 "poll",
                 "{interval: %ds, retry-interval: 200ms, timeout: 700ms}".formatted(pollSeconds));
+    // A simulated server commits no heartbeats.
+    LabTopology topology = simulated ? fleetTopology.withoutFailsafe() : fleetTopology;
     FleetServers servers = new FleetServers(simulated ? 0 : services);
     try (Lab lab =
         Lab.inNamespaces(

@@ -67,8 +67,7 @@ public final class Demo {
     if (servers < 1 || servers > 3) {
       throw new LabException("--servers must be 1 to 3, but is " + servers);
     }
-    LabTopology topology =
-        LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers).withFailsafe();
+    LabTopology topology = LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers);
     InstalledServer server = HostRequirements.findServer(serverHome);
     requireUsableFolder(folder);
     requireCurrentDataFormat(folder);

@@ -165,7 +165,7 @@ public final class ChaosCase implements ListedCase {
   /** Expects no failed write instead of a takeover if the deployment uses failsafe mode. */
   ChaosCase unnoticedInFailsafeMode() {
     survivedInFailsafeMode = true;
-    return noteExpectation("with --failsafe: no failed writes and no role change for 30 s");
+    return noteExpectation("in failsafe mode: no failed writes and no role change for 30 s");
   }
 
   /** Returns the case with the expectations that apply to the deployment. */

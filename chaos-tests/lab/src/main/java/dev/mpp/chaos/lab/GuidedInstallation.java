@@ -27,8 +27,7 @@ record GuidedInstallation(Lab lab) {
   /** Requires running servers. Leaves them restarted and read-only, and the nodes configured. */
   void run() {
     startReplication();
-    // The topology decides on failsafe mode, whatever mpp init proposes.
-    String services = generateServiceDefinition().replaceFirst("\n    failsafe: .*", "");
+    String services = generateServiceDefinition();
     LabTopology configured = lab.topology().withSetting("services", services);
     lab.sites().forEach(site -> lab.node(site).configure(configured.renderConfig(site)));
     prepareServers();

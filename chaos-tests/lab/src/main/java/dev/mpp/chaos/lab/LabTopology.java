@@ -38,7 +38,7 @@ public record LabTopology(
 
   private static final String NO_INDEPENDENT_PATHS = "no-independent-paths";
 
-  private static final String FAILSAFE = "failsafe";
+  private static final String NO_FAILSAFE = "    failsafe: false";
   private static final String REJOIN = "rejoin";
   private static final String AUTOMATIC = "automatic";
 
@@ -129,13 +129,19 @@ public record LabTopology(
     return withExtraConfig("    semi-sync-strict: true");
   }
 
-  /** Returns a copy whose service stays writable when MPP fails. */
-  public LabTopology withFailsafe() {
-    return withExtraConfig("    failsafe: true").withSetting(FAILSAFE, "true");
+  /** Returns a copy whose ACTIVE server fences itself when MPP fails. */
+  public LabTopology withoutFailsafe() {
+    // Further keys of the service must precede any top-level keys.
+    return withSetting("extra", "\n" + NO_FAILSAFE + settings.getOrDefault("extra", ""));
   }
 
-  boolean hasFailsafe() {
-    return settings.containsKey(FAILSAFE);
+  /** Returns whether the service uses failsafe mode, which is the default where it applies. */
+  public boolean hasFailsafe() {
+    return sites.size() >= 3 && dataSites().size() >= 2 && !isFailsafeDisabled();
+  }
+
+  private boolean isFailsafeDisabled() {
+    return settings.getOrDefault("extra", "").contains(NO_FAILSAFE);
   }
 
   /**
@@ -313,7 +319,9 @@ public record LabTopology(
   private String serviceYaml(int index, Map<String, Object> values) {
     values.put("service", serviceName(index));
     values.put("pools", lines(dataSites(), site -> poolYaml(index, site)));
-    return Template.fill("/demo/service.yml", values).stripTrailing();
+    String yaml = Template.fill("/demo/service.yml", values).stripTrailing();
+    // The extra keys follow only the last service.
+    return isFailsafeDisabled() && index < serviceCount - 1 ? yaml + "\n" + NO_FAILSAFE : yaml;
   }
 
   /**

@@ -166,7 +166,15 @@ final class OnboardingFixture implements AutoCloseable {
     var pair =
         new LabTopology(
             LabSite.DEMO.stream().map(s -> s.inSubnet(subnetPrefix)).toList(), PORTS, SERVICE);
-    lab = new Lab(folder, console, pair, Optional.empty(), installed, _ -> LabNode.Program.small());
+    // Each scenario writes its own mpp.yml, so the lab must not wait for failsafe mode.
+    lab =
+        new Lab(
+            folder,
+            console,
+            pair.withoutFailsafe(),
+            Optional.empty(),
+            installed,
+            _ -> LabNode.Program.small());
     for (DatabaseServer server : lab.servers()) {
       template.copyTo(server);
       server.withoutMppSetup().writeOptionFile();

@@ -69,7 +69,10 @@ class DrainFaultsIT {
     haproxy = new HaproxyProcess();
     deployment =
         new RoutingDeployment(
-            folder, 10_900, 1, "    switchover-drain: 30s\n" + haproxy.publisherConfig());
+            folder,
+            10_900,
+            1,
+            "    failsafe: false\n    switchover-drain: 30s\n" + haproxy.publisherConfig());
     lab = deployment.lab();
     deployment.start();
     haproxy.start(deployment);

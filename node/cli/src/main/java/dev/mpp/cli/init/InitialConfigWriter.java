@@ -403,9 +403,6 @@ public final class InitialConfigWriter {
     }
     writeLine("    rpo: " + (rpoZero ? "zero" : "availability"));
     writeLine("    semi-sync: " + (rpoZero || topology.usesSemiSync()));
-    if (rpoZero && topology.isMultiSite(sites) && hosts.size() >= 3) {
-      writeLine("    failsafe: true  # the ACTIVE server stays writable when MPP fails");
-    }
   }
 
   private void writeReplication(SurveyedTopology topology, TopologySurvey.ReplicationUser account) {

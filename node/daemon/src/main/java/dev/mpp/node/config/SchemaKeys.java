@@ -664,10 +664,10 @@ final class SchemaKeys {
         key(
             "services[].failsafe",
             Format.FLAG,
-            new Literal("false"),
+            new Derived("true where it applies"),
             Restart.NO,
             "keeps the ACTIVE server writable when MPP fails, for as long as the in-sync replica"
-                + " at another site acknowledges its heartbeats; applies with a witness and rpo: zero"
+                + " at another site acknowledges its heartbeats; applies to logic: failover with rpo: zero, semi-sync, servers at two sites, and a witness or third site"
                 + " (docs/concepts/failsafe.md)"),
         key(
             "services[].failsafe-takeover-delay",

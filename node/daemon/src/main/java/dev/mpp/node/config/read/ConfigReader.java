@@ -109,7 +109,8 @@ final class ConfigReader {
     Map<String, Object> overrides = new HashMap<>(Map.of("instance", instanceName, "sites", sites));
     overrides.put("deployment", root.find(String.class, "deployment").orElse(""));
     overrides.put("site", id.orElse(new SiteId("unknown")));
-    overrides.put("services", services.stream().flatMap(s -> readService(s).stream()).toList());
+    overrides.put(
+        "services", services.stream().flatMap(s -> readService(s, siteCount).stream()).toList());
     overrides.put("profiles", profiles);
     overrides.put("checkpoints", readCheckpoints(profiles));
     overrides.put("dns", readDns());
@@ -196,7 +197,7 @@ final class ConfigReader {
     }
   }
 
-  private Optional<ServiceConfig> readService(ConfigBlock service) {
+  private Optional<ServiceConfig> readService(ConfigBlock service, int siteCount) {
     Map<String, Object> overrides = new HashMap<>(readRpo(service));
     ConfigBlock poll = service.block("poll");
     Duration interval = poll.get(Duration.class, "interval");
@@ -238,6 +239,15 @@ final class ConfigReader {
         && !selectsSemiSyncReplica) {
       service.setDefault("rpo", ServiceConfig.Rpo.AVAILABILITY);
     }
+    // A permit needs the ACKs of another site, and a lease store with a quorum (ADR 59).
+    service.setDefault(
+        "failsafe",
+        !cluster
+            && siteCount >= 3
+            && sites.size() >= 2
+            && !service.isBlock("rpo")
+            && service.get(ServiceConfig.Rpo.class, "rpo") == ServiceConfig.Rpo.ZERO
+            && service.get(Boolean.class, "semi-sync"));
     boolean managed = service.get(String.class, "replication").equals("managed");
     Optional<MySqlConfig.Replication> account = Optional.empty();
     if (service.has("replication-account")) {

@@ -260,6 +260,20 @@ class ConfigFileTest {
   }
 
   @Test
+  void enablesFailsafeModeByDefaultOnlyWhereItApplies() throws Exception {
+    assertTrue(ConfigFixtures.load(dir, minimal()).config().services().getFirst().failsafe());
+    for (String text :
+        List.of(
+            edit(minimal(), "    mysql: ", "    failsafe: false\n    mysql: "),
+            edit(minimal(), "    mysql: ", "    rpo: availability\n    mysql: "),
+            minimal().replaceFirst(",\\s*\\{[^{}]*witness: true[^{}]*}", ""))) {
+      var loaded = ConfigFixtures.load(dir, text);
+      assertFalse(loaded.config().services().getFirst().failsafe(), text);
+      assertNotContains(loaded.warnings().toString(), "failsafe");
+    }
+  }
+
+  @Test
   void warnsThatFailsafeModeNeedsWitness() throws Exception {
     String text = edit(minimal(), "    mysql: ", "    failsafe: true\n    mysql: ");
     assertEquals(List.of(), ConfigFixtures.load(dir, text).warnings());

@@ -18,10 +18,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
           java-version: 25
@@ -29,7 +29,7 @@ jobs:
       - run: scripts/release.sh --tag "$GITHUB_REF_NAME"
       - run: sudo scripts/try-package.sh bookworm deploy/target/dist/*.deb
       - run: sudo scripts/try-package.sh trixie deploy/target/dist/*.deb
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: release
           path: deploy/target/dist
@@ -45,7 +45,7 @@ jobs:
       contents: write
     steps:
       - run: sudo apt-get update && sudo apt-get install -y minisign
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@634f93cb2916e3fdff6788551b99b062d0335ce0 # v5.0.0
         with:
           name: release
           path: dist

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Functions shared by try-package.sh and try-ansible.sh, which set $work.
+# Functions shared by the try-*.sh scripts, which set $work.
 
 # check DESCRIPTION COMMAND...: runs a command, and ends the test with the command's output if it fails.
 check() {
@@ -10,6 +10,16 @@ check() {
     cat "$work/output"
     exit 1
   fi
+}
+
+# until_true SECONDS COMMAND...: repeats a command until it succeeds. Prints its last output after a timeout.
+until_true() {
+  local end=$((SECONDS + $1)) output
+  shift
+  until output=$("$@" 2>&1); do
+    ((SECONDS < end)) || { echo "$output" && return 1; }
+    sleep 0.5
+  done
 }
 
 # exits_with PATTERN COMMAND...: succeeds if the command's exit status matches the regular expression.

@@ -35,16 +35,6 @@ inside() {
     env -C / -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_ALL=C.UTF-8 "$@"
 }
 
-# until_true SECONDS COMMAND...: repeats a command until it succeeds. Prints its last output after a timeout.
-until_true() {
-  local end=$((SECONDS + $1)) output
-  shift
-  until output=$("$@" 2>&1); do
-    ((SECONDS < end)) || { echo "$output" && return 1; }
-    sleep 0.5
-  done
-}
-
 # create_system SUITE TEMPLATE [PACKAGE,...]: copies the Debian release to $root. TEMPLATE caches the download.
 create_system() {
   local template=$2

@@ -347,6 +347,19 @@
           <version>3.8.1</version>
         </plugin>
         <plugin>
+          <!-- Lists the bundled libraries, and fails if licenses/ has no licence text for one of them. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.1</version>
+          <configuration>
+            <fileTemplate>${maven.multiModuleProjectDirectory}/licenses/THIRD-PARTY.ftl</fileTemplate>
+            <excludedGroups>dev\.mpp</excludedGroups>
+            <failOnMissing>true</failOnMissing>
+            <acceptPomPackaging>true</acceptPomPackaging>
+            <force>true</force>
+          </configuration>
+        </plugin>
+        <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>

@@ -10,6 +10,11 @@
   <name>MPP deploy: assembles the distribution</name>
   <packaging>pom</packaging>
 
+  <properties>
+    <!-- The tests check the licences. The build with which ./mpp starts stops before this phase. -->
+    <licenses.phase>verify</licenses.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.mpp</groupId>
@@ -36,6 +41,23 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>licenses</id>
+            <phase>${licenses.phase}</phase>
+            <goals>
+              <goal>add-third-party</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <includedScopes>compile,runtime</includedScopes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -43,6 +65,9 @@
     <profile>
       <!-- Generates the SBOM (target/bom.json) and the licence report (target/THIRD-PARTY.txt). -->
       <id>dist</id>
+      <properties>
+        <licenses.phase>package</licenses.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -58,28 +83,6 @@
                 </goals>
                 <configuration>
                   <outputFormat>json</outputFormat>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>license-maven-plugin</artifactId>
-            <version>2.7.1</version>
-            <executions>
-              <execution>
-                <id>licence-report</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>add-third-party</goal>
-                </goals>
-                <configuration>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                  <includedScopes>compile,runtime</includedScopes>
-                  <excludedGroups>dev\.mpp</excludedGroups>
-                  <failOnMissing>true</failOnMissing>
-                  <acceptPomPackaging>true</acceptPomPackaging>
-                  <force>true</force>
                 </configuration>
               </execution>
             </executions>

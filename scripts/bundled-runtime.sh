@@ -3,6 +3,11 @@
 
 public_cas=/usr/share/ca-certificates/mozilla
 
+# The licences of the runtime, of the third-party code that its directory `legal` lists, and of Mozilla's CA list.
+# shellcheck disable=SC2034 # release.sh reads it
+runtime_licenses="GPL-2.0-only WITH Classpath-exception-2.0 AND Apache-2.0 AND BSD-2-Clause AND BSD-3-Clause AND FTL"
+runtime_licenses+=" AND IJG AND libpng-2.0 AND MIT AND MPL-2.0 AND Unicode-3.0 AND W3C AND Zlib"
+
 # The runtime has every JDK module except these development tools, desktop extras and non-English locales, so a new
 # library needs no change here. jdeps would miss modules that a library loads through reflection or as a service.
 excluded_modules=(
@@ -59,7 +64,8 @@ bundle_runtime() {
   link_runtime "$1/runtime"
   # Identifies the exact build and its source code.
   grep -E '^(IMPLEMENTOR|SOURCE)' "$JAVA_HOME/release" >>"$1/runtime/release"
-  cp "$JAVA_HOME/NOTICE" "$1/runtime"
+  cp "$JAVA_HOME/NOTICE" "$1/runtime/legal"
+  ln -s ../runtime/legal "$1/licenses/java-runtime"
   remove_foreign_native_libraries "$1/lib"
   add_runtime_to_sbom "$1/libraries.cdx.json"
 }

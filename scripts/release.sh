@@ -23,15 +23,19 @@ Writes the packages, archives, client library, SBOM, release notes and checksums
 Build plugins run with your permissions, so keep the signing key on another machine or account.
   --tag TAG     Require that TAG names this commit and the Maven version, and that no file is modified.
   --portable    Skip the deb, the rpm and the x86-64 archive, which bundle Java. Works with any JDK 25.
+  --driver-source FILE
+                Attach FILE, a tar.gz archive, as the source code of MySQL Connector/J. Without this option, --tag
+                downloads the source code, and other builds omit it and must not be distributed.
   --built       Reuse the jars of the previous run.
 END
 }
 
 parse_options() {
-  tag='' portable='' built=''
+  tag='' portable='' built='' driver_source=''
   while (($# > 0)); do
     case $1 in
       --tag) tag=${2:?--tag requires a name} && shift ;;
+      --driver-source) driver_source=$(realpath -e "${2:?--driver-source requires a file}") && shift ;;
       --portable) portable=true ;;
       --built) built=true ;;
       -h | --help) print_usage && exit ;;
@@ -63,6 +67,7 @@ check_tag() {
 install_tools() {
   [[ -n $portable ]] || check_runtime_sources
   require_build_tools
+  [[ -z $tag ]] || require_program curl curl curl
   if [[ -z $portable ]]; then
     require_program rpmbuild rpm rpm-build
     require_program zip zip zip
@@ -90,6 +95,43 @@ install_manual() {
   [[ -z $broken_links ]] || fail "Correct these links to files that are not packaged:" "$broken_links"
 }
 
+# install_licenses DIR
+install_licenses() {
+  install -m 644 NOTICE "$1"
+  tar --exclude '*.ftl' -cf - licenses | tar -C "$1" -xf -
+  install -m 644 deploy/target/THIRD-PARTY.txt "$1/licenses"
+}
+
+# Prints the SPDX expression for everything in the packages.
+print_package_license() {
+  { echo Apache-2.0 && sed -n 's/^  License: *//p' deploy/target/THIRD-PARTY.txt && echo "$runtime_licenses"; } |
+    sed 's/ AND /\n/g' | sort -u | sed '/ /s/.*/(&)/' | paste -sd , | sed 's/,/ AND /g'
+}
+
+# The GPL requires the driver's source code with its build scripts, which a sources jar would lack.
+attach_driver_source() {
+  local driver_version file built_version
+  driver_version=$(read_pom connector-j.version)
+  file=$out/mysql-connector-j-$driver_version-source.tar.gz
+  if [[ -n $driver_source ]]; then
+    install -m 644 "$driver_source" "$file"
+  elif [[ -n $tag ]]; then
+    curl -fsSL --retry 3 -o "$file" \
+      "https://github.com/mysql/mysql-connector-j/archive/refs/tags/$driver_version.tar.gz" ||
+      fail "Cannot download the source code of MySQL Connector/J $driver_version." \
+        "Download it from https://dev.mysql.com/downloads/connector/j/, and pass it with --driver-source."
+  else
+    echo "This build lacks the source code of MySQL Connector/J, so do not distribute it. See --driver-source."
+    return
+  fi
+  built_version=$(tar -xzOf "$file" --wildcards --no-wildcards-match-slash '*/build.xml' |
+    sed -nE 's/.*name="com.mysql.cj.build.driver.version.(major|minor|subminor)" value="([0-9]+)".*/\2/p' |
+    paste -sd .) || true
+  [[ $built_version == "$driver_version" ]] ||
+    fail "The archive is not the source code of MySQL Connector/J $driver_version." \
+      "Its build.xml has the version '$built_version'. Pass the right archive with --driver-source."
+}
+
 # assemble_distribution DIR: creates the contents of the portable archive.
 assemble_distribution() {
   install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab,mpp-seed-ssh}
@@ -103,7 +145,7 @@ assemble_distribution() {
   cp -R client/examples "$1/client"
   install_manual "$1"
   install -m 644 deploy/target/bom.json "$1/libraries.cdx.json"
-  install -m 644 deploy/target/THIRD-PARTY.txt "$1"
+  install_licenses "$1"
   mkdir "$1"/{completion,man}
   "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -cp "$1/lib/*" "$parts/CommandPages.java" "$1/completion/mpp" "$1/man"
 }
@@ -139,8 +181,9 @@ assemble_package_tree() {
   ln -s /var/lib/mpp "$tree/etc/mpp/data"
   cat >"$tree/usr/share/doc/mpp/copyright" <<'END'
 MPP is under the Apache License 2.0: /usr/lib/mpp/LICENSE.
-Third-party libraries and their licences: /usr/lib/mpp/THIRD-PARTY.txt.
-The licences of the Java runtime: /usr/lib/mpp/runtime/legal.
+The package also contains third-party libraries and a Java runtime, some of them under the GPL version 2.
+Notices, and where to get the source code: /usr/lib/mpp/NOTICE.
+Licence texts: /usr/lib/mpp/licenses, where THIRD-PARTY.txt lists the libraries.
 END
   normalize_metadata "$tree"
 }
@@ -150,6 +193,7 @@ pack_rpm() {
   rpmbuild -bb --quiet --target x86_64 --define "_topdir $work/rpm" --define "_rpmdir $out" \
     --define "_build_name_fmt mpp-$version.x86_64.rpm" --define "_binary_payload w6.gzdio" \
     --define "tree $1" --define "mpp_version $package_version" --define "_buildhost localhost" \
+    --define "mpp_license $(print_package_license)" \
     --define "use_source_date_epoch_as_buildtime 1" --define "clamp_mtime_to_source_date_epoch 1" "$parts/mpp.spec"
 }
 
@@ -183,11 +227,12 @@ if [[ -z $built ]]; then
   echo "Compiling MPP $version"
   build_jars
 fi
-for file in "$libraries/mpp-cli-$version.jar" "$client_jar" "${lab_jars[@]}" deploy/target/bom.json; do
+for file in "$libraries/mpp-cli-$version.jar" "$client_jar" "${lab_jars[@]}" deploy/target/{bom.json,THIRD-PARTY.txt}; do
   [[ -f $file ]] || fail "$file is missing. Run the command without --built."
 done
 rm -rf "$work" "$out"
 mkdir -p "$work" "$out"
+attach_driver_source
 
 echo "Building the portable archive"
 assemble_distribution "$distribution"
@@ -207,7 +252,8 @@ fi
 rm -rf "$work"
 cp "$client_jar" "$out"
 print_release_notes >"$out/RELEASE-NOTES.md"
-(cd "$out" && sha256sum mpp* RELEASE-NOTES.md >SHA256SUMS)
+checksums=$(cd "$out" && sha256sum -- *)
+echo "$checksums" >"$out/SHA256SUMS"
 echo "The release is in $out:"
 ls -1sh "$out"
 echo "To sign it, run this command where the key is: minisign -S -s KEY_FILE -t 'MPP $version' -m SHA256SUMS"

@@ -52,6 +52,7 @@ test_installation() {
   check "the system has no Java" prints_nothing find "$root/usr" "$root/opt" -name libjvm.so
   inside groupadd --system mpp
   check "the package installs although its group exists" inside dpkg -i /root/first.deb
+  check "the licences are installed" inside ls -L /usr/lib/mpp/{NOTICE,licenses/{THIRD-PARTY.txt,java-runtime/NOTICE}}
   check "only root can read the environment file" prints "root 600" inside stat -c '%U %a' /etc/default/mpp
   check "the unit is valid" inside systemd-analyze verify --man=no /usr/lib/systemd/system/mpp.service
   check "the node is enabled" has_unit_property UnitFileState enabled

@@ -3,7 +3,8 @@ Name: mpp
 Version: %{mpp_version}
 Release: 1
 Summary: Multi-site cluster manager for MySQL and MariaDB
-License: Apache-2.0
+# MPP itself is under Apache-2.0. The field also covers the bundled libraries and the Java runtime.
+License: %{mpp_license}
 ExclusiveArch: x86_64
 AutoReqProv: no
 Requires(pre): shadow-utils
@@ -53,6 +54,7 @@ fi
 /usr/lib/mpp
 /usr/lib/systemd/system/mpp.service
 /usr/share/bash-completion/completions/mpp
-/usr/share/doc/mpp
+%dir /usr/share/doc/mpp
+%license /usr/share/doc/mpp/copyright
 /usr/share/man/man1/mpp*.1.gz
 %attr(0750,mpp,mpp) %dir /var/lib/mpp

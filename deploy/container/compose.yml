@@ -16,6 +16,8 @@ x-node: &node
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
+  # Lets the unprivileged node answer DNS queries on port 53. Docker allows that by default, but Podman does not.
+  sysctls: {net.ipv4.ip_unprivileged_port_start: "53"}
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
   stop_grace_period: 30s

@@ -25,10 +25,18 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.mysql.MySQLContainer;
+import org.testcontainers.utility.DockerImageName;
 
-/** Prepares, promotes and fences a server from the official MySQL image, using Testcontainers. */
+/**
+ * Prepares, promotes and fences a server from the official MySQL image, using Testcontainers. The
+ * system property {@code mpp.mysql.image} selects another image. {@code scripts/try-containers.sh}
+ * provides an engine and an image.
+ */
 class MySqlContainerIT {
   private static final int ER_OPTION_PREVENTS_STATEMENT = 1290;
+  private static final DockerImageName IMAGE =
+      DockerImageName.parse(System.getProperty("mpp.mysql.image", "mysql:8.4"))
+          .asCompatibleSubstituteFor("mysql");
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Credentials MANAGER =
       new Credentials("mpp", () -> "manager-password", ConnectionSecurity.unencrypted());
@@ -36,7 +44,7 @@ class MySqlContainerIT {
   @Test
   void acceptsWritesOnlyBetweenPromotionAndFence() throws Exception {
     assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "no Docker engine is running");
-    try (MySQLContainer mysql = new MySQLContainer("mysql:8.4")) {
+    try (MySQLContainer mysql = new MySQLContainer(IMAGE)) {
       mysql.withCommand(
           "--gtid-mode=ON",
           "--enforce-gtid-consistency=ON",

@@ -166,10 +166,12 @@ public interface LeaseStore extends AutoCloseable {
 
   /** How a node takes part in the lease store. */
   enum Participation {
-    /** A Raft member that is not a listener. */
+    /** A Raft member that votes, or will vote once it is added. */
     RAFT_VOTER,
     /** A Raft member that receives the log but does not vote. */
     RAFT_LISTENER,
+    /** A Raft voter whose storage went back in time. It takes no part until it is replaced. */
+    RAFT_ROLLED_BACK,
     /** One of two sites that agree without Raft. */
     PAIR,
     /** The only site. */

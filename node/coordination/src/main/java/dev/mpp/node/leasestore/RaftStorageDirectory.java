@@ -188,10 +188,7 @@ public final class RaftStorageDirectory {
       return;
     }
     syncTree(raftDirectory());
-
-    Path tmp =
-        writeAndSync(markerFile.resolveSibling("member.tmp"), markerContent().getBytes(UTF_8));
-    renameAndSync(tmp, markerFile);
+    replaceDurably(markerFile, markerContent().getBytes(UTF_8));
   }
 
   /**
@@ -299,6 +296,18 @@ public final class RaftStorageDirectory {
       channel.force(true);
     }
     return file;
+  }
+
+  /** Replaces a file, so that a power failure leaves either the old or the new content. */
+  public static void replaceAtomically(Path file, byte[] content) throws IOException {
+    Path tmp = writeAndSync(file.resolveSibling(file.getFileName() + ".tmp"), content);
+    Files.move(tmp, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** Like {@link #replaceAtomically}, but returns only when the new content is durable. */
+  public static void replaceDurably(Path file, byte[] content) throws IOException {
+    replaceAtomically(file, content);
+    sync(file.resolveSibling("."));
   }
 
   /** Renames a file atomically within its directory and syncs the directory. */

@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pair.PairConfig;
 import dev.mpp.core.pair.PairInput;
 import dev.mpp.core.pair.PairLeaseProtocol;
+import dev.mpp.core.pair.PairMessage;
 import dev.mpp.core.pair.PairOutput;
 import dev.mpp.core.pair.PairPersistentState;
 import dev.mpp.core.pair.PairSnapshot;
@@ -57,6 +58,10 @@ public final class PairLeaseStore implements LeaseStore {
   /** A stream is replaced after this time without a receipt. */
   private static final long STREAM_TIMEOUT_NANOS = 1_500_000_000L;
 
+  private static final String MEMORY_ROLLBACK_MESSAGE =
+      "this process was rolled back, for example to a snapshot of its virtual machine. Start MPP"
+          + " again while the other site is running; it then copies that site's lease store";
+
   private static final int MAX_WRITE_ATTEMPTS = 20;
   private static final long WRITE_RETRY_MILLIS = 200;
 
@@ -86,6 +91,9 @@ public final class PairLeaseStore implements LeaseStore {
   private volatile @Nullable Thread writer;
 
   private volatile long writeStartNanos;
+
+  /** The sequence number of the last message that this process has sent. */
+  private volatile long lastSentSequence;
 
   private @Nullable PairLeaseProtocol protocol;
   private @Nullable Server server;
@@ -245,6 +253,7 @@ public final class PairLeaseStore implements LeaseStore {
   private void perform(PairOutput output) {
     switch (output) {
       case PairOutput.Send send -> {
+        lastSentSequence = send.message().sequence();
         PairEnvelope envelope = PairCodec.encode(settings.deployment(), send.message());
         peerPaths.forEach(path -> path.send(envelope));
       }
@@ -417,6 +426,16 @@ public final class PairLeaseStore implements LeaseStore {
     }
   }
 
+  /**
+   * Returns whether the peer acknowledges a message that this process has not sent yet (ADR 67).
+   * The peer would never repeat the registers that the process has forgotten. It sends all of them
+   * to a new process, which is why a rollback of the disk alone needs no detection.
+   */
+  private boolean provesMemoryRollback(PairMessage message) {
+    return message.receiverIncarnation().equals(config.incarnation())
+        && message.ackedSequences().stream().anyMatch(sequence -> sequence > lastSentSequence);
+  }
+
   /** Receives the peer's messages and sends a receipt for each accepted one. */
   private final class Inbound extends PairLeaseReplicationGrpc.PairLeaseReplicationImplBase {
     @Override
@@ -439,7 +458,11 @@ public final class PairLeaseStore implements LeaseStore {
             return;
           }
           try {
-            submit(new PairInput.Received(PairCodec.decodeMessage(envelope)));
+            PairMessage message = PairCodec.decodeMessage(envelope);
+            if (provesMemoryRollback(message)) {
+              executor.execute(() -> fatal(MEMORY_ROLLBACK_MESSAGE));
+            }
+            submit(new PairInput.Received(message));
             receipts.onNext(PairReceipt.getDefaultInstance());
           } catch (UnreadableLeaseDataException invalid) {
             refuse(Status.INVALID_ARGUMENT, String.valueOf(invalid.getMessage()));

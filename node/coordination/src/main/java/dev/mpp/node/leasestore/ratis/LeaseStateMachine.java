@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
 final class LeaseStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseStateMachine.class);
 
-  /** See {@link RaftStorageDirectory#verifyAndMarkInUse}. */
+  /** See {@link RaftStorageDirectory#verifyAndMarkInUse} and {@link RollbackDetector}. */
   interface StorageOpenedCallback {
-    void onOpened(long lastLogIndex) throws IOException;
+    void onOpened(RaftStorage storage, long lastLogIndex) throws IOException;
   }
 
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
@@ -83,7 +83,7 @@ final class LeaseStateMachine extends BaseStateMachine {
     storage.init(raftStorage);
     loadSnapshot();
     StoredLog log = StoredLog.read(raftStorage, getLastAppliedTermIndex());
-    storageOpened.onOpened(log.lastIndex());
+    storageOpened.onOpened(raftStorage, log.lastIndex());
     log.deleteObsoleteSegments();
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);

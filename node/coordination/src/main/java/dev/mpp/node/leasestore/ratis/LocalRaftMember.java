@@ -1,7 +1,5 @@
 package dev.mpp.node.leasestore.ratis;
 
-import static org.apache.ratis.client.impl.ClientProtoUtils.toRaftRpcRequestProtoBuilder;
-
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.model.SiteId;
@@ -24,7 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -67,6 +64,7 @@ final class LocalRaftMember {
   final RaftServer server;
   final RaftServer.Division division;
   final RaftClientRpc rpc;
+  final RollbackDetector rollbackDetector;
   private final RaftGroupId group;
   private final LeaseStoreConfig.Timings timings;
   private final ClientId clientId = ClientId.randomId();
@@ -84,10 +82,14 @@ final class LocalRaftMember {
   private long flushWaitStartNanos;
 
   LocalRaftMember(
-      RaftServer.Division division, RaftClientRpc rpc, LeaseStoreConfig.Timings timings) {
+      RaftServer.Division division,
+      RaftClientRpc rpc,
+      RollbackDetector rollbackDetector,
+      LeaseStoreConfig.Timings timings) {
     this.server = division.getRaftServer();
     this.division = division;
     this.rpc = rpc;
+    this.rollbackDetector = rollbackDetector;
     this.group = division.getMemberId().getGroupId();
     this.timings = timings;
     this.window = new ProposalWindow(timings.electionMin().dividedBy(2));
@@ -383,7 +385,7 @@ final class LocalRaftMember {
    * replies. They are otherwise unused, so a dead one would be found only after losing the leader.
    * gRPC also backs off to two minutes on an address that was down, and fails all calls meanwhile.
    */
-  void probeVoters() throws IOException {
+  void probeVoters() {
     RaftPeerId leader = info().getLeaderId();
     boolean mayStartElection = info().isFollower() || info().isCandidate();
     var voters =
@@ -397,12 +399,7 @@ final class LocalRaftMember {
         reconnect(peer);
         continue;
       }
-      // ReadIndex is the only server-to-server call without side effects. A non-leader simply
-      // declines it.
-      var request = ReadIndexRequestProto.newBuilder();
-      request.setServerRequest(toRaftRpcRequestProtoBuilder(division.getMemberId(), peer));
-      var reply = server.getServerRpc().async().readIndexAsync(request.build());
-      var unused = reply.thenRun(() -> unansweredSinceNanos.remove(peer));
+      var unused = rollbackDetector.probe(peer).thenRun(() -> unansweredSinceNanos.remove(peer));
     }
   }
 

@@ -354,7 +354,7 @@ final class RaftAuthorizationInterceptor implements ServerInterceptor {
   }
 
   /** Returns the header of a server-to-server request, or null for other messages. */
-  private static @Nullable RaftRpcRequestProto serverRequestHeader(Object request) {
+  static @Nullable RaftRpcRequestProto serverRequestHeader(Object request) {
     return switch (request) {
       case RequestVoteRequestProto rpc -> rpc.getServerRequest();
       case AppendEntriesRequestProto rpc -> rpc.getServerRequest();

@@ -98,9 +98,10 @@ public final class RatisLeaseStore implements LeaseStore {
   private volatile String writeProblem = "";
   private volatile @Nullable Thread monitorThread;
 
-  /** Returns the local member, or null before the start and once closing has begun. */
+  /** Returns the local member, or null before the start, after a rollback and while closing. */
   @Nullable LocalRaftMember runningMember() {
-    return closing.get() ? null : running;
+    LocalRaftMember raft = running;
+    return raft == null || closing.get() || raft.rollbackDetector.isRolledBack() ? null : raft;
   }
 
   /**
@@ -137,10 +138,17 @@ public final class RatisLeaseStore implements LeaseStore {
     RaftGroup group =
         storage.isReplacement() ? RaftGroup.valueOf(initialGroup.getGroupId()) : initialGroup;
     RaftProperties properties = RatisSettings.properties(config, storage);
+    RollbackDetector rollbackDetector = new RollbackDetector(storage.memberId(), config);
     Parameters parameters =
-        RatisSettings.parameters(config, storage.memberId(), serverSocket, policy);
+        RatisSettings.parameters(
+            config, storage.memberId(), serverSocket, policy, rollbackDetector);
+    LeaseStateMachine.StorageOpenedCallback onStorageOpened =
+        (raftStorage, lastLogIndex) -> {
+          storage.verifyAndMarkInUse(lastLogIndex);
+          rollbackDetector.onStorageOpened(raftStorage, lastLogIndex);
+        };
     LeaseStateMachine replica =
-        new LeaseStateMachine(listener, policy, storage::verifyAndMarkInUse, this::fatal);
+        new LeaseStateMachine(listener, policy, onStorageOpened, this::fatal);
     RaftServer server = null;
     try {
       server =
@@ -158,10 +166,11 @@ public final class RatisLeaseStore implements LeaseStore {
       if (!division.getInfo().isAlive()) {
         throw new IOException("the replica stopped while it started");
       }
+      rollbackDetector.attach(division);
       policy.attach(division);
       var rpc = new GrpcFactory(parameters).newRaftClientRpc(ClientId.randomId(), properties);
       rpc.addRaftPeers(group.getPeers());
-      LocalRaftMember raft = new LocalRaftMember(division, rpc, config.timings());
+      LocalRaftMember raft = new LocalRaftMember(division, rpc, rollbackDetector, config.timings());
       // A periodically sleeping platform thread costs one CPU wake-up per cycle; a virtual thread
       // costs three.
       monitorThread =
@@ -169,7 +178,7 @@ public final class RatisLeaseStore implements LeaseStore {
       Thread.ofPlatform()
           .daemon()
           .name("lease-store-applied-index")
-          .start(() -> recordAppliedIndexPeriodically(raft, storage));
+          .start(() -> saveProgressPeriodically(raft, storage));
       warnIfMembersDiffer(group, raft);
       running = raft;
     } catch (IOException | RuntimeException e) {
@@ -301,7 +310,7 @@ public final class RatisLeaseStore implements LeaseStore {
 
   /**
    * Runs until closed. Reports membership changes, gives up leadership if this member cannot
-   * commit, and refreshes connections.
+   * commit, refreshes connections, and stops the replica if its storage was rolled back.
    */
   private void runMonitor(LocalRaftMember raft) {
     Duration reconnectInterval = config.timings().electionMin();
@@ -313,6 +322,14 @@ public final class RatisLeaseStore implements LeaseStore {
       try {
         Thread.sleep(tick);
       } catch (InterruptedException e) {
+        return;
+      }
+      Optional<String> rollback = raft.rollbackDetector.rollbackEvidence();
+      if (rollback.isPresent()) {
+        // The process keeps running, so that its status can show the remedy.
+        LOG.error("Lease store: {}", describeRollback(rollback.get()));
+        raft.stop();
+        closeQuietly(raft.server);
         return;
       }
       DivisionInfo info = raft.info();
@@ -333,6 +350,7 @@ public final class RatisLeaseStore implements LeaseStore {
           }
           voters = currentVoters;
         }
+        raft.rollbackDetector.probeMembersIfDue();
         raft.sampleDiskProgress();
         if (info.isLeader() && (raft.hasLostMajority() || raft.isUnableToCommit())) {
           LOG.warn(
@@ -361,14 +379,26 @@ public final class RatisLeaseStore implements LeaseStore {
     }
   }
 
+  private Optional<String> rollbackEvidence() {
+    return Optional.ofNullable(running).flatMap(raft -> raft.rollbackDetector.rollbackEvidence());
+  }
+
+  private String describeRollback(String evidence) {
+    return ("the data directory of %s was rolled back, for example to a snapshot or backup (%s)."
+            + " This node no longer votes, and its lease store counts as lost. %s")
+        .formatted(
+            config.localMemberName(), evidence, RaftStorageDirectory.rejoinInstructions(config));
+  }
+
   /**
-   * Runs on its own thread because the disk may hang. A failed write is reported in {@link
-   * #health}.
+   * Saves the applied index and the other voters' progress marks. Runs on its own thread because
+   * the disk may hang. A failed write is reported in {@link #health}.
    */
-  private void recordAppliedIndexPeriodically(LocalRaftMember raft, RaftStorageDirectory storage) {
+  private void saveProgressPeriodically(LocalRaftMember raft, RaftStorageDirectory storage) {
     while (!closing.get()) {
       try {
         storage.recordAppliedIndex(raft.info().getLastAppliedIndex());
+        raft.rollbackDetector.savePeerMarks();
         writeProblem = "";
       } catch (IOException e) {
         String reason = e instanceof FileSystemException f ? f.getReason() : e.getMessage();
@@ -577,6 +607,9 @@ public final class RatisLeaseStore implements LeaseStore {
   @Override
   public Health health() {
     LocalRaftMember raft = runningMember();
+    if (rollbackEvidence().isPresent()) {
+      return new Health("", "ROLLED_BACK", 0, 0, "", Participation.RAFT_ROLLED_BACK);
+    }
     if (raft == null) {
       return new Health("", "CLOSED", 0, 0, "", Participation.RAFT_VOTER);
     }
@@ -608,7 +641,9 @@ public final class RatisLeaseStore implements LeaseStore {
     }
     Optional.ofNullable(monitorThread).ifPresent(Thread::interrupt);
     raft.stop();
-    Runnable closeAll = () -> closeQuietly(raft.server, raft.rpc, serverSocket);
+    Runnable closeAll =
+        () ->
+            closeQuietly(raft.rollbackDetector::savePeerMarks, raft.server, raft.rpc, serverSocket);
     try {
       if (!Thread.ofPlatform()
           .daemon()

@@ -60,6 +60,7 @@ final class RatisSettings {
     Log.Appender.setRetryPolicy(properties, "20ms,20, 50ms,1000000");
     Log.Appender.setBufferElementLimit(properties, 100);
 
+    // The other policy would drop acknowledged entries after any damage, not just a torn write.
     Log.setCorruptionPolicy(properties, Log.CorruptionPolicy.EXCEPTION);
     Log.setUnsafeFlushEnabled(properties, false);
     Log.setAsyncFlushEnabled(properties, false);
@@ -102,13 +103,17 @@ final class RatisSettings {
       LeaseStoreConfig config,
       RaftPeerId localMemberId,
       RaftServerSocket serverSocket,
-      RaftAdmissionPolicy policy) {
+      RaftAdmissionPolicy policy,
+      RollbackDetector rollbackDetector) {
     Parameters parameters = new Parameters();
+    parameters.put(EagerCommitRpcType.DETECTOR_PARAMETER, rollbackDetector, RollbackDetector.class);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, types) -> {
           builder.keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(5, TimeUnit.SECONDS);
 
+          // The interceptor that is added last runs first.
+          builder.intercept(new RollbackInterceptor(rollbackDetector));
           builder.intercept(new RaftAuthorizationInterceptor(localMemberId, config.tls(), policy));
           builder.maxInboundMessageSize(MAX_MESSAGE_BYTES);
           serverSocket.install(builder);

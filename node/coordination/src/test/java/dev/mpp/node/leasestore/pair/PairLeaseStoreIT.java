@@ -7,6 +7,7 @@ import static dev.mpp.node.leasestore.pair.PairSiteFixture.B;
 import static dev.mpp.node.leasestore.pair.PairSiteFixture.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -245,6 +246,45 @@ class PairLeaseStoreIT {
     awaitAcknowledged(restartedB, restartedA);
     assertInstanceOf(LeaseCommandResult.Accepted.class, awaitResult(restartedA.claim()));
     assertTrue(restartedA.state().entry(SERVICE).epoch() > epoch);
+  }
+
+  /** The restored site owns the register according to its disk, and claims immediately. */
+  @Test
+  void siteWithRestoredDiskAdoptsPeersStateBeforeItClaims() throws Exception {
+    bootstrapBoth();
+    awaitResult(a.claim());
+    awaitCondition(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
+    Path file = dir.resolve("a").resolve(PairStorage.FILE);
+    byte[] backup = Files.readAllBytes(file);
+    var old = a.state().entry(SERVICE);
+    assertInstanceOf(LeaseCommandResult.Accepted.class, awaitResult(b.claim()));
+    a.close();
+    Files.write(file, backup);
+
+    a = start(A, false);
+    var outcome =
+        a.propose(
+            origin -> new LeaseCommand.Claim(origin, SERVICE, old.epoch(), old.renewalCount()));
+    assertFalse(outcome.handle((result, _) -> result instanceof LeaseCommandResult.Accepted).get());
+    awaitCondition(15, "a knows the holder", () -> a.holder().equals(Optional.of(B)));
+    assertEquals(Optional.of(B), b.holder());
+    assertEquals(List.of(), a.fatalErrors());
+  }
+
+  /** The peer would not repeat the registers that this process has already acknowledged. */
+  @Test
+  void rollbackWithMemoryIsFatal() throws Exception {
+    bootstrapBoth();
+    awaitResult(a.claim());
+    for (int i = 0; i < 100; i++) {
+      awaitResult(a.renew());
+    }
+    b.close();
+    b = resources.add(b.rolledBackToStart(portB, addresses(toA), dir.resolve("b.restored")));
+    b.leaseStore.start();
+    awaitCondition(15, "b exits", () -> !b.fatalErrors().isEmpty());
+    assertContains(b.fatalErrors().getFirst(), "was rolled back");
+    assertEquals(List.of(), a.fatalErrors());
   }
 
   @Test

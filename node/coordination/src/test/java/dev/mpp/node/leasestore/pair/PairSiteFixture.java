@@ -65,23 +65,34 @@ public final class PairSiteFixture implements PairLeaseStore.PairListener, AutoC
 
   public PairSiteFixture(
       SiteId site, int port, List<InetSocketAddress> paths, Path storage, boolean bootstrap) {
-    this(site, site.equals(A) ? B : A, port, paths, storage, bootstrap);
+    this(site, site.equals(A) ? B : A, newIncarnation(site), port, paths, storage, bootstrap);
+  }
+
+  private static String newIncarnation(SiteId site) {
+    return site + "-" + INCARNATION_COUNTER.incrementAndGet();
+  }
+
+  /** Creates this process as it was when it started, as a snapshot with memory would restore it. */
+  PairSiteFixture rolledBackToStart(int port, List<InetSocketAddress> paths, Path storage) {
+    return new PairSiteFixture(
+        site, site.equals(A) ? B : A, incarnation, port, paths, storage, true);
   }
 
   /** Creates a site without a peer. */
   static PairSiteFixture solo(Path storage, boolean bootstrap) {
-    return new PairSiteFixture(A, A, 0, List.of(), storage, bootstrap);
+    return new PairSiteFixture(A, A, newIncarnation(A), 0, List.of(), storage, bootstrap);
   }
 
   private PairSiteFixture(
       SiteId site,
       SiteId peer,
+      String incarnation,
       int port,
       List<InetSocketAddress> paths,
       Path storage,
       boolean bootstrap) {
     this.site = site;
-    incarnation = site + "-" + INCARNATION_COUNTER.incrementAndGet();
+    this.incarnation = incarnation;
     leaseStore =
         new PairLeaseStore(
             new PairLeaseStore.Settings(

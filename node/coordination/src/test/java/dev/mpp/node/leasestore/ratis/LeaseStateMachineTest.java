@@ -40,7 +40,7 @@ class LeaseStateMachineTest implements LeaseStore.Listener {
                   List.of(new LeaseStoreMember(new SiteId("site1"), "127.0.0.1", 1)),
                   Path.of("unused"),
                   false)),
-          _ -> {},
+          (_, _) -> {},
           fatalErrors::add);
 
   @Override

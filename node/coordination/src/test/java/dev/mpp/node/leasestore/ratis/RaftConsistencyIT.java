@@ -2,6 +2,7 @@ package dev.mpp.node.leasestore.ratis;
 
 import static dev.mpp.node.leasestore.ratis.RatisCluster.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
@@ -230,6 +231,7 @@ class RaftConsistencyIT {
     assertEquals(Set.of(), conflicts);
     for (SiteId site : cluster.runningSites()) {
       assertEquals(List.of(), cluster.member(site).fatalErrors(), site.name());
+      assertFalse(cluster.isRolledBack(site), site + " reports a rollback");
     }
   }
 

@@ -14,12 +14,18 @@ import dev.mpp.node.FreePorts;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.leasestore.LeaseStoreConfig;
 import dev.mpp.node.leasestore.LeaseStoreMember;
+import dev.mpp.proto.v1.ProgressMark;
+import dev.mpp.proto.v1.RaftPosition;
+import dev.mpp.proto.v1.StorageHistoryFile;
 import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.RecordingRejectionListener;
 import dev.mpp.tls.TestCertificates;
 import dev.mpp.tls.TlsFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +42,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
@@ -144,6 +152,8 @@ public final class RatisCluster implements AutoCloseable {
 
   public Duration proposeTimeout = LeaseStoreConfig.Timings.DEFAULT.proposeTimeout();
 
+  Duration electionMax = LeaseStoreConfig.Timings.DEFAULT.electionMax();
+
   /** The sites that have a pool for each service, as configured on all members. */
   public Map<ServiceName, Set<SiteId>> pools = Map.of();
 
@@ -173,6 +183,8 @@ public final class RatisCluster implements AutoCloseable {
     var timings =
         with(
             LeaseStoreConfig.Timings.DEFAULT,
+            "electionMax",
+            electionMax,
             "proposeTimeout",
             proposeTimeout,
             "leaseDuration",
@@ -267,6 +279,72 @@ public final class RatisCluster implements AutoCloseable {
       throw new LinkageError("adapt this method to the new version of Ratis", e);
     }
     stop(site);
+  }
+
+  /** Copies the storage of a stopped member, and returns the copy. */
+  Path backUp(SiteId site) {
+    Path backup = directory.resolve("backup-" + sequence.incrementAndGet());
+    try (Stream<Path> tree = Files.walk(storage(site))) {
+      for (Path path : tree.toList()) {
+        Files.copy(path, backup.resolve(storage(site).relativize(path)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return backup;
+  }
+
+  /** Stops the member if it is running, and replaces its storage with a backup. */
+  void stopAndRestore(SiteId site, Path backup) throws IOException {
+    stop(site);
+    Files.move(storage(site), directory.resolve("replaced-" + sequence.incrementAndGet()));
+    Files.move(backup, storage(site));
+  }
+
+  boolean isRolledBack(SiteId site) {
+    return member(site).leaseStore.health().participation()
+        == LeaseStore.Participation.RAFT_ROLLED_BACK;
+  }
+
+  /**
+   * Returns the mark that a member in its first run would issue after a million more entries. A
+   * second history with the same key and run ID stands in for the process's later memory.
+   */
+  ProgressMark markFromFuture(SiteId site) throws IOException {
+    var division = member(site).leaseStore.runningMember().division;
+    Path file = division.getRaftStorage().getStorageDir().getRoot().toPath();
+    var stored =
+        StorageHistoryFile.parseFrom(Files.readAllBytes(file.resolve(StorageHistory.FILE)));
+    RandomGenerator sameRandomness =
+        new RandomGenerator() {
+          @Override
+          public long nextLong() {
+            return stored.getRuns(0).getId();
+          }
+
+          @Override
+          public void nextBytes(byte[] key) {
+            stored.getKey().copyTo(key, 0);
+          }
+        };
+    StorageHistory future =
+        StorageHistory.startRun(
+            Files.createTempDirectory(directory, "future"),
+            site.name(),
+            stored.getRuns(0).getStart(),
+            sameRandomness);
+    long term = division.getInfo().getCurrentTerm();
+    future.advance(RaftPosition.newBuilder().setTerm(term).setLogLength(1_000_000).build());
+    return future.latestMark();
+  }
+
+  /** Returns the length of a log segment without the zeros that Ratis preallocates. */
+  static int lengthWithoutPadding(byte[] segment) {
+    int length = segment.length;
+    while (segment[length - 1] == 0) {
+      length--;
+    }
+    return length;
   }
 
   private static Field field(Object owner, String name) throws NoSuchFieldException {

@@ -127,6 +127,20 @@ class RatisStorageIT {
     assertRefused(true, "mpp node replace");
   }
 
+  /** A torn write looks the same as an acknowledged entry whose last sector was lost (ADR 67). */
+  @Test
+  void rejectsHalfWrittenLastEntry() throws IOException {
+    cluster.start(SITE, true);
+    cluster.commitNoOp(SITE);
+    cluster.stopWithoutSnapshot(SITE);
+    Files.deleteIfExists(files("current").getFirst().resolveSibling("applied"));
+    Path log = files("log_").getFirst();
+    byte[] bytes = Files.readAllBytes(log);
+    Arrays.fill(bytes, RatisCluster.lengthWithoutPadding(bytes) - 8, bytes.length, (byte) 0);
+    Files.write(log, bytes);
+    assertRefused(false, "mpp node replace");
+  }
+
   /**
    * The member could otherwise vote for a candidate that lacks entries the member has acknowledged.
    */

@@ -29,6 +29,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,8 +86,8 @@ abstract class ScriptedPeersTestBase {
     cluster.close();
   }
 
-  /** Starts site1 with flushed but uncommitted entries from site2 in term 1. */
-  void startFollowerWithEntries(int count) throws Exception {
+  /** Starts site1. After a restart, it first waits for the marks of site2 and site3. */
+  void startFollower() {
     SiteId site = new SiteId("site1");
     follower = cluster.start(site, true).leaseStore.runningMember();
     log = follower.division.getRaftLog();
@@ -95,6 +96,15 @@ abstract class ScriptedPeersTestBase {
       channel.shutdownNow();
     }
     channel = NettyChannelBuilder.forAddress(self.address(), self.port()).usePlaintext().build();
+  }
+
+  /** Starts site1 with flushed but uncommitted entries from site2 in term 1. */
+  void startFollowerWithEntries(int count) throws Exception {
+    startFollower();
+    Awaitility.await("the follower accepts entries")
+        .atMost(TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(follower.rollbackDetector::canParticipate);
     for (int i = 0; i < count; i++) {
       assertEquals(i, awaitResult(send(append("site2", 1, entry(1, i)))).getMatchIndex());
     }

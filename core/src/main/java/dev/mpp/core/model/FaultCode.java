@@ -361,6 +361,14 @@ public enum FaultCode {
           "reports that too many nodes have lost their lease store",
           "has reported that too many nodes have lost their lease store"),
       "restore the original data directories, or bootstrap a new lease store"),
+  DATA_ROLLED_BACK(
+      "data-rolled-back",
+      ERROR,
+      NODE,
+      "node-warnings",
+      has("a data directory that was rolled back"),
+      "move DATA-DIR/lease-store away at SITE, start its node with --join, then run mpp node"
+          + " replace SITE"),
   TARGET_OUT_OF_DATE(
       "target-out-of-date",
       ERROR,

@@ -11,6 +11,7 @@ import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -60,6 +61,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     // A fence would kill this session.
     try (Connection session = servers.get("a").connectAsRoot()) {
       replaceStandbyNode();
+      replaceRolledBackNode();
       addSite();
       assertTrue(session.isValid(30));
     }
@@ -101,6 +103,39 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     member("replace b --wait 40").assertExit(0).assertOutContains("already votes");
     assertAccountHosts("mpp", "127.0.0.1");
     assertAccountHosts("mpp_rejoin", "127.0.0.1");
+  }
+
+  private void replaceRolledBackNode() throws Exception {
+    Path leaseStore = dir.resolve("data-b").resolve("lease-store");
+    Path backup = dir.resolve("backup");
+    nodes.get("b").close();
+    assertEquals(
+        0,
+        new ProcessBuilder("cp", "-a", leaseStore.toString(), backup.toString()).start().waitFor());
+    startNode("b", NodeProcess.StartMode.EXISTING_MEMBER);
+    awaitSwitchoverReady("b");
+    nodes.get("b").close();
+    Files.move(leaseStore, dir.resolve("overwritten"));
+    Files.move(backup, leaseStore);
+    startNode("b", NodeProcess.StartMode.EXISTING_MEMBER);
+
+    for (String site : List.of("a", "b")) {
+      Awaitility.await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(500))
+          .untilAsserted(
+              () ->
+                  cliAt(site)
+                      .run("status")
+                      .unwrapped()
+                      .assertOutContains("data-rolled-back", "--join", "mpp node replace b"));
+      System.out.println("DEBUG " + cliAt(site).run("status").out());
+    }
+    member("replace b --wait 1").assertExit(1).assertErrContains("--join");
+    nodes.get("b").close();
+    Files.move(leaseStore, dir.resolve("rolled-back"));
+    startNode("b", NodeProcess.StartMode.JOIN);
+    member("replace b --wait 40").assertExit(0).assertOutContains("now votes with its new storage");
   }
 
   private void addSite() throws Exception {

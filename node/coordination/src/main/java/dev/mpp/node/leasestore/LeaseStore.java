@@ -162,7 +162,14 @@ public interface LeaseStore extends AutoCloseable {
       long term,
       long appliedIndex,
       String diskProblem,
-      Participation participation) {}
+      Participation participation) {
+    /** Returns a clause that explains why this member cannot vote; empty if it can. */
+    public String nonVotingReason() {
+      return participation == Participation.RAFT_ROLLED_BACK
+          ? "does not vote, because its data directory was rolled back"
+          : diskProblem;
+    }
+  }
 
   /** How a node takes part in the lease store. */
   enum Participation {

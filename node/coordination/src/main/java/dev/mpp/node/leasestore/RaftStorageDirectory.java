@@ -132,12 +132,21 @@ public final class RaftStorageDirectory {
 
   /** Returns the instructions for replacing this member's lost storage. */
   public static String rejoinInstructions(LeaseStoreConfig config) {
-    return ("If the data is lost, move %s away if it exists, start this node once with"
+    return "If the data is lost, " + replacementSteps(config, "disk lost");
+  }
+
+  /**
+   * Returns the steps that replace this member's storage, starting in lower case.
+   *
+   * @param reason the reason to suggest for the journal
+   */
+  public static String replacementSteps(LeaseStoreConfig config, String reason) {
+    return ("move %s away if it exists, start this node once with"
             + " --join (packaged installation: echo MPP_ONCE=--join > /run/mpp.once;"
             + " systemctl restart mpp), and run at the ACTIVE site: mpp node replace %s"
-            + " --reason \"disk lost\". If a majority lost their data, see"
+            + " --reason \"%s\". If a majority lost their data, see"
             + " docs/runbooks/permanent-quorum-loss.md.")
-        .formatted(config.storageDirectory(), config.localMemberName());
+        .formatted(config.storageDirectory(), config.localMemberName(), reason);
   }
 
   /** Returns the ID under which this storage votes. Valid after {@link #prepare}. */

@@ -8,6 +8,8 @@ import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.leasestore.ratis.RatisCluster.RunningMember;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,6 +110,46 @@ class RatisNonVoterIT {
     int before = nonVoter.applied().size();
     await(
         "and it follows them", () -> tryCommitNoOp(nonVoter) && nonVoter.applied().size() > before);
+  }
+
+  @Test
+  void recoversFromOwnRollbackAndRevealsThatOfVoter() throws Exception {
+    LeaseStoreMember standby = allMembers.getLast();
+    LeaseStoreMember voter = voters.getFirst();
+    allMembers.forEach(member -> start(member, allMembers, true));
+    awaitNoOpsApplied(runningMembers.getLast());
+    for (LeaseStoreMember member : List.of(voter, standby)) {
+      runningMembers.get(allMembers.indexOf(member)).leaseStore.close();
+      String storage = directory.resolve(member.id()).toString();
+      assertEquals(
+          0, new ProcessBuilder("cp", "-a", storage, storage + ".backup").start().waitFor());
+    }
+    RunningMember restartedVoter = start(voter, allMembers, false);
+    RunningMember nonVoter = start(standby, allMembers, false);
+    awaitNoOpsApplied(restartedVoter);
+    awaitNoOpsApplied(nonVoter);
+
+    nonVoter.leaseStore.close();
+    nonVoter = startFromBackup(standby);
+    awaitNoOpsApplied(nonVoter);
+    assertEquals(
+        LeaseStore.Participation.RAFT_LISTENER, nonVoter.leaseStore.health().participation());
+
+    runningMembers.subList(0, runningMembers.size() - 1).forEach(r -> r.leaseStore.close());
+    LeaseStore restored = startFromBackup(voter).leaseStore;
+    await(
+        "the non-voter reveals the rollback",
+        () -> restored.health().participation() == LeaseStore.Participation.RAFT_ROLLED_BACK);
+  }
+
+  private RunningMember startFromBackup(LeaseStoreMember member) throws IOException {
+    Files.move(directory.resolve(member.id()), directory.resolve(member.id() + ".replaced"));
+    Files.move(directory.resolve(member.id() + ".backup"), directory.resolve(member.id()));
+    return start(member, allMembers, false);
+  }
+
+  private void awaitNoOpsApplied(RunningMember member) {
+    await("no-ops are applied", () -> tryCommitNoOp(member) && member.applied().size() > 2);
   }
 
   @Test

@@ -580,7 +580,7 @@ public final class NodeLoop implements AutoCloseable {
             .instanceElection()
             .filter(InstanceElection::isSiteVoteMissing)
             .map(t -> "has no vote without its instance " + t.otherInstance())
-            .orElse(leaseStoreHealth.diskProblem());
+            .orElse(leaseStoreHealth.nonVotingReason());
     return new SiteView.LeaseStoreReplicaView(
         leaseStoreHealth.leader(), leaseStoreHealth.appliedIndex(), ageMillis, votingProblem);
   }

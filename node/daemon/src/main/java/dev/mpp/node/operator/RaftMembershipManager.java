@@ -6,6 +6,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.leasestore.LeaseStore;
@@ -180,7 +181,23 @@ public record RaftMembershipManager(
     }
     return replacementStorageId(member)
         .map(s -> "has new, non-voting storage " + s + ": run mpp node replace")
+        .or(() -> nonVotingReason(member.site()))
         .orElse(address.equals(member.address()) ? "" : "mpp.yml has the address " + address);
+  }
+
+  /** Returns why a connected site cannot vote, according to its own view. */
+  private Optional<String> nonVotingReason(SiteId site) {
+    NodeSnapshot snapshot = snapshots.get();
+    Optional<SiteView> view =
+        site.equals(self)
+            ? Optional.of(snapshot.localView())
+            : snapshot
+                .peer(site)
+                .filter(NodeSnapshot.Peer::connected)
+                .flatMap(NodeSnapshot.Peer::view);
+    return view.flatMap(SiteView::leaseStore)
+        .map(SiteView.LeaseStoreReplicaView::nonVotingReason)
+        .filter(reason -> !reason.isEmpty());
   }
 
   /**
@@ -217,7 +234,8 @@ public record RaftMembershipManager(
         refuseIf(
             existing.map(member -> member.id().equals(next.id())).orElse(false),
             request.site()
-                + " still has its voting storage: there is nothing to replace"
+                + " still has its voting storage: there is nothing to replace. If that storage was"
+                + " rolled back, move it away and start the node with --join"
                 + JUST_JOINED_HINT);
         newVoters.add(next);
       }

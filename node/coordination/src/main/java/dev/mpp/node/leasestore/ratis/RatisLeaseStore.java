@@ -385,9 +385,11 @@ public final class RatisLeaseStore implements LeaseStore {
 
   private String describeRollback(String evidence) {
     return ("the data directory of %s was rolled back, for example to a snapshot or backup (%s)."
-            + " This node no longer votes, and its lease store counts as lost. %s")
+            + " This node no longer votes. To replace it, %s")
         .formatted(
-            config.localMemberName(), evidence, RaftStorageDirectory.rejoinInstructions(config));
+            config.localMemberName(),
+            evidence,
+            RaftStorageDirectory.replacementSteps(config, "rolled back"));
   }
 
   /**
@@ -417,14 +419,21 @@ public final class RatisLeaseStore implements LeaseStore {
   }
 
   /**
-   * {@inheritDoc} Covers members with older versions, and configured voters that differ from the
-   * actual ones.
+   * {@inheritDoc} Covers a rollback of the local storage, members with older versions, and
+   * configured voters that differ from the actual ones.
    */
   @Override
   public List<NodeWarning> warnings() {
     LocalRaftMember raft = runningMember();
     if (raft == null) {
-      return List.of();
+      return rollbackEvidence().stream()
+          .map(
+              evidence ->
+                  new NodeWarning(
+                      FaultCode.DATA_ROLLED_BACK,
+                      config.localMemberName(),
+                      describeRollback(evidence)))
+          .toList();
     }
     List<NodeWarning> warnings = new ArrayList<>();
     findOutdatedMember(raft)

@@ -1,12 +1,15 @@
 package dev.mpp.node.leasestore.ratis;
 
+import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.node.leasestore.ratis.RatisCluster.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.proto.v1.ProgressMark;
@@ -101,6 +104,9 @@ class RollbackDetectionIT {
     await("the other follower reveals the rollback", () -> isRolledBack(restored));
     assertThrows(ExecutionException.class, () -> cluster.proposeNoOp(third).get());
     assertEquals(List.of(), cluster.member(restored).fatalErrors());
+    NodeWarning warning = cluster.member(restored).leaseStore.warnings().getFirst();
+    assertEquals(FaultCode.DATA_ROLLED_BACK, warning.code());
+    assertContains(warning.toString(), "mpp node replace " + restored);
 
     cluster.close();
     cluster.start(restored, false);

@@ -3,6 +3,7 @@ package dev.mpp.chaos.sim;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -43,6 +44,8 @@ final class BugScript {
           case PERMIT_IGNORED -> BugScript::killNodeBehindFirewall;
           case RELEASE_IS_FENCE -> script -> script.world.faults.dropMpp(script.active);
           case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
+          case LAN_TAKEOVER -> BugScript::isolateSiteWhoseLanIsCut;
+          case HOOK_UNVERIFIED, HOOK_LIES -> BugScript::runHookBehindFirewall;
           case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
           case UNCONDITIONAL_PROMOTION -> BugScript::killNodeDuringPromotion;
           case PAUSE_IGNORED -> BugScript::crashActiveDuringPause;
@@ -143,6 +146,22 @@ final class BugScript {
     if (third.requestTakeover(active.service.name, "one of the two servers is down")) {
       world.checker.recordLossAccepted(active.service.index, third.index);
     }
+  }
+
+  private void isolateSiteWhoseLanIsCut() {
+    if (activeSite.hasStandby()) {
+      new SimInstanceFaults(world).setPartitioned(activeSite, List.of(SimInstance.Cut.LAN), true);
+      isolate(activeSite);
+    }
+  }
+
+  /** Only a hook can stop the ACTIVE server before its permit ends. */
+  private void runHookBehindFirewall() {
+    SimFenceHooks hooks = Objects.requireNonNull(world.hooks);
+    boolean lies = world.bugs.isEnabled(InjectedBug.HOOK_LIES);
+    hooks.unreachableIsFenced = lies;
+    hooks.scriptedRun = SimFenceHooks.Run.DOES_NOTHING;
+    world.faults.dropMpp(active);
   }
 
   private void advanceUntil(BooleanSupplier condition) {

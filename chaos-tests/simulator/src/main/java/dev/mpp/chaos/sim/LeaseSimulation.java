@@ -542,8 +542,7 @@ public final class LeaseSimulation {
     }
     world.log("BURNT DOWN " + lost.id);
     world.exercised.add(Feature.FORCED_TAKEOVER);
-    lost.keptDown = true;
-    lost.kill(true);
+    faults.loseSite(lost, false);
     for (SimServer server : world.servers()) {
       faults.crash(server);
       if (server.site != lost.index) {
@@ -571,7 +570,6 @@ public final class LeaseSimulation {
                     s.name + ": no server is writable, although an operator accepted the data loss")
             .toList();
     // The lost site returns with the abandoned writes, which must not be mixed with newer ones.
-    lost.keptDown = false;
     faults.heal();
     world.advance(40_000 * MS);
     return findings;
@@ -701,7 +699,7 @@ public final class LeaseSimulation {
   private void forceTakeover(@Nullable SimSite lost, Predicate<SimService> filter) {
     for (SimService s : servicesWithoutWriter().stream().filter(filter).toList()) {
       for (SimSite site : world.sitesWith(s)) {
-        if (site != lost && site.requestTakeover(s.name, "the other site was destroyed")) {
+        if ((lost == null || site.index != lost.index) && site.requestTakeover(s.name, "the other site was destroyed")) {
           world.checker.recordLossAccepted(s.index, site.index);
           break;
         }
@@ -710,8 +708,8 @@ public final class LeaseSimulation {
   }
 
   /**
-   * Restarts each ACTIVE node within its grace period and returns findings if that disturbed a
-   * service.
+   * Restarts each ACTIVE node within its grace period, or hands over to its standby instance, and
+   * returns findings if that disturbed a service.
    */
   private List<String> verifyPlannedRestarts() {
     List<String> findings = new ArrayList<>();
@@ -721,16 +719,14 @@ public final class LeaseSimulation {
         long promotions = world.checker.promotions();
         long run = site.processGeneration;
         List<Object> switchovers = switchovers();
-        for (int i = 0; i < 5 && site.processGeneration == run; i++) {
-          site.restart.request(10_000 * MS, random.nanosBetweenMillis(300, 8_000), false);
-          world.advance(2_000 * MS);
-        }
+        boolean replaced =
+            site.hasStandby() ? new SimInstanceFaults(world).handOver(site) : restartInGrace(site);
         world.advance(12_000 * MS);
         if (!switchovers.equals(switchovers())) {
           // A switchover (failback or drain) moved the ACTIVE role in the meantime.
           continue;
         }
-        if (site.processGeneration == run) {
+        if (!replaced && site.processGeneration == run) {
           findings.add(site.id + " could not be restarted without releasing its leases");
           // Skip the check during a failback.
         } else if (writable.size() == world.services.size()
@@ -744,6 +740,16 @@ public final class LeaseSimulation {
       }
     }
     return findings;
+  }
+
+  /** Repeats the restart request for up to 10 s, and returns whether the process has exited. */
+  private boolean restartInGrace(SimSite site) {
+    long run = site.processGeneration;
+    for (int i = 0; i < 5 && site.processGeneration == run; i++) {
+      site.restart.request(10_000 * MS, random.nanosBetweenMillis(300, 8_000), false);
+      world.advance(2_000 * MS);
+    }
+    return site.processGeneration != run;
   }
 
   /**

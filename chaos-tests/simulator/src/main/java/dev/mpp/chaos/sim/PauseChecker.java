@@ -46,6 +46,11 @@ final class PauseChecker {
     return Optional.empty();
   }
 
+  /** Adds the pins of the site's other instance, whose heartbeats carry its overrides. */
+  void inheritPins(PauseChecker other) {
+    pinned.putAll(other.pinned);
+  }
+
   private boolean isForbidden(LeaseCommand.SetInSyncSites update) {
     LeaseEntry entry = store.entry(update.service());
     return update

@@ -14,6 +14,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.WriteLoss;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -74,7 +75,7 @@ final class SimCommandExecutor {
           site.poller(p.server())
               .ifPresent(poller -> poller.pollWithin(site.clock.toTrueDuration(p.delayNanos())));
       case SiteCommand.HoldDeadManLock h -> lock(h.server()).holdUntil(h.untilNanos());
-      case SiteCommand.TakeOverDeadManLock t -> lock(t.server()).holdUntil(t.untilNanos());
+      case SiteCommand.TakeOverDeadManLock t -> lock(t.server()).takeOverUntil(t.untilNanos());
       case SiteCommand.ReleaseDeadManLock d -> lock(d.server()).drop();
       case SiteCommand.SetDeadManGrace t -> tolerateMissingLock(t);
       case SiteCommand.ExitProcess e -> site.restart.persistLeasesAndExit(e.keptLeases());
@@ -126,9 +127,8 @@ final class SimCommandExecutor {
       case SiteCommand.RepeatHeartbeats r ->
           sendChange(r.server(), r.commandId(), server -> server.failsafe.repeat(r.gtids()));
       case SiteCommand.PersistOverride _, SiteCommand.MarkRepaired _ -> {}
-      case SiteCommand.PublishSnapshot _,
-          SiteCommand.SetManaged _,
-          SiteCommand.RunFenceHooks _ -> {}
+      case SiteCommand.PublishSnapshot _, SiteCommand.SetManaged _ -> {}
+      case SiteCommand.RunFenceHooks r -> Objects.requireNonNull(world.hooks).run(site, r);
       case SiteCommand.ReportReach r -> {
         if (world.pair != null) {
           world.pair.side(site).reportExternalReach(r.confirmedAtNanos());
@@ -141,7 +141,7 @@ final class SimCommandExecutor {
       }
       case SiteCommand.ReplyToOperator a -> {
         site.lastCommandAccepted = a.results().stream().allMatch(OperatorResult::isAccepted);
-        world.log(site.id + " answers: " + OperatorResult.toLines(a.results()));
+        world.log(site.name() + " answers: " + OperatorResult.toLines(a.results()));
       }
     }
     return !(command instanceof SiteCommand.Propose
@@ -174,7 +174,7 @@ final class SimCommandExecutor {
     if (world.isTracing()) {
       world.log(
           "%s %s %s %s %s %s"
-              .formatted(site.id, j.kind(), j.subject(), j.from(), j.to(), j.reason()));
+              .formatted(site.name(), j.kind(), j.subject(), j.from(), j.to(), j.reason()));
     }
   }
 
@@ -226,7 +226,7 @@ final class SimCommandExecutor {
         () -> {
           if (neverArrives || !server.up || server.rejectsMpp || server.bootCount != bootCount) {
             reply(random.nanosBetweenMillis(1, neverArrives ? 700 : 5), false, answer);
-          } else if (server.frozen || server.dropsMpp) {
+          } else if (server.frozen || site.losesPacketsTo(server)) {
             reply(timeoutNanos, false, answer);
           } else {
             boolean ok = effect.test(server);
@@ -474,7 +474,7 @@ final class SimCommandExecutor {
             : random.nanosBetweenMillis(1, 160);
     long bootCount = server.bootCount;
     boolean replyArrives = server.site == site.index || world.net.canSend(server.site, site.index);
-    if (server.dropsMpp) {
+    if (site.losesPacketsTo(server)) {
       reply(timeoutNanos, false, ok -> reportFenceDone(address, commandId, ok));
       return;
     }

@@ -20,6 +20,7 @@ final class SimDeadManLock {
   private boolean wanted;
   private boolean refreshing;
   private boolean acquiring;
+  private boolean takingOver;
   private long refreshingSinceNanos;
   private long session;
 
@@ -36,7 +37,15 @@ final class SimDeadManLock {
     wanted = true;
     if (!refreshing) {
       acquire(random.nanosBetweenMillis(1, 60));
+    } else if (!isPermitted()) {
+      stopRefreshing();
     }
+  }
+
+  /** Like {@link #holdUntil}, but kills the session of another process that holds the lock. */
+  void takeOverUntil(long localNanos) {
+    takingOver = true;
+    holdUntil(localNanos);
   }
 
   /** Returns whether the controller still wants the lock held and its deadline has not passed. */
@@ -68,13 +77,21 @@ final class SimDeadManLock {
     }
     if (!server.isResponsive()
         || server.rejectsMpp
-        || server.dropsMpp
-        || (server.isLocked() && !server.isLockedBy(session))) {
+        || site.losesPacketsTo(server)
+        || (isLockedByOtherSession() && !takingOver)) {
       acquire(random.nanosBetweenMillis(50, 150));
       return;
     }
+    if (isLockedByOtherSession() && site.hasStandby()) {
+      site.requireInstance().other().executor.lock(server.address).onSessionLost();
+    }
+    takingOver = false;
     session = world.nextSession();
     startRefreshing();
+  }
+
+  private boolean isLockedByOtherSession() {
+    return server.isLocked() && !server.isLockedBy(session);
   }
 
   private void startRefreshing() {
@@ -115,6 +132,7 @@ final class SimDeadManLock {
   /** Releases the lock by closing the session, which the server notices promptly. */
   void drop() {
     wanted = false;
+    takingOver = false;
     closeSession();
   }
 
@@ -179,6 +197,7 @@ final class SimDeadManLock {
       closeSession();
     }
     wanted = false;
+    takingOver = false;
     refreshing = false;
     acquiring = false;
   }

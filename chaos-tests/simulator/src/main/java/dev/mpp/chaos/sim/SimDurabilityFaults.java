@@ -61,7 +61,7 @@ final class SimDurabilityFaults {
     world.exercised.add(Feature.FIREWALL);
     active.pauseClients(random.nanosBetweenMillis(2_000, 3_000));
     active.rejectsMpp = true;
-    world.sites[active.site].executor.lock(active.address).onFirewallReject();
+    active.breakLockSessions();
     world.advance(40_000 * MS);
     active.rejectsMpp = false;
     world.advance(40_000 * MS);

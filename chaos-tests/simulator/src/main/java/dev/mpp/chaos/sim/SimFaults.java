@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.SimRandom;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -83,6 +84,16 @@ final class SimFaults {
     }
     if (world.deployment.rpoBound().isPresent()) {
       enabledFaults.add(this::delayViewsAtFrozenSite);
+    }
+    if (world.scenario.has(Feature.STANDBY_INSTANCES)) {
+      List<Runnable> instanceFaults = new SimInstanceFaults(world).faultKinds();
+      for (int i = 0; i < 3; i++) {
+        enabledFaults.addAll(instanceFaults);
+      }
+    }
+    if (world.scenario.has(Feature.FENCE_HOOKS)) {
+      // The fence of such a server fails while the server keeps accepting writes.
+      enabledFaults.addAll(Collections.nCopies(4, this::dropMppTemporarily));
     }
   }
 
@@ -178,7 +189,7 @@ final class SimFaults {
     }
   }
 
-  private void thaw(SimServer s) {
+  void thaw(SimServer s) {
     if (s.frozen) {
       logFault("thaw server", s.address);
       s.thaw();
@@ -196,13 +207,13 @@ final class SimFaults {
         () -> {
           logFault("and lose the site of", other.address);
           crash(other);
-          world.sites[other.site].kill(random.oneIn(2));
+          world.nodesAt(world.sites[other.site]).forEach(node -> node.kill(random.oneIn(2)));
         });
     world.time.after(
         15_000 * MS,
         () -> {
           boot(other);
-          restart(world.sites[other.site]);
+          world.nodesAt(world.sites[other.site]).forEach(this::restart);
         });
   }
 
@@ -278,7 +289,7 @@ final class SimFaults {
   private void killNode() {
     SimSite s = randomSite();
     boolean hostLost = random.oneIn(4);
-    logFault(hostLost ? "host of node lost" : "kill node", s.id);
+    logFault(hostLost ? "host of node lost" : "kill node", s.name());
     s.kill(hostLost);
     world.time.after(randomDurationNanos(), () -> restart(s));
   }
@@ -297,7 +308,7 @@ final class SimFaults {
               && random.oneIn(8)
               && canSurviveDiskLoss(s)
               && !hasServerWithMissingRows(s);
-      logFault(empty ? "start node without its disk" : "start node", s.id);
+      logFault(empty ? "start node without its disk" : "start node", s.name());
       s.boot(false, empty);
     }
   }
@@ -309,7 +320,7 @@ final class SimFaults {
 
   /** Returns whether the other sites can restore the lease state if this site loses its disk. */
   private boolean canSurviveDiskLoss(SimSite s) {
-    if (Stream.of(world.sites).anyMatch(o -> o != s && !o.canVote())) {
+    if (world.voters.stream().anyMatch(o -> o != s && !o.canVote())) {
       return false;
     }
     return world.pair == null
@@ -326,19 +337,19 @@ final class SimFaults {
       }
     }
     boolean forceExit = random.oneIn(2);
-    logFault(forceExit ? "SIGTERM for node" : "planned restart of node", s.id);
+    logFault(forceExit ? "SIGTERM for node" : "planned restart of node", s.name());
     s.restart.request(random.nanosBetweenMillis(2_000, 20_000), randomDurationNanos(), forceExit);
   }
 
   private void freezeNode() {
     SimSite s = randomSite();
-    logFault("freeze node", s.id);
+    logFault("freeze node", s.name());
     s.freeze();
     world.time.after(
         randomDurationNanos(),
         () -> {
           if (s.frozen) {
-            logFault("thaw node", s.id);
+            logFault("thaw node", s.name());
             s.thaw();
           }
         });
@@ -379,14 +390,14 @@ final class SimFaults {
 
   private void cutPower(SimSite s) {
     logFault("power lost at", s.id);
-    s.kill(true);
+    world.nodesAt(s).forEach(node -> node.kill(true));
     world.serversAt(s).forEach(server -> crashFor(server, this::randomDurationNanos));
-    world.time.after(randomDurationNanos(), () -> restart(s));
+    world.nodesAt(s).forEach(node -> world.time.after(randomDurationNanos(), () -> restart(node)));
   }
 
   private void killEverything() {
     world.log("FAULT kill everything");
-    for (SimSite s : world.sites) {
+    for (SimSite s : world.nodes) {
       s.kill(random.oneIn(2));
       world.time.after(random.nanosBetweenMillis(500, 4000), () -> restart(s));
     }
@@ -401,20 +412,20 @@ final class SimFaults {
         world.sites[random.pick(world.services).writer().orElseGet(this::randomServer).site];
     long durationNanos = random.nanosBetweenMillis(5_000, 30_000);
     if (random.oneIn(3)) {
-      logFault("freeze node", s.id);
+      logFault("freeze node", s.name());
       s.freeze();
       world.time.after(durationNanos, s::thaw);
     } else {
-      logFault("kill node", s.id);
+      logFault("kill node", s.name());
       s.kill(random.oneIn(2));
       world.time.after(durationNanos, () -> restart(s));
     }
   }
 
   private void killSeveralNodes() {
-    for (SimSite s : world.sites) {
+    for (SimSite s : world.nodes) {
       if (!random.oneIn(3)) {
-        logFault("kill node", s.id);
+        logFault("kill node", s.name());
         s.kill(random.oneIn(4));
         world.time.after(random.nanosBetweenMillis(2_000, 30_000), () -> restart(s));
       }
@@ -425,7 +436,7 @@ final class SimFaults {
   void dropMpp(SimServer s) {
     logFault("a firewall drops MPP's packets at", s.address);
     s.dropsMpp = true;
-    world.sites[s.site].executor.lock(s.address).onFirewallReject();
+    s.breakLockSessions();
   }
 
   private void dropMppTemporarily() {
@@ -603,14 +614,16 @@ final class SimFaults {
   }
 
   /**
-   * Kills the site's MPP host and prevents its restart.
+   * Kills the site's MPP hosts and prevents their restart.
    *
    * @param withServers whether the site's database servers crash too
    */
   void loseSite(SimSite site, boolean withServers) {
     world.log("LOST " + site.id);
-    site.keptDown = true;
-    site.kill(true);
+    for (SimSite node : world.nodesAt(site)) {
+      node.keptDown = true;
+      node.kill(true);
+    }
     if (withServers) {
       world.serversAt(site).forEach(this::crash);
     }
@@ -620,7 +633,7 @@ final class SimFaults {
   void heal() {
     world.log("FAULT HEAL");
     world.faultsEnded = true;
-    for (SimSite s : world.sites) {
+    for (SimSite s : world.nodes) {
       s.applyLagNanos = 0;
       s.thaw();
       if (!s.running) {

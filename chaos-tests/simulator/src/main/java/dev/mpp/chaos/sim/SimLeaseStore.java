@@ -41,7 +41,7 @@ sealed interface SimLeaseStore permits SimRaftLeaseStore, SimPairLeaseStore {
   default void transferLeadership(SimSite from, SiteId to) {}
 
   /** Returns the leader as known to the member, or empty if there is none. */
-  default Optional<SiteId> leaderSeenBy(int member) {
+  default Optional<SiteId> leaderSeenBy(SimSite member) {
     return Optional.empty();
   }
 }

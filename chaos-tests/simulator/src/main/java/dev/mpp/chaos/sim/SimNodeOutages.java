@@ -7,7 +7,6 @@ import dev.mpp.core.lease.LeaseEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Stops MPP nodes of a healthy deployment in failsafe mode, and checks that clients do not notice.
@@ -110,7 +109,7 @@ final class SimNodeOutages {
       expectWrites(durationNanos / 2, situation);
       restore(stopped);
       expectWrites(120 * SECOND_NANOS, situation);
-      if (!activeSite.holdsLease(service.name) || !active.failsafe.hasPermit()) {
+      if (!world.sites[active.site].holdsLease(service.name) || !active.failsafe.hasPermit()) {
         failures.add("the ACTIVE site did not return to normal operation " + situation);
       }
     }
@@ -124,13 +123,13 @@ final class SimNodeOutages {
 
   private List<SimSite> stopNodes(Outage outage) {
     List<SimSite> stopped =
-        Stream.of(world.sites)
+        world.nodes.stream()
             .filter(
                 site ->
                     switch (outage) {
                       case ACTIVE_NODE_KILLED, ACTIVE_NODE_FROZEN, ACTIVE_NODE_LOST ->
-                          site == activeSite;
-                      case OTHER_NODES_DOWN -> site != activeSite;
+                          site.index == active.site;
+                      case OTHER_NODES_DOWN -> site.index != active.site;
                       case ONLY_STANDBY_NODE_LEFT -> site.index != replica.site;
                       case ALL_NODES_DOWN -> true;
                     })
@@ -160,9 +159,9 @@ final class SimNodeOutages {
   private void restore(List<SimSite> stopped) {
     for (SimSite site : stopped) {
       world.time.after(
-          stopped.size() == 1 ? 0 : random.nanosBetweenMillis(0, 30_000),
+          stopped.getFirst().index == stopped.getLast().index && stopped.size() <= 2 ? 0 : random.nanosBetweenMillis(0, 30_000),
           () -> {
-            world.faults.logFault("restore node", site.id);
+            world.faults.logFault("restore node", site.name());
             site.thaw();
             if (!site.running) {
               site.boot(false, false);

@@ -137,13 +137,12 @@ final class SimOnboarding {
   /** Simulates a wrong password or a missing MPP account for a random period. */
   private void denyAccessTemporarily(SimServer server) {
     world.log("ONBOARDING " + server.address + " denies access");
-    SimPoller poller = world.sites[server.site].poller(server.address).orElseThrow();
-    poller.setAccessDenied(true);
+    server.setAccessDenied(true);
     world.time.after(
         random.nanosBetweenMillis(500, 40_000),
         () -> {
           world.log("ONBOARDING " + server.address + " grants MPP access");
-          poller.setAccessDenied(false);
+          server.setAccessDenied(false);
         });
   }
 

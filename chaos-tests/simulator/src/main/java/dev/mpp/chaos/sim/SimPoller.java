@@ -84,10 +84,10 @@ final class SimPoller {
     SiteEvent answer;
     boolean stateChanged = false;
     long delayNanos;
-    if ((!server.up || server.rejectsMpp) && !server.dropsMpp) {
+    if ((!server.up || server.rejectsMpp) && !site.losesPacketsTo(server)) {
       delayNanos = random.nanosBetweenMillis(0, 3);
       answer = unreachable("Connection refused", true);
-    } else if (server.frozen || server.dropsMpp) {
+    } else if (server.frozen || site.losesPacketsTo(server)) {
       delayNanos = TIMEOUT_NANOS;
       answer = unreachable("no answer in 700 ms", false);
     } else if (accessDenied) {

@@ -52,7 +52,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
    *     it, or {@code Long.MAX_VALUE}
    */
   private record Proposal(
-      int from,
+      SimSite from,
       long processGeneration,
       LeaseCommand command,
       long proposedAtNanos,
@@ -77,6 +77,11 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   int leader() {
     return leader;
+  }
+
+  /** Returns the leader's process. There must be a leader. */
+  private SimSite leaderNode() {
+    return world.voters.get(leader);
   }
 
   /**
@@ -132,8 +137,9 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   @Override
   public void propose(SimSite from, LeaseCommand command) {
     Proposal proposal =
-        new Proposal(from.index, from.processGeneration, command, world.time.now(), Long.MAX_VALUE);
-    if (world.bugs.isEnabled(InjectedBug.FORKED_LEASE_STORE) && from.wouldCommitAlone(this)) {
+        new Proposal(from, from.processGeneration, command, world.time.now(), Long.MAX_VALUE);
+    if ((world.bugs.isEnabled(InjectedBug.FORKED_LEASE_STORE) && from.wouldCommitAlone(this))
+        || (world.bugs.isEnabled(InjectedBug.LAN_TAKEOVER) && from.wouldTakeOverAlone())) {
       from.commitAlone(command);
       return;
     }
@@ -168,12 +174,12 @@ final class SimRaftLeaseStore implements SimLeaseStore {
    * quorum. An undelivered proposal is retried until its timeout.
    */
   private void arrive(Proposal proposal) {
-    SimSite from = world.sites[proposal.from];
+    SimSite from = proposal.from;
     boolean reachesLeader =
         leader != NO_LEADER
-            && world.net.canSend(proposal.from, leader)
-            && world.sites[leader].isAlive()
-            && !world.net.drawLoss(proposal.from, leader);
+            && world.canSend(from, leaderNode())
+            && leaderNode().isAlive()
+            && !world.net.drawLoss(from.index, leader);
     if (reachesLeader && hasQuorum(leader)) {
       commit(proposal);
     } else if (reachesLeader) {
@@ -185,7 +191,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
         && world.time.now() - proposal.proposedAtNanos < PROPOSAL_TIMEOUT_NANOS
         && !from.frozen) {
       scheduleElectionIfNeeded();
-      arriveAfter(random.nanosBetweenMillis(80, 150) + delayToLeaderNanos(proposal.from), proposal);
+      arriveAfter(random.nanosBetweenMillis(80, 150) + delayToLeaderNanos(from.index), proposal);
     }
   }
 
@@ -207,12 +213,16 @@ final class SimRaftLeaseStore implements SimLeaseStore {
             command,
             applied.outcome(),
             applied.state(),
-            proposal.from,
+            proposal.from.index,
             proposal.proposedAtNanos,
             appended);
     log.add(e);
+    if (command instanceof LeaseCommand.TakeOverInstance
+        && applied.outcome() instanceof LeaseCommandResult.Accepted) {
+      world.onInstanceTookOver(proposal.from);
+    }
     world.reportCommitted(e);
-    deliver(command, proposal.from);
+    deliver(command, proposal.from.index);
   }
 
   /**
@@ -222,7 +232,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
    */
   private void deliver(LeaseCommand command, int proposer) {
     boolean isNoOp = command instanceof LeaseCommand.NoOp;
-    for (SimSite s : world.sites) {
+    for (SimSite s : world.nodes) {
       // Another member's no-op changes nothing, so it is delivered with the next entry.
       if (!isNoOp || s.index == proposer) {
         deliver(s);
@@ -242,7 +252,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   private void applyPendingEntries(SimSite site) {
     site.delivering = false;
-    if (site.frozen || leader == NO_LEADER || !world.net.canConnect(leader, site.index)) {
+    if (site.frozen || leader == NO_LEADER || !world.canConnect(leaderNode(), site)) {
       return; // Delivery is retried when the process resumes or the link heals.
     }
     if (world.deployment.witnessesObserve()
@@ -262,7 +272,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   /** Retries pending deliveries and checks the leader's quorum. */
   @Override
   public void onTopologyChanged() {
-    for (SimSite s : world.sites) {
+    for (SimSite s : world.nodes) {
       if (s.appliedEntries < log.size()) {
         deliver(s);
       }
@@ -289,7 +299,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
       return;
     }
     List<SimSite> candidates =
-        Stream.of(world.sites).filter(s -> s.canVote() && hasQuorum(s.index)).toList();
+        world.voters.stream().filter(s -> s.canVote() && hasQuorum(s.index)).toList();
     if (candidates.isEmpty()) {
       return; // The next topology change triggers another election.
     }
@@ -307,14 +317,14 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   @Override
   public void transferLeadership(SimSite from, SiteId to) {
-    if (from.index == leader) {
+    if (leader != NO_LEADER && from == leaderNode()) {
       requestLeadership(world.sites[world.index(to)]);
     }
   }
 
   @Override
-  public Optional<SiteId> leaderSeenBy(int member) {
-    return leader != NO_LEADER && world.net.canConnect(member, leader)
+  public Optional<SiteId> leaderSeenBy(SimSite member) {
+    return leader != NO_LEADER && world.canConnect(member, leaderNode())
         ? Optional.of(world.sites[leader].id)
         : Optional.empty();
   }
@@ -349,12 +359,13 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   /** Returns whether the member is alive and has two-way contact with a majority of voters. */
   boolean hasQuorum(int member) {
-    if (!world.sites[member].isAlive()) {
+    SimSite voter = world.voters.get(member);
+    if (!voter.isAlive()) {
       return false;
     }
     int reachableVoters = 0;
-    for (SimSite s : world.sites) {
-      if (s.canVote() && world.net.canConnect(member, s.index)) {
+    for (SimSite s : world.voters) {
+      if (s.canVote() && world.canConnect(voter, s)) {
         reachableVoters++;
       }
     }

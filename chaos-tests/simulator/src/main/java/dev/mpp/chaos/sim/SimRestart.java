@@ -49,10 +49,26 @@ final class SimRestart {
     requested = true;
     this.graceNanos = graceNanos;
     downtimeNanos = outageNanos;
+    if (site.hasStandby()) {
+      requestWithoutGrace(forceExit);
+      return;
+    }
     site.after(
         SHUTDOWN_TIMEOUT_NANOS,
         forceExit ? () -> site.whenAwake(this::exitAndScheduleStart) : this::cancel);
     site.dispatch(new SiteEvent.OperatorRestart(graceNanos, forceExit, "ann", ""));
+  }
+
+  /** A site with two instances has no restart grace period, and SIGTERM starts a handover. */
+  private void requestWithoutGrace(boolean sigterm) {
+    graceNanos = 1;
+    site.after(
+        sigterm ? random.nanosBetweenMillis(0, 4_000) : SHUTDOWN_TIMEOUT_NANOS,
+        () -> site.whenAwake(this::exitAndScheduleStart));
+    site.dispatch(
+        sigterm
+            ? new SiteEvent.ShutdownRequested("SIGTERM")
+            : new SiteEvent.OperatorRestart(graceNanos, true, "ann", ""));
   }
 
   void cancel() {
@@ -83,7 +99,7 @@ final class SimRestart {
     if (!site.running) {
       return;
     }
-    world.log(site.id + " exits for a restart and hands over " + inheritedLeases.keySet());
+    world.log(site.name() + " exits for a restart and hands over " + inheritedLeases.keySet());
     site.kill(false);
     world.time.after(downtimeNanos, () -> world.faults.restart(site));
   }

@@ -33,7 +33,7 @@ final class SimRouters {
     private boolean drained;
   }
 
-  private record NodeRun(int site, long generation) {}
+  private record NodeRun(SimSite node, long generation) {}
 
   private final SimWorld world;
   private final SimRandom random;
@@ -84,7 +84,7 @@ final class SimRouters {
 
   private Map<ServiceName, Router> routersAt(SimSite site) {
     return routers.computeIfAbsent(
-        new NodeRun(site.index, site.processGeneration),
+        new NodeRun(site, site.processGeneration),
         _ -> {
           Map<ServiceName, Router> registered = new LinkedHashMap<>();
           world.services.forEach(service -> registered.put(service.name, new Router()));

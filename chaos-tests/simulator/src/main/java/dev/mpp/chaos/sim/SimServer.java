@@ -72,6 +72,12 @@ final class SimServer {
   /** A firewall resets the connections of replicas. */
   boolean rejectsReplicas;
 
+  /** Whether the host of a server that is down does not answer at all. */
+  boolean poweredOff;
+
+  /** Whether the server counts as frozen because a fence hook has disabled its switch port. */
+  private boolean disconnected;
+
   boolean up = true;
   boolean frozen;
   private long frozenAtNanos;
@@ -335,6 +341,7 @@ final class SimServer {
       acked = log.total();
     }
     up = false;
+    disconnected = false;
     frozen = false;
     resumedWritable = false;
     bootCount++;
@@ -365,6 +372,7 @@ final class SimServer {
     }
     service.catchUp();
     up = true;
+    poweredOff = false;
     acksEnabled = acksEnabledInOptionFile;
     boolean writable =
         world.bugs.isEnabled(InjectedBug.BOOTS_WRITABLE) && !readOnly && deadManArmed;
@@ -387,9 +395,23 @@ final class SimServer {
     }
   }
 
+  /** Cuts a running server off from clients, replicas and nodes until {@link #thaw}. */
+  void disconnect() {
+    freeze();
+    disconnected = true;
+  }
+
+  boolean isDisconnected() {
+    return disconnected;
+  }
+
   /** Resumes a frozen server and schedules any pending fence and the next dead-man check. */
   void thaw() {
     if (!frozen) {
+      return;
+    }
+    if (disconnected && isDiskHung()) {
+      world.time.at(diskHangEndNanos, this::thaw); // It cannot be made read-only earlier.
       return;
     }
     boolean several =
@@ -405,6 +427,10 @@ final class SimServer {
     if (world.time.now() - frozenAtNanos > 1000 * MS) {
       lockUntilNanos =
           Math.min(lockUntilNanos, world.time.now() + random.nanosBetweenMillis(0, 100));
+    }
+    if (disconnected) {
+      disconnected = false;
+      fence(); // Assumption A16: the server is read-only before it is connected again.
     }
     service.notifyChecker(this);
     if (fencePending) {
@@ -834,7 +860,19 @@ final class SimServer {
 
   /** Tells the site that it must acquire the dead-man lock again. */
   void notifyLockLost() {
-    world.sites[site].executor.lock(address).onSessionLost();
+    world.nodesAt(world.sites[site]).forEach(node -> node.executor.lock(address).onSessionLost());
+  }
+
+  /** Breaks the lock sessions of the site's nodes without telling the server. */
+  void breakLockSessions() {
+    world.nodesAt(world.sites[site]).forEach(node -> node.executor.lock(address).onFirewallReject());
+  }
+
+  /** Sets whether the server rejects the logins of its site's pollers. */
+  void setAccessDenied(boolean on) {
+    for (SimSite node : world.nodesAt(world.sites[site])) {
+      node.poller(address).ifPresent(poller -> poller.setAccessDenied(on));
+    }
   }
 
   /** Makes the server writable, arms its dead-man switch and starts client writes. */

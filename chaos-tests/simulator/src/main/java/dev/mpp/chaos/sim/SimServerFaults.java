@@ -157,7 +157,8 @@ final class SimServerFaults {
             .entry(active.service.name)
             .serving()
         && world.sitesWith(active.service).stream()
-            .allMatch(site -> site.isAlive() && world.net.canConnect(site.index, active.site));
+            .flatMap(site -> world.nodesAt(site).stream())
+            .allMatch(site -> site.isAlive() && !(site.hasStandby() && site.requireInstance().isPartitioned()) && world.net.canConnect(site.index, active.site));
   }
 
   private void setReplicationFilter(SimServer server) {
@@ -268,11 +269,8 @@ final class SimServerFaults {
   private void revokePrivileges(SimServer server) {
     world.exercised.add(Feature.REVOKED_PRIVILEGES);
     logFault("MPP's privileges are revoked at", server);
-    SimSite site = world.sites[server.site];
-    Consumer<Boolean> deny =
-        on -> site.poller(server.address).ifPresent(p -> p.setAccessDenied(on));
-    deny.accept(true);
-    world.time.after(random.nanosBetweenMillis(500, 30_000), () -> deny.accept(false));
+    server.setAccessDenied(true);
+    world.time.after(random.nanosBetweenMillis(500, 30_000), () -> server.setAccessDenied(false));
   }
 
   private void restartReplication(SimServer server) {
@@ -301,8 +299,9 @@ final class SimServerFaults {
         others.forEach(this::setReplicationFilter);
         advanceMillis(5_000);
         // Also restart the ACTIVE site's node, which would otherwise remind its peers.
-        active.service.servers.forEach(server -> world.sites[server.site].kill(false));
-        active.service.servers.forEach(server -> world.faults.restart(world.sites[server.site]));
+        List<SimSite> nodes = world.nodes.stream().filter(n -> n.hasPoolFor(active.service)).toList();
+        nodes.forEach(node -> node.kill(false));
+        nodes.forEach(world.faults::restart);
         advanceMillis(20_000);
         return active.isWritable();
       }
@@ -351,7 +350,7 @@ final class SimServerFaults {
 
   /**
    * Acts as an operator who undoes any restore that the node had not yet recorded or forgot when it
-   * lost its disk.
+   * lost its disk. Called when a process takes control of a site.
    */
   void onNodeRestarted(SimSite site) {
     world.serversAt(site).stream()

@@ -28,6 +28,7 @@ import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -41,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates one node's daemon around the production controller, in virtual time. The controller
- * sees only the site's own clock and is woken when a timer is due. Simulation thread only.
+ * sees only the node's own clock and is woken when a timer is due. A site with a standby instance
+ * has two of these, with the same ID and index. Simulation thread only.
  */
 final class SimSite {
   private static final long MS = SimWorld.MS;
@@ -63,6 +65,9 @@ final class SimSite {
 
   /** In single-site mode, the continuity settings sent to the servers, as stored on disk. */
   final Set<SiteEvent.UnattendedWriterRestored> persistedContinuity = new LinkedHashSet<>();
+
+  /** The network of this instance, or null if the node is the only one at its site. */
+  private @Nullable SimInstance instance;
 
   final LeaseTiming timing;
   final SimCommandExecutor executor;
@@ -100,6 +105,9 @@ final class SimSite {
 
   private List<SiteSettings.Service> services;
 
+  /** The settings that a node of this site accepted last. Both instances share this map. */
+  private Map<ServiceName, SiteSettings.Service> newestSettings = new HashMap<>();
+
   /** The services that have a pool at this site. */
   final List<ServiceName> localServices;
 
@@ -114,7 +122,7 @@ final class SimSite {
   /** The persisted facts about servers that polls can no longer reveal. */
   private final Map<ServerAddress, SiteEvent.ServerStateRestored> disk = new LinkedHashMap<>();
 
-  private final PauseChecker pauseChecker = new PauseChecker();
+  final PauseChecker pauseChecker = new PauseChecker();
 
   private long wakeAtNanos = Long.MAX_VALUE;
 
@@ -159,6 +167,47 @@ final class SimSite {
     this.executor = new SimCommandExecutor(world, this);
     this.restart = new SimRestart(world, this);
     updatePollers(services);
+    services.forEach(service -> newestSettings.put(service.name(), service));
+  }
+
+  /** Creates the two instances of a site, the voter first. */
+  static List<SimSite> createInstances(SimWorld world, SiteId id, int index) {
+    SimSite first = new SimSite(world, id, index);
+    SimSite second = new SimSite(world, id, index);
+    first.instance = new SimInstance(world, first, true);
+    second.instance = new SimInstance(world, second, false);
+    second.newestSettings = first.newestSettings;
+    return List.of(first, second);
+  }
+
+  /** Returns whether this node is one of two instances at its site. */
+  boolean hasStandby() {
+    return instance != null;
+  }
+
+  SimInstance requireInstance() {
+    return Objects.requireNonNull(instance);
+  }
+
+  /** Returns the site's name, followed by the instance's name if the site has two. */
+  String name() {
+    return id + instanceSuffix();
+  }
+
+  private String instanceSuffix() {
+    return instance == null ? "" : "." + instance.settings().instance();
+  }
+
+  /** Returns whether a partition of this instance alone blocks the traffic. */
+  boolean isCut(SimInstance.Cut cut) {
+    return instance != null && instance.isCut(cut);
+  }
+
+  /** Returns whether the server cannot answer this node even if the sites are connected. */
+  boolean losesPacketsTo(SimServer server) {
+    return server.dropsMpp
+        || server.poweredOff
+        || isCut(server.site == index ? SimInstance.Cut.SERVERS : SimInstance.Cut.WAN);
   }
 
   /**
@@ -177,7 +226,7 @@ final class SimSite {
 
   /** Returns the identifier of the current process. */
   String incarnation() {
-    return world.bugs.isEnabled(InjectedBug.NO_INCARNATION) ? "one" : "run" + processGeneration;
+    return world.bugs.isEnabled(InjectedBug.NO_INCARNATION) ? "one" : "run" + processGeneration + instanceSuffix();
   }
 
   boolean isAlive() {
@@ -229,7 +278,10 @@ final class SimSite {
       persisted = Map.of();
       disk.clear();
     }
-    if (world.serverFaults != null) {
+    if (instance != null) {
+      instance.onProcessStarted();
+    }
+    if (world.serverFaults != null && world.sites[index] == this) {
       world.serverFaults.onNodeRestarted(this);
     }
     world.leaseStore.onProcessStarting(this, emptyDisk);
@@ -272,7 +324,7 @@ final class SimSite {
       // The tick reports external reachability to the pair protocol.
       dispatch(new SiteEvent.Tick());
     }
-    if (!world.skipIdleTicks) {
+    if (!world.skipIdleTicks && instance == null) {
       runIdleTick();
     }
   }
@@ -288,13 +340,13 @@ final class SimSite {
         world.members,
         serviceSettings,
         observed,
-        Optional.empty(),
+        Optional.ofNullable(instance).map(SimInstance::settings),
         Set.of());
   }
 
   /**
    * Reloads a service's configuration, retrying while the process is down. A refused reload changes
-   * nothing; only local servers can cause a refusal.
+   * nothing; only local servers can cause a refusal. The site's other instance reloads afterwards.
    *
    * @param edit produces the new settings at the time of the reload
    * @param retryIfRefused whether to repeat a refused reload
@@ -309,7 +361,7 @@ final class SimSite {
     lastCommandAccepted = false;
     if (isAlive()) {
       List<SiteSettings.Service> next =
-          services.stream().map(s -> s.name().equals(service) ? edit.apply(s) : s).toList();
+          services.stream().map(s -> s.name().equals(service) ? edit.apply(newestSettings(service)) : s).toList();
       updatePollers(next);
       handle(new SiteEvent.SettingsChanged(settings(next), List.of(SimUplinks.EXTERNAL), false));
       relaxedAtNanos = serviceSettings(service).rpoZero() ? relaxedAtNanos : world.time.now();
@@ -321,13 +373,21 @@ final class SimSite {
         world.time.after(5_000 * MS, () -> reload(service, edit, retryIfRefused, onApplied));
       }
     } else {
+      newestSettings.put(service, serviceSettings(service));
+      if (instance != null && !instance.other().serviceSettings(service).equals(newestSettings(service))) {
+        instance.other().reload(service, UnaryOperator.identity(), true, () -> {});
+      }
       onApplied.run();
     }
   }
 
-  /** Returns the servers of the local pool in the loaded configuration. */
+  private SiteSettings.Service newestSettings(ServiceName service) {
+    return Objects.requireNonNull(newestSettings.get(service));
+  }
+
+  /** Returns the servers of the local pool in the configuration that the site loaded last. */
   List<ServerAddress> pool(ServiceName service) {
-    return Objects.requireNonNull(serviceSettings(service).pools().get(id));
+    return Objects.requireNonNull(newestSettings(service).pools().get(id));
   }
 
   /**
@@ -346,6 +406,7 @@ final class SimSite {
   boolean hasObservedAsActiveFor(SimServer active, long durationNanos) {
     long now = world.time.now();
     return isAlive()
+        && (instance == null || instance.hasActedUndisturbedFor(durationNanos))
         && now - bootedAtNanos >= durationNanos
         && now - active.promotedAtNanos() >= durationNanos;
   }
@@ -390,6 +451,9 @@ final class SimSite {
       persisted = new LinkedHashMap<>(stored);
     }
     executor.onProcessKilled(hostLost);
+    if (instance != null && !hostLost) {
+      instance.onProcessExited();
+    }
     this.hostLost = hostLost;
     running = false;
     frozen = false;
@@ -481,6 +545,9 @@ final class SimSite {
     }
     long at = now();
     List<SiteCommand> commands = current.handle(world.bugInjector.hidePause(event), at);
+    if (instance != null && !current.isActing()) {
+      instance.recordPassive();
+    }
     pauseChecker
         .findViolation(event, commands)
         .ifPresent(server -> world.checker.recordPromotionDuringPause(server, world.time.now()));
@@ -501,6 +568,11 @@ final class SimSite {
    * tick.
    */
   private void scheduleWakeUp(SiteController current) {
+    if (instance != null) { // With two instances, every tick matters.
+      wakeAtNanos = Math.min(wakeAtNanos, world.time.now() + TICK_NANOS);
+      setAlarm();
+      return;
+    }
     long due = Math.min(current.nextDeadlineNanos(), nextViewNanos);
     long at = clock.toTrueTime(Math.max(due, now()));
     if (at < wakeAtNanos) {
@@ -573,7 +645,7 @@ final class SimSite {
     viewChanged = false;
     nextViewNanos = now() + HEARTBEAT_NANOS;
     current
-        .adjustLeadership(world.leaseStore.leaderSeenBy(index), now())
+        .adjustLeadership(world.leaseStore.leaderSeenBy(this), now())
         .ifPresent(executor::perform);
     SiteView view = null;
     if (world.routers != null) {
@@ -584,11 +656,12 @@ final class SimSite {
       view = view == null ? current.view(now(), Map.of()) : view;
       reportFailsafeDnsAnswers(current, view);
     }
-    for (SimSite peer : world.sites) {
-      if (peer != this
-          && !peer.votingOnly
-          && peer.running
-          && world.net.canSend(index, peer.index)) {
+    if (instance != null) {
+      view = view == null ? current.view(now(), Map.of()) : view;
+      instance.sendHeartbeat(current.instanceHeartbeat(view, now(), 0).orElseThrow());
+    }
+    for (SimSite peer : world.nodes) {
+      if (peer.index != index && !peer.votingOnly && peer.running && world.canSend(this, peer)) {
         view = view == null ? current.view(now(), Map.of()) : view;
         lastViewSequence = view.sequence();
         send(peer, view);
@@ -695,6 +768,11 @@ final class SimSite {
         || (!leaseStore.hasQuorum(index) && (leader < 0 || !world.net.canConnect(index, leader)));
   }
 
+  /** Returns whether this standby instance commits alone under the LAN takeover bug. */
+  boolean wouldTakeOverAlone() {
+    return fork != null || (instance != null && !instance.isLinkUp() && world.sites[index] != this);
+  }
+
   void commitAlone(LeaseCommand command) {
     LeaseStoreState before = fork == null ? world.leaseStore.replicaState(this) : fork;
     LeaseStoreState.Applied done = before.apply(command);
@@ -733,7 +811,7 @@ final class SimSite {
       Optional<SiteId> site = entry.lastActiveSite();
       boolean agreed =
           entry.serving() && lease.earliestLeaseEndNanos() != LeaseClock.NEVER && site.isPresent();
-      if (agreed && (!site.get().equals(id) || lease.canActAsHolder(now()))) {
+      if (agreed && (!site.get().equals(id) || current.canSiteActAsHolder(s.name, now()))) {
         long end =
             Math.min(
                 lease.earliestLeaseEndNanos(),

@@ -11,8 +11,10 @@ import dev.mpp.core.reachability.CheckpointTiming;
 import dev.mpp.core.site.CheckpointTracker;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The uplink of each site. It carries the probes of the site's external checkpoint, outside
@@ -39,10 +41,10 @@ final class SimUplinks {
 
   private final CheckpointProfile profile;
 
-  /** The schedule of each site's current process, created with its first probe. */
-  private final Map<Integer, CheckpointSchedule> schedules = new HashMap<>();
+  /** The schedule of each node's current process, created with its first probe. */
+  private final Map<SimSite, CheckpointSchedule> schedules = new HashMap<>();
 
-  private final boolean[] probing;
+  private final Set<SimSite> probing = new HashSet<>();
   private final long[] extraProbeDelayNanos;
   private boolean targetsDown;
   private boolean detailed;
@@ -60,7 +62,6 @@ final class SimUplinks {
             .withTimes(
                 Duration.ofNanos(world.deployment.probeTimeoutNanos()),
                 Duration.ofNanos(world.deployment.probeIntervalNanos()));
-    probing = new boolean[members];
     extraProbeDelayNanos = new long[members];
   }
 
@@ -76,9 +77,9 @@ final class SimUplinks {
    */
   void enableDetailedModel() {
     detailed = true;
-    for (SimSite site : world.sites) {
+    for (SimSite site : world.nodes) {
       if (site.running && !site.localServices.isEmpty()) {
-        startProbing(site.index);
+        startProbing(site);
       }
     }
   }
@@ -163,7 +164,7 @@ final class SimUplinks {
     if (wasUp && !isUplinkUp(site) && s.isAlive() && world.pair != null) {
       world.pair.side(s).reportLastSuccessfulProbe();
     }
-    startProbing(site);
+    world.nodesAt(s).forEach(this::startProbing);
   }
 
   /**
@@ -177,14 +178,14 @@ final class SimUplinks {
   // External checkpoint
 
   void onProcessResumed(SimSite site) {
-    startProbing(site.index);
+    startProbing(site);
   }
 
   void onProcessStarted(SimSite site) {
-    schedules.remove(site.index);
-    probing[site.index] = false;
+    schedules.remove(site);
+    probing.remove(site);
     if (world.pair != null || (detailed && !site.localServices.isEmpty())) {
-      startProbing(site.index);
+      startProbing(site);
     }
   }
 
@@ -192,13 +193,11 @@ final class SimUplinks {
    * Starts probing unless probes are already running. Outside the detailed model, probing stops at
    * the first success.
    */
-  private void startProbing(int site) {
-    if (!probing[site]) {
-      probing[site] = true;
-      SimSite s = world.sites[site];
+  private void startProbing(SimSite s) {
+    if (probing.add(s)) {
       CheckpointSchedule schedule =
           schedules.computeIfAbsent(
-              site,
+              s,
               _ ->
                   new CheckpointSchedule(
                       profile,
@@ -259,7 +258,7 @@ final class SimUplinks {
       }
       awaitDeadline(site, schedule);
     } else if (ok && !detailed && isUplinkUp(site.index)) {
-      probing[site.index] = false;
+      probing.remove(site);
     } else {
       long delayNanos = schedule.nextProbeAtNanos() - site.now() + extraProbeDelayNanos[site.index];
       site.after(delayNanos, () -> startRound(site, schedule));

@@ -20,6 +20,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.FenceHookPolicy;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,7 +60,20 @@ final class SimWorld {
   final @Nullable SimPairLeaseStore pair;
 
   final SimChecker checker;
+
+  /**
+   * The node in control of each site, to which operators send their commands. Of two instances,
+   * this is the one that the committed log names as acting, and initially the first.
+   */
   final SimSite[] sites;
+
+  /** The first node of each site, which has the site's vote. */
+  final List<SimSite> voters;
+
+  /** All nodes: the voters, followed by the second instances. */
+  final List<SimSite> nodes = new ArrayList<>();
+
+  private final List<List<SimSite>> nodesBySite = new ArrayList<>();
   final SimFaults faults;
 
   /** The injector of administrator mistakes and disk faults, or null if this run has none. */
@@ -67,6 +81,9 @@ final class SimWorld {
 
   /** The routers that take part in switchovers, or null if this run has none. */
   @Nullable SimRouters routers;
+
+  /** The operator's fence hooks, or null if this run has none. */
+  final @Nullable SimFenceHooks hooks;
 
   final List<SimService> services = new ArrayList<>();
   private final @Nullable List<String> trace;
@@ -148,12 +165,30 @@ final class SimWorld {
         service.pools.put(ids.get(i), createPool(service, i));
       }
     }
-    Arrays.setAll(sites, i -> new SimSite(this, ids.get(i), i));
+    hooks = scenario.has(Feature.FENCE_HOOKS) ? new SimFenceHooks(this) : null;
+    ids.forEach(id -> nodesBySite.add(createNodes(id)));
+    Arrays.setAll(sites, i -> nodesBySite.get(i).getFirst());
+    voters = List.of(sites);
+    nodes.addAll(voters);
+    nodesBySite.forEach(atSite -> nodes.addAll(atSite.subList(1, atSite.size())));
     checker = new SimChecker(services.size(), Arrays.asList(sites), deployment);
     faults = new SimFaults(this);
-    for (SimSite s : sites) {
+    for (SimSite s : nodes) {
       s.boot(true, false);
     }
+  }
+
+  /**
+   * Creates a site's nodes. With standby instances, the first site has two nodes, and so do two of
+   * three other sites with servers.
+   */
+  private List<SimSite> createNodes(SiteId id) {
+    int index = index(id);
+    return scenario.has(Feature.STANDBY_INSTANCES)
+            && index < deployment.dataSites()
+            && (index == 0 || !randomStream("instances").oneIn(3))
+        ? SimSite.createInstances(this, id, index)
+        : List.of(new SimSite(this, id, index));
   }
 
   /**
@@ -218,6 +253,7 @@ final class SimWorld {
           draft.failsafe = failsafe;
           draft.failsafeTakeoverDelayNanos = failsafeTakeoverDelayNanos();
           draft.fastCrashDetection = !scenario.has(Feature.SLOW_CRASH_DETECTION);
+          draft.hooks = hooks == null ? FenceHookPolicy.NONE : hooks.policy;
           draft.semiSync = deployment.rpoZero();
           draft.managedReplication = deployment.managed();
           draft.rpoBound =
@@ -263,7 +299,9 @@ final class SimWorld {
 
   /** Whether the server's site has loaded a configuration with {@code semi-sync-strict}. */
   boolean isStrict(SimServer server) {
-    return strict && sites[server.site].serviceSettings(server.service.name).semiSyncStrict();
+    return strict
+        && nodesAt(sites[server.site]).stream()
+            .allMatch(node -> node.serviceSettings(server.service.name).semiSyncStrict());
   }
 
   // Shared utilities
@@ -321,6 +359,34 @@ final class SimWorld {
 
   List<SimSite> sitesWith(SimService service) {
     return Arrays.stream(sites).filter(site -> site.hasPoolFor(service)).toList();
+  }
+
+  /** Returns the one or two nodes at the given node's site, the voter first. */
+  List<SimSite> nodesAt(SimSite site) {
+    return nodesBySite.get(site.index);
+  }
+
+  /** Returns whether packets travel from one node to another. */
+  boolean canSend(SimSite from, SimSite to) {
+    return !areInstancesCut(from, to) && net.canSend(from.index, to.index);
+  }
+
+  /** Returns whether packets travel between two nodes in both directions. */
+  boolean canConnect(SimSite a, SimSite b) {
+    return !areInstancesCut(a, b) && net.canConnect(a.index, b.index);
+  }
+
+  private static boolean areInstancesCut(SimSite a, SimSite b) {
+    SimInstance.Cut cut = a.index == b.index ? SimInstance.Cut.LAN : SimInstance.Cut.WAN;
+    return a != b && (a.isCut(cut) || b.isCut(cut));
+  }
+
+  /** Records that the committed log now names this node as its site's acting instance. */
+  void onInstanceTookOver(SimSite node) {
+    sites[node.index] = node;
+    if (serverFaults != null) {
+      serverFaults.onNodeRestarted(node);
+    }
   }
 
   List<SimServer> serversAt(SimSite site) {
@@ -399,8 +465,7 @@ final class SimWorld {
           reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
       case LeaseCommand.TakeOverInstance a -> {
         for (ServiceName name : accepted.services()) {
-          long epoch = e.after().entry(name).epoch();
-          checker.recordClaim(service(name).index, epoch, proposer.index, leaseEndNanos, now);
+          reportResumed(e.after().entry(name), proposer, leaseEndNanos);
         }
       }
       case LeaseCommand.Renew r ->

@@ -33,6 +33,10 @@ public enum Feature {
       Kind.DEPLOYMENT,
       4,
       "nodes evaluate only the services that an event affects"),
+  STANDBY_INSTANCES(
+      "standby-instances", Kind.DEPLOYMENT, 5, "sites run two instances, which also fail separately"),
+  FENCE_HOOKS(
+      "fence-hooks", Kind.DEPLOYMENT, 5, "fence hooks cut servers off, fail, hang or act late"),
   ROUTERS("routers", Kind.DEPLOYMENT, 6, "routers drain traffic during frequent switchovers"),
   ONBOARDING(
       "onboarding", Kind.DEPLOYMENT, 4, "MPP takes over servers that are already in production"),
@@ -183,6 +187,7 @@ public enum Feature {
           FAILSAFE,
           NODE_OUTAGES,
           OBSERVING_WITNESSES,
+          STANDBY_INSTANCES,
           FORCED_TAKEOVER,
           PERMANENT_FAULTS,
           SUSPENDED_NODE ->

@@ -97,6 +97,9 @@ public enum InjectedBug {
   RELEASE_IS_FENCE("R29", "a released lease counts as a verified fence in failsafe mode"),
   UNVERIFIED_FORCED_TAKEOVER(
       "R29", "an operator forces a takeover while the old server and its replica both run"),
+  LAN_TAKEOVER("R32", "a standby instance that loses the LAN group acts without a commit"),
+  HOOK_UNVERIFIED("R33", "a fence hook's exit status counts as a verified fence"),
+  HOOK_LIES("A16", "a hook with unreachable-is-fenced exits with 0 but leaves the server running"),
   EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
@@ -192,6 +195,9 @@ public enum InjectedBug {
       case PERMIT_IGNORED -> "permit-ignored";
       case RELEASE_IS_FENCE -> "release-is-fence";
       case UNVERIFIED_FORCED_TAKEOVER -> "unverified-forced-takeover";
+      case LAN_TAKEOVER -> "lan-takeover";
+      case HOOK_UNVERIFIED -> "hook-unverified";
+      case HOOK_LIES -> "hook-lies";
       case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
       case LONG_TTL -> "long-ttl";
@@ -220,7 +226,10 @@ public enum InjectedBug {
           ENABLED_BEFORE_RECORD,
           RECORD_REMOVED_EARLY,
           PERMIT_IGNORED,
-          RELEASE_IS_FENCE ->
+          RELEASE_IS_FENCE,
+          LAN_TAKEOVER,
+          HOOK_UNVERIFIED,
+          HOOK_LIES ->
           sites > 2;
       case PAUSE_IGNORED,
           DELAY_UNSEEN,
@@ -298,7 +307,10 @@ public enum InjectedBug {
           RELEASE_IS_FENCE,
           UNVERIFIED_FORCED_TAKEOVER ->
           Set.of(Feature.FAILSAFE);
-
+      case LAN_TAKEOVER -> Set.of(Feature.STANDBY_INSTANCES);
+      // Without a permit, the dead-man switch is usually faster than a hook.
+      case HOOK_UNVERIFIED, HOOK_LIES ->
+          Set.of(Feature.FENCE_HOOKS, Feature.FAILSAFE, Feature.LOCAL_REPLICAS);
       default -> Set.of();
     };
   }

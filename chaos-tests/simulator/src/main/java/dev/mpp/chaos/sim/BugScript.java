@@ -162,6 +162,7 @@ final class BugScript {
     hooks.unreachableIsFenced = lies;
     hooks.scriptedRun = SimFenceHooks.Run.DOES_NOTHING;
     world.faults.dropMpp(active);
+    new SimOperator(world).declareFailed(active);
   }
 
   private void advanceUntil(BooleanSupplier condition) {

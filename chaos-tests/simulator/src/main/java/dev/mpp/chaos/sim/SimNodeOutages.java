@@ -101,6 +101,11 @@ final class SimNodeOutages {
       }
       restore(stopped);
       expectRecovery(situation);
+    } else if (activeSite.hasStandby()) {
+      // An instance without a lease fences its server, because the other one may be acting (R30).
+      world.advance(durationNanos);
+      restore(stopped);
+      expectRecovery(situation);
     } else {
       expectWrites(durationNanos / 2, situation);
       if (outage == Outage.OTHER_NODES_DOWN) {
@@ -109,7 +114,7 @@ final class SimNodeOutages {
       expectWrites(durationNanos / 2, situation);
       restore(stopped);
       expectWrites(120 * SECOND_NANOS, situation);
-      if (!world.sites[active.site].holdsLease(service.name) || !active.failsafe.hasPermit()) {
+      if (!activeSite.holdsLease(service.name) || !active.failsafe.hasPermit()) {
         failures.add("the ACTIVE site did not return to normal operation " + situation);
       }
     }

@@ -216,6 +216,15 @@ final class SimOperator {
     site.dispatch(new SiteEvent.OperatorPause(service.name, on, "ann", ""));
   }
 
+  /** Overrides the server's state, so that its site fences it whatever the polls show. */
+  void declareFailed(SimServer server) {
+    ServerOverride override = ServerOverride.parse("state", "FAILED_ONLINE");
+    logCommand("set " + server.address + " " + override);
+    world.sites[server.site].dispatch(
+        new SiteEvent.OperatorOverride(
+            server.service.name, server.address, override, 0, 0, "ann", ""));
+  }
+
   private void clearOverride(SimSite site, SimService service, SimServer server) {
     logCommand("unset " + server.address);
     site.dispatch(new SiteEvent.OperatorClearOverride(service.name, server.address, "ann", ""));

@@ -179,11 +179,12 @@ public sealed interface SiteEvent {
   /**
    * The result of {@link SiteCommand.RunFenceHooks}.
    *
-   * @param verified whether the server was found fenced after one of the hooks
+   * @param outcome FENCED if the server was found fenced after one of the hooks, DOWN if it only
+   *     refused the connection, and otherwise FAILED
    * @param detail each hook's outcome and last output lines, for operators
    */
   record HookDone(
-      ServiceName service, ServerAddress server, long commandId, boolean verified, String detail)
+      ServiceName service, ServerAddress server, long commandId, FenceOutcome outcome, String detail)
       implements ServiceEvent {}
 
   /**

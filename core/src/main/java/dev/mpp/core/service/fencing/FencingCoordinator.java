@@ -230,25 +230,35 @@ public final class FencingCoordinator {
 
   /**
    * Journals a fence hook's result. A verified result completes the local server's current fence,
-   * unless a command to make the server writable is still in flight.
+   * unless a command to make the server writable is still in flight. A refused connection proves no
+   * more after a hook than after MPP's own fence (R25, R33).
    */
   public void onHookDone(SiteEvent.HookDone result, StepContext step) {
     remoteHooks.removeIf(hook -> hook.isAwaiting(result.commandId()));
     LocalServerState server = localPool.localServerOrNull(result.server());
-    String detail = (server == null ? "another site's server: " : "") + result.detail();
+    boolean refused = result.outcome() == FenceOutcome.DOWN;
+    boolean mayBeFirewall =
+        refused
+            && server != null
+            && (server.writability.isFirewalled() || hasConnectedReplica(server, step));
+    boolean verified = result.outcome().isSafe() && !mayBeFirewall;
+    String detail =
+        (server == null ? "another site's server: " : "")
+            + result.detail()
+            + (mayBeFirewall ? "; this is no proof, because a firewall may be rejecting MPP" : "");
     journal.append(
         step,
         JournalKind.FENCE,
         result.server(),
         "HOOK",
-        result.verified() ? "FENCED" : "FAILED",
+        verified ? "FENCED" : mayBeFirewall ? "UNVERIFIED" : "FAILED",
         detail);
     if (server != null
         && server.fence.acceptHookResult(result, step.nowNanos())
-        && result.verified()
+        && verified
         && server.fence.isHookForCurrentFence()
         && !server.writability.isMakeWritableInFlight()) {
-      server.writability.markFenced(false, step.nowNanos());
+      server.writability.markFenced(refused, step.nowNanos());
       completeFence(server, "FENCED by a hook: " + result.detail(), step);
     }
   }

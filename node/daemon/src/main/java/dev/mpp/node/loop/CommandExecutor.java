@@ -1,6 +1,7 @@
 package dev.mpp.node.loop;
 
 import dev.mpp.checkpoints.HostResolver;
+import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
@@ -103,7 +104,7 @@ public final class CommandExecutor implements AutoCloseable {
               () -> runHooks(request),
               reason ->
                   new SiteEvent.HookDone(
-                      request.service(), request.server(), request.commandId(), false, reason));
+                      request.service(), request.server(), request.commandId(), FenceOutcome.FAILED, reason));
       case SiteCommand.PreparePromotion request ->
           executeAndPost(
               sequenceCommand(

@@ -1,6 +1,7 @@
 package dev.mpp.node.loop;
 
 import dev.mpp.checkpoints.ReachabilityProbe;
+import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ServerAddress;
@@ -37,12 +38,12 @@ record FenceHookRunner(SiteId self) {
    */
   SiteEvent.HookDone run(SiteCommand.RunFenceHooks request, List<Hook> hooks, MySqlServer server) {
     List<String> messages = new ArrayList<>();
-    boolean verified = false;
+    FenceOutcome outcome = FenceOutcome.FAILED;
     for (Hook hook : hooks) {
       boolean applies = request.fenceFailed() || hook.when() == HookWhen.ALWAYS;
-      if (applies && !(verified && request.fenceFailed())) {
+      if (applies && !(outcome.isSafe() && request.fenceFailed())) {
         HookResult result = runAndVerify(request, hook, server);
-        verified = result.fenced();
+        outcome = result.outcome();
         messages.add(hook.command().getFirst() + " " + result.text());
       }
     }
@@ -50,14 +51,14 @@ record FenceHookRunner(SiteId self) {
         request.service(),
         request.server(),
         request.commandId(),
-        verified,
+        outcome,
         String.join("; ", messages));
   }
 
   /**
    * @param text the outcome, as the rest of a sentence that starts with the hook's name
    */
-  private record HookResult(boolean fenced, String text) {}
+  private record HookResult(FenceOutcome outcome, String text) {}
 
   private HookResult runAndVerify(
       SiteCommand.RunFenceHooks request, Hook hook, MySqlServer server) {
@@ -65,19 +66,19 @@ record FenceHookRunner(SiteId self) {
     try {
       process = HookProcess.run(hook.command(), environment(request), hook.deadline());
     } catch (IOException e) {
-      return new HookResult(false, "could not be started: " + e.getMessage());
+      return new HookResult(FenceOutcome.FAILED, "could not be started: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new HookResult(false, "was interrupted");
+      return new HookResult(FenceOutcome.FAILED, "was interrupted");
     }
     String output = process.output().isEmpty() ? "" : ", output: " + process.output();
     if (process.exitCode().isEmpty()) {
       String deadline = Durations.format(hook.deadline());
       return new HookResult(
-          false, "ran longer than " + deadline + " and was killed with its children" + output);
+          FenceOutcome.FAILED, "ran longer than " + deadline + " and was killed with its children" + output);
     }
     if (process.exitCode().getAsInt() != 0) {
-      return new HookResult(false, "exited with status " + process.exitCode().getAsInt() + output);
+      return new HookResult(FenceOutcome.FAILED, "exited with status " + process.exitCode().getAsInt() + output);
     }
     String exitText =
         String.format(
@@ -87,15 +88,15 @@ record FenceHookRunner(SiteId self) {
         server.execute(new ServerCommand.Fence(reason, false), VERIFY_TIMEOUT);
     if (verification.outcome() == CommandResult.Outcome.FENCED
         || verification.outcome() == CommandResult.Outcome.DOWN) {
-      return new HookResult(true, exitText + "verified: " + verification.detail() + output);
+      return new HookResult(verification.fenceOutcome(), exitText + "verified: " + verification.detail() + output);
     }
     if (hook.unreachableIsFenced()
         && IntStream.range(0, 2).allMatch(_ -> isUnreachable(request.server()))) {
-      return new HookResult(true, exitText + "and the server does not answer" + output);
+      return new HookResult(FenceOutcome.FENCED, exitText + "and the server does not answer" + output);
     }
     String detail = verification.outcome() + ": " + verification.detail();
     return new HookResult(
-        false, exitText + "but the server is not fenced (" + detail + ")" + output);
+        FenceOutcome.FAILED, exitText + "but the server is not fenced (" + detail + ")" + output);
   }
 
   /** Returns the hook's environment variables, none of which is secret. */

@@ -104,7 +104,7 @@ public abstract class FenceHooksContract {
   void verifiesKilledServerByRefusedConnection() throws Exception {
     freeze();
     SiteEvent.HookDone result = runHooks(hook("echo cutting power; kill -9 " + db.pid(), TIMEOUT));
-    assertTrue(result.verified(), result.detail());
+    assertEquals(FenceOutcome.DOWN, result.outcome(), result.detail());
     assertContains(result.detail(), "nothing is listening at the address", "output: cutting power");
   }
 
@@ -112,7 +112,7 @@ public abstract class FenceHooksContract {
   void doesNotTrustExitCodeAlone() throws Exception {
     freeze();
     SiteEvent.HookDone result = runHooks(hook("echo fenced it, honestly; exit 0", TIMEOUT));
-    assertFalse(result.verified(), result.detail());
+    assertFalse(result.outcome().isSafe(), result.detail());
     assertContains(result.detail(), "exited with status 0", "but the server is not fenced (FAILED");
     db.thaw();
     assertTrue(db.isAlive());
@@ -128,7 +128,7 @@ public abstract class FenceHooksContract {
             hook("echo no credentials; exit 4", TIMEOUT),
             hook("kill -9 " + db.pid(), TIMEOUT),
             hook("touch " + dir.resolve("never"), TIMEOUT));
-    assertTrue(result.verified(), result.detail());
+    assertTrue(result.outcome().isSafe(), result.detail());
     assertContains(
         result.detail(),
         "ran longer than 2s and was killed with its children",
@@ -144,7 +144,7 @@ public abstract class FenceHooksContract {
   @Test
   void verifiesFenceWhenServerIsReadOnly() throws Exception {
     SiteEvent.HookDone result = runHooks(hook("exit 0", TIMEOUT));
-    assertTrue(result.verified(), result.detail());
+    assertTrue(result.outcome().isSafe(), result.detail());
     assertContains(result.detail(), "=1 verified");
   }
 
@@ -154,7 +154,7 @@ public abstract class FenceHooksContract {
     Path out = dir.resolve("env");
     SiteEvent.HookDone result =
         runHooks(hook("env | sort > " + out + "; kill -9 " + db.pid(), TIMEOUT));
-    assertTrue(result.verified(), result.detail());
+    assertTrue(result.outcome().isSafe(), result.detail());
     List<String> env =
         Files.readAllLines(out).stream()
             .filter(l -> !l.startsWith("_=") && !l.startsWith("PWD=") && !l.startsWith("OLDPWD="))
@@ -183,7 +183,7 @@ public abstract class FenceHooksContract {
             command(db.address(), false),
             List.of(failed, new Hook(always.command(), always.deadline(), HookWhen.ALWAYS, false)),
             server);
-    assertTrue(result.verified(), result.detail());
+    assertTrue(result.outcome().isSafe(), result.detail());
     assertTrue(Files.exists(dir.resolve("always")));
     assertFalse(Files.exists(dir.resolve("failed")));
   }
@@ -195,12 +195,12 @@ public abstract class FenceHooksContract {
       ServerAddress unreachable = new ServerAddress("127.0.0.1", unreachableHost.port());
       Hook plain = hook("exit 0", TIMEOUT);
       Hook powerOffHook = new Hook(plain.command(), plain.deadline(), plain.when(), true);
-      assertFalse(hooks.run(command(unreachable, true), List.of(plain), server).verified());
+      assertFalse(hooks.run(command(unreachable, true), List.of(plain), server).outcome().isSafe());
       SiteEvent.HookDone result =
           hooks.run(command(unreachable, true), List.of(powerOffHook), server);
-      assertTrue(result.verified(), result.detail());
+      assertTrue(result.outcome().isSafe(), result.detail());
       assertFalse(
-          hooks.run(command(db.address(), true), List.of(powerOffHook), server).verified(),
+          hooks.run(command(db.address(), true), List.of(powerOffHook), server).outcome().isSafe(),
           "a frozen server's kernel still accepts");
     }
     db.thaw();

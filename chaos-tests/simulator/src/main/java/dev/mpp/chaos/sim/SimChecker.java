@@ -62,6 +62,9 @@ final class SimChecker {
      */
     final Set<Long> tenureEpochs = new HashSet<>();
 
+    /** By epoch, when the leases of the holder's replaced instances expire (R32). */
+    final Map<Long, Long> replacedLeaseEndNanos = new HashMap<>();
+
     long leaseEndNanos = Long.MIN_VALUE;
     long promotedEpoch;
     int promotedSite = -1;
@@ -405,9 +408,11 @@ final class SimChecker {
           history.promotedEpoch,
           siteName(history.promotedSite));
     }
-    if (server.epoch != history.grantedEpoch
-        || history.holder != server.site
-        || history.leaseEndNanos <= nowNanos) {
+    long leaseEndNanos =
+        server.epoch == history.grantedEpoch
+            ? history.leaseEndNanos
+            : history.replacedLeaseEndNanos.getOrDefault(server.epoch, Long.MIN_VALUE);
+    if (history.holder != server.site || leaseEndNanos <= nowNanos) {
       recordViolation(
           "server %s was promoted at %.3f s in epoch %d without a fresh lease: epoch"
               + " %d belongs to %s until %.3f s",
@@ -479,6 +484,7 @@ final class SimChecker {
     history.holder = site;
     history.released = false;
     history.leaseEndNanos = leaseEndNanos;
+    history.replacedLeaseEndNanos.clear();
     history.tenureEpochs.clear();
     history.tenureEpochs.add(epoch);
   }
@@ -496,6 +502,24 @@ final class SimChecker {
     Set<Long> before = Set.copyOf(services.get(service).tenureEpochs);
     recordClaim(service, epoch, site, leaseEndNanos, nowNanos);
     services.get(service).tenureEpochs.addAll(before);
+  }
+
+  /**
+   * Records that a site's other instance took over the lease in a new epoch. The replaced instance
+   * may complete a promotion until its own lease expires, unless its successor has promoted a server
+   * or released the role by then (R32).
+   */
+  void recordInstanceTakeover(int service, long epoch, int site, long leaseEndNanos, long nowNanos) {
+    ServiceHistory history = services.get(service);
+    Map<Long, Long> replaced = new HashMap<>(history.replacedLeaseEndNanos);
+    replaced.put(history.grantedEpoch, history.leaseEndNanos);
+    if (history.holder != site || history.released) {
+      recordViolation(
+          "an instance of %s took over a lease at %.3f s that its site did not hold",
+          siteName(site), nowNanos / 1e9);
+    }
+    recordResumeAfterRestart(service, epoch, site, leaseEndNanos, nowNanos);
+    history.replacedLeaseEndNanos.putAll(replaced);
   }
 
   /**
@@ -562,6 +586,7 @@ final class SimChecker {
   void recordRelease(SimService service, int site, long nowNanos) {
     ServiceHistory history = services.get(service.index);
     history.released = true;
+    history.replacedLeaseEndNanos.clear();
     history.relinquishedEpochs.addAll(history.tenureEpochs);
     history.dnsAnswers.clear();
     // Before the first confirmation, a server may still be writable from before MPP, and no other

@@ -101,7 +101,7 @@ final class SimFenceHooks {
         outcome ->
             node.dispatch(
                 new SiteEvent.HookDone(
-                    request.service(), server.address, request.commandId(), outcome.isSafe(), "sim"));
+                    request.service(), server.address, request.commandId(), outcome, "sim"));
     node.after(
         durationNanos,
         () -> {

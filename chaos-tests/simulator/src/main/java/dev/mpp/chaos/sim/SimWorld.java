@@ -465,7 +465,12 @@ final class SimWorld {
           reportResumed(e.after().entry(f.service()), proposer, leaseEndNanos);
       case LeaseCommand.TakeOverInstance a -> {
         for (ServiceName name : accepted.services()) {
-          reportResumed(e.after().entry(name), proposer, leaseEndNanos);
+          LeaseEntry lease = e.after().entry(name);
+          int service = service(name).index;
+          checker.recordInstanceTakeover(service, lease.epoch(), proposer.index, leaseEndNanos, now);
+          if (lease.serving()) {
+            checker.recordActiveConfirmed(service, lease.epoch(), proposer.index);
+          }
         }
       }
       case LeaseCommand.Renew r ->

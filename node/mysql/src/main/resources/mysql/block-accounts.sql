@@ -30,6 +30,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('block_account'); END IF;
   SET was_locked = (SELECT /*M! COALESCE(JSON_VALUE(Priv, '$.account_locked'), 0) FROM mysql.global_priv*/
     /*!80000 account_locked = 'Y' FROM mysql.user*/ WHERE User = p_user AND Host = p_host);
   IF p_user IN ('${manager.user}', 'mppfence') THEN
@@ -64,6 +65,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('unblock_accounts'); END IF;
   IF ${read-only} <> 0 THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'the server is read-only';
   END IF;

@@ -43,6 +43,7 @@ SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 
 SOURCE schema/tables.sql;
 SOURCE schema/accounts.sql;
+SOURCE schema/access-control.sql;
 SOURCE schema/dead-man-control.sql;
 SOURCE schema/promotion.sql;
 SOURCE schema/fencing.sql;
@@ -60,7 +61,7 @@ SOURCE schema/application-events.sql;
 -- The event comes last, because it calls the procedures.
 SOURCE schema/dead-man-event.sql;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 25);
+REPLACE INTO mpp.version (id, version) VALUES (1, 26);
 
 -- Restore super_read_only and the event scheduler.
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_was_fenced, 1, @@GLOBAL.super_read_only)*/;

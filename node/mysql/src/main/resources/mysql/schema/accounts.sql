@@ -17,10 +17,12 @@ GRANT PROCESS /*!80000 , REPLICATION CLIENT*/ ON *.* TO '${manager.user}'@'${man
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.canary TO '${manager.user}'@'${manager.host}';
 -- EXECUTE is granted on the schema, because the server deletes the grants on a procedure when it is
 -- dropped, as it is by every restore of a dump. A procedure that the manager must not call directly is
--- SQL SECURITY INVOKER: it has the privileges it needs only when another procedure calls it.
+-- SQL SECURITY INVOKER: it has the privileges it needs only when another procedure calls it. All other
+-- procedures check their caller (see access-control.sql).
 GRANT EXECUTE ON mpp.* TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.version TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.armed TO '${manager.user}'@'${manager.host}';
+GRANT SELECT ON mpp.fence_exemption TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.failsafe TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
 /*M! GRANT SELECT ON mpp.fence_record TO '${manager.user}'@'${manager.host}'*/;
@@ -62,7 +64,7 @@ GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 /*!80000 GRANT SELECT ON performance_schema.replication_applier_status_by_coordinator TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SELECT ON performance_schema.replication_connection_status TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SELECT ON performance_schema.threads TO 'mppfence'@'localhost'*/;
--- mpp.describe_server reads accounts and object definitions, but no application data.
+-- mpp.check_caller and mpp.describe_server read accounts and object definitions, but no application data.
 GRANT SELECT ON mysql.* TO 'mppfence'@'localhost';
 GRANT SHOW VIEW /*!80000 , EVENT*/ ON *.* TO 'mppfence'@'localhost';
 /*!80000 GRANT SHOW_ROUTINE ON *.* TO 'mppfence'@'localhost'*/;

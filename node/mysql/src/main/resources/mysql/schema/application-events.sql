@@ -2,7 +2,7 @@
 
 DELIMITER ;;
 
--- MariaDB: enables application events on the ACTIVE server (is_active = 1), or disables them on a
+-- Internal, MariaDB: enables application events on the ACTIVE server (is_active = 1), or disables them on a
 -- read-only server, where they would fail or bypass read_only. Returns the events that were switched and
 -- those that failed. Preserves definers and character sets, and writes nothing to the binary log. Skips
 -- expired events and events with mpp:leave in their comment.
@@ -10,9 +10,9 @@ DELIMITER ;;
 -- On a replica, every event is SLAVESIDE_DISABLED, even if an operator disabled it deliberately. MPP
 -- therefore records deliberately disabled events in mpp.canary, as 'event <hash>', and promotion sets them
 -- to DISABLED. The row 'events' shows that this record exists.
-/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.switch_events(IN is_active INT)
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.alter_events(IN is_active INT)
 MODIFIES SQL DATA
-SQL SECURITY DEFINER
+SQL SECURITY INVOKER
 COMMENT 'MPP: enables or disables application events'
 BEGIN
   DECLARE saved_log_bin INT DEFAULT @@SESSION.sql_log_bin;
@@ -83,6 +83,17 @@ BEGIN
       character_set_client = saved_charset, collation_connection = saved_collation;
   END IF;
   SELECT done, failed;
+END */;;
+
+-- MariaDB: lets MPP call mpp.alter_events. The dead-man event calls that procedure directly, because the
+-- check of the caller cannot tell one event from another.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.switch_events(IN is_active INT)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: enables or disables application events'
+BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('switch_events'); END IF;
+  CALL mpp.alter_events(is_active);
 END */;;
 
 DELIMITER ;

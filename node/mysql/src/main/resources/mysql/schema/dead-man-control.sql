@@ -58,6 +58,7 @@ BEGIN
     DO IF(has_lease_lock, RELEASE_LOCK('mpp_lease'), 0), IF(has_prepare_lock, RELEASE_LOCK('mpp_prepare'), 0); */
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('disarm'); END IF;
   SET saved_semi_sync = (SELECT MAX(semi_sync) FROM mpp.armed);
   IF saved_semi_sync IS NOT NULL THEN
     SET SESSION sql_log_bin = 0;
@@ -109,6 +110,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_restart_grace'); END IF;
   IF duration_micros < 0 OR duration_micros > 600000000 THEN
     SET problem = 'the grace period of the dead-man switch cannot exceed ten minutes';
   ELSEIF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
@@ -145,6 +147,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_fence_exemption'); END IF;
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
     SET problem = 'the dead-man lock is not held by this session';
   ELSEIF ${read-only} <> 0 /*!80000 OR @@GLOBAL.super_read_only = 1*/ THEN
@@ -175,6 +178,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin, time_zone = saved_time_zone;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('reschedule_dead_man'); END IF;
   SET SESSION sql_log_bin = 0, time_zone = '+00:00';
   ALTER EVENT mpp.dead_man ON SCHEDULE EVERY 1 SECOND;
   -- A dump that is restored on the source recreates the event here, and replication disables it.

@@ -1,10 +1,16 @@
 -- The dead-man switch. Runs every second and, once armed, fences the server unless MPP holds the named
 -- lock mpp_lease. The event is replaced in a single statement, so the server is never unprotected.
 --
--- Lock check. Any account can take a named lock, so a holder from another account is killed. A second
--- check after 250 ms lets MPP recover from a dropped connection. The event holds the lock while it fences,
--- which excludes a concurrent promotion. If mpp.armed cannot be read, the run does nothing. Replication
--- threads, system threads and MPP sessions that are not writing are never killed.
+-- Lock check. Any account can take a named lock, so only these holders count, and others are killed:
+--   manager: a session of MPP's account.
+--   event: an earlier run, which is fencing.
+--   procedure: a session in one of MPP's procedures. The process list shows the definer's name even for a
+--      caller that is about to be refused, so on a writable server the session must be writing to one of
+--      MPP's tables. Otherwise it is unproven, and MPP's own session will have left by the second check.
+-- A second check after 250 ms lets MPP recover from a dropped connection. The event holds the lock while it
+-- fences, which excludes a concurrent promotion. If another account has the lock, the event fences without
+-- it. No other named lock can suspend the switch. If mpp.armed cannot be read, the run does nothing.
+-- Replication threads, system threads and MPP sessions that are not writing are never killed.
 --
 -- Failsafe mode. A valid permit also suspends the switch (see failsafe.sql). A run renews the permit only
 -- while MPP holds the lock or the permit is valid, so a permit that has lapsed without MPP never returns.
@@ -29,9 +35,9 @@
 -- because the event never disables semi-sync.
 --
 -- MySQL's scheduler starts no events during LOCK INSTANCE FOR BACKUP, which allows writes and can last
--- hours. On a writable server, each run therefore waits a second and repeats if no newer run has started.
--- A repeated run kills idle clients at once, because the scheduler, blocked by the backup session, also
--- blocks super_read_only.
+-- hours. MariaDB's starts none while a query reads mysql.event. On a writable server, each run therefore
+-- waits a second and repeats if the scheduler is blocked. A repeated run kills idle clients at once, because
+-- the blocked scheduler also blocks super_read_only.
 DELIMITER ;;
 /*!80000 CREATE DEFINER = 'mppfence'@'localhost' EVENT IF NOT EXISTS mpp.dead_man
 ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE DO SET @mpp = 1*/;;
@@ -39,17 +45,17 @@ ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE DO SET @mpp = 1*/;;
 ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE ENABLE
 COMMENT 'MPP: read-only unless a manager holds mpp_lease'
 DO BEGIN
-  /*!80000 DECLARE is_repeat INT DEFAULT 0;
-  DECLARE last_run_at DATETIME;
-  REPEAT BEGIN */
+  DECLARE is_repeat INT DEFAULT 0;
+  /*!80000 DECLARE last_run_at DATETIME; */
+  REPEAT BEGIN
   DECLARE target_id BIGINT UNSIGNED;
   DECLARE more INT DEFAULT 0;
   DECLARE rounds INT DEFAULT 0;
   DECLARE checks INT DEFAULT 0;
   DECLARE holder BIGINT UNSIGNED;
-  DECLARE owner VARCHAR(128);
+  DECLARE owner VARCHAR(16);
   DECLARE held_by_mpp INT DEFAULT 0;
-  DECLARE foreign_holder INT DEFAULT 0;
+  DECLARE foreign_holder, may_fence, is_recent INT DEFAULT 0;
   DECLARE armed INT DEFAULT 0;
   DECLARE exempt INT DEFAULT 0;
   DECLARE failsafe, permitted INT DEFAULT 0;
@@ -61,6 +67,15 @@ DO BEGIN
   DECLARE is_sleeping, pauses INT DEFAULT 0;
   /*M! DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled;
   DECLARE fenced_without_waiting INT DEFAULT 0; */
+  DECLARE lock_holder CURSOR FOR
+    SELECT CASE
+      WHEN MAX(ID <=> holder AND CAST(USER AS BINARY) <=> '${manager.user}') THEN 'manager'
+      WHEN NOT MAX(ID <=> holder AND CAST(USER AS BINARY) <=> 'mppfence') THEN 'foreign'
+      WHEN MAX(IF(ID = holder, COMMAND, NULL)) = MAX(IF(ID = CONNECTION_ID(), COMMAND, NULL)) THEN 'event'
+      WHEN MAX(ID = holder AND (INFO LIKE 'INSERT INTO mpp.%' OR INFO LIKE 'REPLACE INTO mpp.%'
+        OR INFO LIKE 'DELETE FROM mpp.%' OR INFO LIKE 'UPDATE mpp.armed SET %')) THEN 'procedure'
+      ELSE 'unproven' END
+    FROM information_schema.PROCESSLIST;
   DECLARE clients CURSOR FOR
     SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
@@ -71,13 +86,15 @@ DO BEGIN
       /*M! AND NOT (semi_sync_on AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))
       ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0)*/;
   DECLARE dump_threads CURSOR FOR
-    SELECT ID FROM (
-      SELECT ID, USER AS account, TRIM(LEADING '[' FROM TRIM(TRAILING ']' FROM
+    SELECT ID, TIME < 2 FROM (
+      SELECT ID, TIME, STATE, USER AS account, TRIM(LEADING '[' FROM TRIM(TRAILING ']' FROM
         LEFT(HOST, LENGTH(HOST) - LENGTH(SUBSTRING_INDEX(HOST, ':', -1)) - 1))) AS address
       FROM information_schema.PROCESSLIST
       WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID')) AS senders
-    WHERE FIND_IN_SET(address, listed_replicas)
-      OR FIND_IN_SET(CONCAT(account, '@', address), listed_replicas);
+    WHERE (FIND_IN_SET(address, listed_replicas) OR FIND_IN_SET(CONCAT(account, '@', address), listed_replicas))
+      -- Any client can send the command (see mpp.kill_disguised_sessions).
+      AND (STATE LIKE '%binlog%' OR EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES
+        WHERE PRIVILEGE_TYPE = 'REPLICATION SLAVE' AND LOCATE(CONCAT(QUOTE(account), '@'), GRANTEE) = 1));
   DECLARE listeners CURSOR FOR
     SELECT ID FROM information_schema.PROCESSLIST
     WHERE USER = '${manager.user}' AND INFO LIKE 'DO SLEEP(%mpp.dead_man%';
@@ -89,7 +106,7 @@ DO BEGIN
   SET SESSION autocommit = 1, sql_select_limit = 18446744073709551615, sql_big_selects = 1,
     sql_safe_updates = 0 /*M! , tmp_disk_table_size = 18446744073709551615*/;
   SET SESSION TRANSACTION READ WRITE;
-  SET SESSION lock_wait_timeout = 1;
+  SET SESSION lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
   -- Read no column here, so that an altered table disables only the grace period and not the fence.
   SELECT COUNT(*), 1 INTO armed, more FROM mpp.armed;
   BEGIN
@@ -120,9 +137,13 @@ DO BEGIN
     SET holder = IS_USED_LOCK('mpp_lease');
     SET owner = NULL;
     IF holder IS NOT NULL THEN
-      SET owner = (SELECT MAX(USER) FROM information_schema.PROCESSLIST WHERE ID = holder);
+      OPEN lock_holder;
+      FETCH lock_holder INTO owner;
+      CLOSE lock_holder;
     END IF;
-    SET held_by_mpp = owner IS NOT NULL AND owner IN ('${manager.user}', 'mppfence');
+    SET owner = IF(owner = 'unproven' AND ${read-only} = 1, 'procedure', owner);
+    SET owner = IF(owner = 'unproven' AND checks = 2, 'foreign', owner);
+    SET held_by_mpp = owner IS NOT NULL AND owner IN ('manager', 'event', 'procedure');
     IF exempt = 1 THEN
       SET exempt = ${read-only} = 0 AND NOT (held_by_mpp AND holder <> grace_session_id);
       SET SESSION sql_log_bin = 0;
@@ -143,7 +164,7 @@ DO BEGIN
       END WHILE;
       SET rounds = 0;
     END IF;
-    IF owner IS NOT NULL AND NOT held_by_mpp THEN
+    IF owner = 'foreign' THEN
       SET foreign_holder = 1;
       IF NOT (semi_sync_on AND EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
           WHERE ID = holder AND (STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%'))) THEN
@@ -154,24 +175,29 @@ DO BEGIN
     /*!80000 -- Do not interrupt prepare.sql while read_only blocks the applications.
     SET is_preparing = ${read-only} = 1 AND holder <=> IS_USED_LOCK('mpp_prepare')
       AND holder IS NOT NULL;
+    IF is_preparing AND NOT held_by_mpp THEN
+      -- The call fails, and leaves the variable alone, while prepare.sql replaces the procedure.
+      CALL mpp.is_administrator_session(holder, is_preparing);
+    END IF;
     IF held_by_mpp OR exempt = 1 OR is_preparing = 1
         OR (${read-only} = 1 AND @@GLOBAL.super_read_only = 1) THEN */
       SET checks = 2;
     ELSEIF checks = 1 THEN
       DO SLEEP(0.25);
-    /*!80000 ELSEIF owner IS NOT NULL THEN
+    /*!80000 ELSEIF owner = 'foreign' THEN
       SET foreign_holder = 1;
       KILL holder; */
     END IF;
   END WHILE;
-  IF armed = 1 AND ${read-only} = 0 AND NOT owner <=> 'mppfence' THEN
+  IF armed = 1 AND ${read-only} = 0 AND NOT owner <=> 'event' AND NOT owner <=> 'procedure' THEN
     SELECT COUNT(*), COALESCE(MAX(permit_from <= UTC_TIMESTAMP(6)
         AND UTC_TIMESTAMP(6) < permit_from + INTERVAL permit_micros MICROSECOND), 0)
       INTO failsafe, permitted FROM mpp.failsafe;
     SET exempt = exempt OR permitted;
   END IF;
   -- Check the single-site exemption. A dump thread can outlive its replica by minutes, so kill the dump
-  -- threads every 5 s and see whether a replica reconnects.
+  -- threads every 5 s and see whether a replica reconnects. Each run decides for itself. A recent connection
+  -- is left alone for the first rounds, so that the previous run can see it.
   IF armed = 1 AND exempt = 0 AND NOT held_by_mpp AND ${read-only} = 0 THEN
     SELECT COALESCE(MAX(replica_list), ''), COALESCE(MAX(
         last_verified_at <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < last_verified_at + INTERVAL 5 SECOND), 0)
@@ -180,37 +206,36 @@ DO BEGIN
         AND ABS(TIMESTAMPDIFF(SECOND, server_started_at, UTC_TIMESTAMP() - INTERVAL s.VARIABLE_VALUE SECOND)) <= 3;
     IF listed_replicas = '-' OR recently_verified = 1 THEN
       SET exempt = 1;
-    ELSEIF listed_replicas <> '' AND GET_LOCK('mpp_replica_check', 0) = 1 THEN
-      SET newest_id = (SELECT MAX(ID) FROM information_schema.PROCESSLIST);
-      WHILE exempt = 0 AND rounds < 20 DO
+    ELSEIF listed_replicas <> '' THEN
+      SELECT MAX(ID) INTO newest_id FROM information_schema.PROCESSLIST;
+      WHILE exempt = 0 AND recently_verified = 0 AND rounds < 20 AND ${read-only} = 0 DO
         SET rounds = rounds + 1;
         SET more = 1;
         OPEN dump_threads;
-        FETCH dump_threads INTO target_id;
+        FETCH dump_threads INTO target_id, is_recent;
         WHILE more = 1 DO
           IF target_id > newest_id THEN
             SET exempt = 1;
-          ELSE
+          ELSEIF rounds > 3 OR NOT is_recent THEN
             KILL target_id;
           END IF;
-          FETCH dump_threads INTO target_id;
+          FETCH dump_threads INTO target_id, is_recent;
         END WHILE;
         CLOSE dump_threads;
         IF exempt = 0 THEN
           DO SLEEP(0.1);
+          SELECT COUNT(*) INTO recently_verified FROM mpp.fence_exemption
+          WHERE last_verified_at <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < last_verified_at + INTERVAL 5 SECOND;
         END IF;
       END WHILE;
       IF exempt = 1 THEN
         SET SESSION sql_log_bin = 0;
         UPDATE mpp.fence_exemption SET last_verified_at = UTC_TIMESTAMP(6);
       END IF;
-      SET rounds = 0;
-      DO RELEASE_LOCK('mpp_replica_check');
-    ELSEIF listed_replicas <> '' THEN
-      SET exempt = 1; -- the previous run is still checking
+      SET exempt = exempt OR recently_verified, rounds = 0;
     END IF;
   END IF;
-  /*M! IF armed = 1 AND exempt = 0 AND semi_sync_on AND ${read-only} <> 1 AND NOT owner <=> '${manager.user}' THEN
+  /*M! IF armed = 1 AND exempt = 0 AND semi_sync_on AND ${read-only} <> 1 AND NOT owner <=> 'manager' THEN
     SELECT VARIABLE_VALUE = 'ON' INTO semi_sync_on FROM information_schema.GLOBAL_STATUS
     WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_STATUS';
     -- Kill the commits that block the fence of the previous run. Retry, because that run may be between
@@ -223,7 +248,16 @@ DO BEGIN
   END IF; */
   IF armed = 1 AND exempt = 0 /*!80000 AND is_preparing = 0*/ AND NOT held_by_mpp
       AND (${read-only} <> 1 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
-    IF GET_LOCK('mpp_lease', 0) = 1 OR foreign_holder = 1 THEN fence: BEGIN
+    SET may_fence = GET_LOCK('mpp_lease', 0);
+    IF may_fence IS NOT TRUE THEN
+      -- The lock may have changed hands since it was checked.
+      SET holder = IS_USED_LOCK('mpp_lease'), owner = IF(foreign_holder, 'foreign', NULL);
+      OPEN lock_holder;
+      FETCH lock_holder INTO owner;
+      CLOSE lock_holder;
+      SET may_fence = owner = 'foreign' OR (owner = 'unproven' AND ${read-only} <> 1);
+    END IF;
+    IF may_fence THEN fence: BEGIN
       /*M! SET SESSION lock_wait_timeout = 0; */
       -- The server may have been disarmed since this run began. If this read fails, armed stays 1.
       SELECT COUNT(*) INTO armed FROM mpp.armed;
@@ -249,6 +283,9 @@ DO BEGIN
           FETCH clients INTO target_id, is_sleeping;
         END WHILE;
         CLOSE clients;
+        IF rounds > 1 AND ${read-only} <> 1 THEN
+          CALL mpp.kill_disguised_sessions();
+        END IF;
         /*M! SET SESSION lock_wait_timeout = 1; */
         /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
       END WHILE;
@@ -259,27 +296,29 @@ DO BEGIN
   /*M! -- In every run, because ALTER EVENT can fail on a lock, and a crash leaves the events enabled.
   IF armed = 1 AND NOT held_by_mpp AND ${read-only} = 1 THEN
     IF EXISTS (SELECT 1 FROM mysql.event WHERE db <> 'mpp' AND status = 'ENABLED') THEN
-      CALL mpp.switch_events(0);
+      CALL mpp.alter_events(0);
     END IF;
   END IF;
   IF @mpp_commits_without_ack IS NOT NULL OR (semi_sync_on AND fenced_without_waiting) THEN
     CALL mpp.record_fence();
   END IF; */
   -- A repeated run commits no heartbeat, because no other run could fence while the heartbeat waits.
-  IF failsafe = 1 AND (held_by_mpp OR permitted = 1) /*!80000 AND NOT is_repeat*/ THEN
+  IF failsafe = 1 AND (held_by_mpp OR permitted = 1) AND NOT is_repeat THEN
     CALL mpp.renew_permit();
   END IF;
-  /*!80000 SET more = 0;
+  SET more = 0;
   IF (armed = 1 OR is_repeat) AND ${read-only} <> 1 THEN
     SET SESSION long_query_time = 31536000;
-    SELECT MAX(LAST_EXECUTED) INTO last_run_at FROM information_schema.EVENTS
-    WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';
+    /*!80000 SELECT MAX(LAST_EXECUTED) INTO last_run_at FROM information_schema.EVENTS
+    WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man'; */
     DO SLEEP(IF(is_repeat, 0.9, 1.05));
-    SELECT COUNT(*) INTO more FROM information_schema.EVENTS
+    /*M! SELECT COUNT(*) > 0 INTO more FROM information_schema.PROCESSLIST
+    WHERE USER = 'event_scheduler' AND STATE = 'Waiting for table level lock'; */
+    /*!80000 SELECT COUNT(*) INTO more FROM information_schema.EVENTS
     WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man' AND STATUS = 'ENABLED'
-      AND LAST_EXECUTED = last_run_at AND @@GLOBAL.event_scheduler = 'ON';
+      AND LAST_EXECUTED = last_run_at AND @@GLOBAL.event_scheduler = 'ON'; */
   END IF;
   SET is_repeat = more;
-  END; UNTIL is_repeat = 0 END REPEAT; */
+  END; UNTIL is_repeat = 0 END REPEAT;
 END;;
 DELIMITER ;

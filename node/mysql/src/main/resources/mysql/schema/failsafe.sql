@@ -45,6 +45,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_failsafe'); END IF;
   CALL mpp.read_semi_sync(counters, acked_commits, threads);
   SET SESSION sql_log_bin = 0;
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
@@ -117,7 +118,10 @@ END */;;
 
 -- Internal: commits a heartbeat and, if the right replica acknowledged it, renews the permit from the time
 -- before the commit. The dead-man event calls this procedure last, so that a waiting heartbeat delays no
--- fence. At most one heartbeat is in flight.
+-- fence.
+--
+-- At most one heartbeat is in flight: a run proceeds only if every other run is asleep, and does not sleep
+-- again until it has finished. A named lock would let any account stop the heartbeats.
 --
 -- The server does not show which dump thread is the semi-sync connection. That connection is one of
 -- replica_threads, and it is still the only one if all of these threads exist, or if no new thread has
@@ -132,9 +136,21 @@ BEGIN
   DECLARE candidates, known, threads, counters_before, counters TEXT;
   DECLARE acked_before, acked, seq_no BIGINT UNSIGNED;
   DECLARE stream VARCHAR(80);
-  DECLARE checks, same_connection INT DEFAULT 0;
-  DECLARE EXIT HANDLER FOR SQLEXCEPTION DO RELEASE_LOCK('mpp_heartbeat');
-  IF GET_LOCK('mpp_heartbeat', 0) = 1 THEN renewal: BEGIN
+  DECLARE checks, same_connection, attempts INT DEFAULT 0;
+  DECLARE other_runs INT DEFAULT 1;
+  DECLARE run_command VARBINARY(16);
+  renewal: BEGIN
+    SELECT MAX(COMMAND) INTO run_command FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID();
+    WHILE other_runs > 0 DO
+      IF attempts = 10 THEN
+        LEAVE renewal;
+      END IF;
+      SET attempts = attempts + 1 + IF(attempts > 0, SLEEP(0.01), 0);
+      -- Runs have the same COMMAND, unlike the sessions that are in a procedure.
+      SELECT COUNT(*) INTO other_runs FROM information_schema.PROCESSLIST
+      WHERE USER = 'mppfence' AND ID <> CONNECTION_ID() AND NOT STATE <=> 'User sleep'
+        AND CAST(COMMAND AS BINARY) IN (run_command, 'Killed');
+    END WHILE;
     SET began_at = UTC_TIMESTAMP(6);
     SELECT MAX(enabled_at), MAX(replica_threads), MAX(known_threads) INTO enabled_since, candidates, known
     FROM mpp.failsafe;
@@ -172,8 +188,6 @@ BEGIN
       permit_from = IF(counters = counters_before AND acked > acked_before, began_at, permit_from)
     WHERE enabled_at = enabled_since;
   END renewal;
-    DO RELEASE_LOCK('mpp_heartbeat');
-  END IF;
 END;;
 
 -- Commits a heartbeat that only other servers have, unless this server has it already. The GTID must belong
@@ -186,8 +200,9 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: repeats a failsafe heartbeat of another server'
 BEGIN
   DECLARE problem TEXT DEFAULT '';
-  /*M! DECLARE seq_no BIGINT UNSIGNED;
-  IF p_gtid NOT REGEXP '^[0-9]+-[0-9]+-[0-9]+$' OR SUBSTRING_INDEX(p_gtid, '-', 1) <>
+  /*M! DECLARE seq_no BIGINT UNSIGNED; */
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('repeat_heartbeat'); END IF;
+  /*M! IF p_gtid NOT REGEXP '^[0-9]+-[0-9]+-[0-9]+$' OR SUBSTRING_INDEX(p_gtid, '-', 1) <>
       4000000000 + SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) MOD 200000000 THEN
     SET problem = 'the GTID is not that of a heartbeat';
   ELSE

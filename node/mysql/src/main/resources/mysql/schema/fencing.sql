@@ -10,6 +10,7 @@ CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.fence_ser
 SQL SECURITY DEFINER
 COMMENT 'MPP: makes the server read-only'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('fence_server'); END IF;
   IF do_fence THEN
     /*!80000 -- After SET PERSIST read_only = 0, the server starts writable with super_read_only on.
     -- Setting the variable again has no effect unless it is cleared first.
@@ -121,8 +122,9 @@ BEGIN
   DECLARE list_offset INT DEFAULT 1;
   DECLARE next_comma INT;
   /*M! DECLARE replication_ids, sleeping_ids, committing_ids LONGTEXT CHARACTER SET latin1;
-  DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled AND ${read-only} <> 1;
-  BEGIN
+  DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled AND ${read-only} <> 1; */
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('kill_sessions'); END IF;
+  /*M! BEGIN
     DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
     IF semi_sync_on THEN
       SELECT VARIABLE_VALUE = 'ON' INTO semi_sync_on FROM information_schema.GLOBAL_STATUS
@@ -141,12 +143,7 @@ BEGIN
       /*!80000 DECLARE is_preparing INT DEFAULT 0; */
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
       /*!80000 IF ${read-only} = 1 AND target_id <=> IS_USED_LOCK('mpp_prepare') THEN
-        WITH RECURSIVE administrator (name) AS (
-          SELECT User FROM mysql.user WHERE Super_priv = 'Y'
-          UNION SELECT USER FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
-          UNION SELECT r.TO_USER FROM mysql.role_edges AS r JOIN administrator ON r.FROM_USER = name)
-        SELECT COUNT(*) INTO is_preparing FROM information_schema.PROCESSLIST AS p, administrator
-        WHERE p.ID = target_id AND name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin;
+        CALL mpp.is_administrator_session(target_id, is_preparing);
       END IF; */
       IF NOT /*M! FIND_IN_SET(target_id, CONCAT_WS(',', replication_ids, committing_ids))*//*!80000 is_preparing*/ THEN
         KILL target_id;
@@ -200,6 +197,7 @@ BEGIN
         /*!80000 name <> '' AND (name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin
           OR LOCATE(name, @@GLOBAL.mandatory_roles))*/);
   DECLARE CONTINUE HANDLER FOR NOT FOUND SET more = 0;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('kill_idle_clients'); END IF;
   -- Session IDs start again at 1 after a server restart.
   SELECT IF(up_to = 0, MAX(ID), LEAST(up_to, MAX(ID))) INTO up_to FROM information_schema.PROCESSLIST;
   OPEN clients;
@@ -230,6 +228,7 @@ END;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: sets offline_mode'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_offline_mode'); END IF;
   SET GLOBAL offline_mode = p_enabled;
 END */;;
 

@@ -8,6 +8,7 @@ DELIMITER ;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: sets the GTID state after a reseed'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('init_binlog_state'); END IF;
   IF ${read-only} <> 1 OR @@GLOBAL.gtid_binlog_state <> '' THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable, or its binary log is not empty';
   END IF;
@@ -21,6 +22,7 @@ CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.new_relay
 SQL SECURITY DEFINER
 COMMENT 'MPP: resets the relay log'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('new_relay_log'); END IF;
   /*M! RESET SLAVE; *//*!80000 RESET REPLICA FOR CHANNEL ''; */
 END;;
 
@@ -42,6 +44,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('reset_binlog'); END IF;
   IF USER() LIKE '${manager.user}@%' AND NOT EXISTS (SELECT 1 FROM mysql.procs_priv
       WHERE User = '${manager.user}' AND Db = 'mpp' AND Routine_name = 'reset_binlog') THEN
     SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1370,

@@ -8,6 +8,7 @@ DELIMITER ;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: returns status information'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('show_status'); END IF;
   CASE p_topic
     WHEN 'replica' THEN SHOW SLAVE STATUS;
     WHEN 'replicas' THEN SHOW ALL SLAVES STATUS;
@@ -31,6 +32,7 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: returns status information'
 BEGIN
   DECLARE stopped TEXT DEFAULT '';
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('show_status'); END IF;
   CASE p_topic
     WHEN 'dead man' THEN
       BEGIN
@@ -72,12 +74,14 @@ BEGIN
 END */;;
 
 -- MariaDB: lists up to 2000 relay log events. After a restart, this is the only way to find transactions
--- that were received but not applied. Requires a read-only server with replication stopped.
+-- that were received but not applied. Requires a read-only server with replication stopped. The result
+-- includes the text of application statements, because a procedure cannot filter the output of SHOW.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.show_relay_log(
   IN p_file VARCHAR(512), IN p_position BIGINT UNSIGNED)
 SQL SECURITY DEFINER
 COMMENT 'MPP: lists relay log events'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('show_relay_log'); END IF;
   IF ${read-only} <> 1 OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
       WHERE USER = 'system user' AND COMMAND IN ('Slave_IO', 'Slave_SQL')) THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable or is replicating';
@@ -99,6 +103,7 @@ BEGIN
   DECLARE saved_lock_wait_timeout INT DEFAULT @@SESSION.lock_wait_timeout;
   DECLARE code INT DEFAULT 0;
   DECLARE problem TEXT DEFAULT '';
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('probe_disk'); END IF;
   IF ${read-only} = 1 THEN
     SET SESSION sql_log_bin = 0, lock_wait_timeout = 1;
     BEGIN
@@ -121,6 +126,7 @@ END */;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: tests whether a standby can write to disk'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('probe_disk'); END IF;
   IF @@GLOBAL.super_read_only = 1 AND (RAND() * @@GLOBAL.innodb_buffer_pool_size < 8589934592
       OR EXISTS (SELECT 1 FROM performance_schema.global_status
         WHERE VARIABLE_NAME = 'Innodb_buffer_pool_dump_status' AND VARIABLE_VALUE LIKE 'Cannot%')) THEN

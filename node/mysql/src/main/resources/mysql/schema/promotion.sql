@@ -98,6 +98,7 @@ COMMENT 'MPP: makes the server writable'
 BEGIN
   DECLARE canary_epoch BIGINT UNSIGNED DEFAULT 0;
   DECLARE problem TEXT DEFAULT '';
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('promote_server'); END IF;
   -- Use an explicit collation: the column and the parameter may have different defaults.
   SELECT COALESCE(MAX(epoch), 0) INTO canary_epoch FROM mpp.canary
   WHERE service = CONVERT(p_service USING utf8mb4) COLLATE utf8mb4_bin;
@@ -145,14 +146,16 @@ COMMENT 'MPP: makes the server writable'
 BEGIN
   DECLARE canary_epoch BIGINT UNSIGNED DEFAULT 0;
   DECLARE problem TEXT DEFAULT '';
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('promote_server'); END IF;
   -- Use an explicit collation: the column and the parameter may have different defaults.
   SELECT COALESCE(MAX(epoch), 0) INTO canary_epoch FROM mpp.canary
   WHERE service = CONVERT(p_service USING utf8mb4) COLLATE utf8mb4_bin;
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
     SET problem = 'the dead-man lock is not held by this session';
   ELSEIF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
-      WHERE INFO LIKE 'SET GLOBAL super_read_only%') THEN
-    -- A blocked SET GLOBAL keeps running after its client disconnects.
+      WHERE INFO LIKE 'SET GLOBAL super_read_only%' AND (USER IN ('${manager.user}', 'mppfence')
+        OR STATE IN ('Waiting for global read lock', 'Waiting for commit lock'))) THEN
+    -- A blocked SET GLOBAL keeps running after its client disconnects. Any account can send the same text.
     SET problem = 'a fence of this server is still in progress';
   ELSEIF canary_epoch > p_epoch THEN
     SET problem = CONCAT('mpp.canary has a later epoch: ', canary_epoch,
@@ -200,6 +203,7 @@ BEGIN
     SET SESSION sql_log_bin = saved_log_bin;
     RESIGNAL;
   END; */
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('replicate_canary_table'); END IF;
   IF NOT EXISTS (SELECT 1 FROM mpp.canary) THEN
     /*M! -- After a manual promotion with RESET MASTER, new sequence numbers are below the replicated ones.
     -- Skip ahead, so that new writes advance the highest number.
@@ -236,6 +240,7 @@ COMMENT 'MPP: adopts a writable server'
 BEGIN
   DECLARE canary_epoch BIGINT UNSIGNED DEFAULT 0;
   DECLARE problem TEXT DEFAULT '';
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('adopt'); END IF;
   SELECT COALESCE(MAX(epoch), 0) INTO canary_epoch FROM mpp.canary
   WHERE service = CONVERT(p_service USING utf8mb4) COLLATE utf8mb4_bin;
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN

@@ -11,6 +11,7 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: lists the objects that are compared between servers'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_server'); END IF;
   SELECT 'SETTING' AS kind, 'time_zone_names' AS name,
     IF(EXISTS (SELECT 1 FROM mysql.time_zone_name), 'loaded', 'missing') AS value;
   SELECT 'PLUGIN' AS kind, name, 'function' AS value FROM mysql.func ORDER BY 2 LIMIT 3000;
@@ -100,6 +101,7 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: lists the installed objects'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_schema'); END IF;
   SELECT CONCAT('mpp.', ROUTINE_NAME) AS name, DEFINER AS definer, SECURITY_TYPE AS security,
     ROUTINE_DEFINITION AS body
   FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp' AND ROUTINE_TYPE = 'PROCEDURE';
@@ -120,6 +122,7 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: describes the accounts of a user'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_accounts'); END IF;
   SELECT u.Host AS host, u.plugin, u.ssl_type, u.password_expired = 'Y' AS expired,
     u.ssl_type = 'X509' OR LENGTH(u.x509_issuer) + LENGTH(u.x509_subject) > 0 AS needs_certificate,
     /*M! u.Repl_slave_priv = 'Y' OR u.default_role <> '' AS may_replicate,
@@ -148,6 +151,7 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: accounts that can write on a read-only server'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_read_only_bypass'); END IF;
   WITH RECURSIVE holder (User, Host, grantee) AS (
     SELECT User, Host, IF(Host <> '', CONCAT(QUOTE(User), '@', QUOTE(Host)), IF(User = 'PUBLIC', User, QUOTE(User)))
     FROM mysql.global_priv
@@ -167,5 +171,54 @@ BEGIN
     AND EXISTS (SELECT 1 FROM holder AS h WHERE h.User IN (a.User, 'PUBLIC'))
   ORDER BY a.User, a.Host LIMIT 3000;
 END */;;
+
+-- For the checks: the unlocked accounts that can change, lock or hide objects of this schema, and anonymous
+-- accounts, which can log in under any user name. grantee: the account or role that has the privilege.
+-- is_administrator: the account can also change read_only. has_session: its user has a TCP session that is
+-- not that of an mpp command.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.describe_schema_writers*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_schema_writers()
+READS SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: accounts that can write to this schema'
+BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_schema_writers'); END IF;
+  WITH RECURSIVE direct (User, Host, object) AS (
+    SELECT User, Host, CAST('*.*' AS CHAR(200)) FROM mysql.user
+    WHERE 'Y' IN (Insert_priv, Update_priv, Delete_priv, Create_priv, Drop_priv, Alter_priv, Index_priv, Trigger_priv,
+      Event_priv, Create_routine_priv, Alter_routine_priv, Lock_tables_priv, Create_tmp_table_priv)
+    UNION SELECT User, Host, CONCAT('`', CONVERT(Db USING utf8mb4), '`.*') COLLATE utf8mb4_general_ci FROM mysql.db
+    WHERE 'mpp' LIKE Db AND 'Y' IN (Insert_priv, Update_priv, Delete_priv, Create_priv, Drop_priv, Alter_priv, Index_priv,
+      Trigger_priv, Event_priv, Create_routine_priv, Alter_routine_priv, Lock_tables_priv, Create_tmp_table_priv)
+    UNION SELECT User, Host, CONCAT('mpp.', CONVERT(Table_name USING utf8mb4)) COLLATE utf8mb4_general_ci FROM mysql.tables_priv
+    WHERE Db = 'mpp' AND CONCAT(Table_priv, Column_priv) REGEXP 'Insert|Update|Delete|Create|Drop|Alter|Index|Trigger'
+    UNION SELECT User, Host, CONCAT('PROCEDURE mpp.', CONVERT(Routine_name USING utf8mb4)) COLLATE utf8mb4_general_ci
+    FROM mysql.procs_priv WHERE Db = 'mpp' AND (Routine_name <> 'show_status' OR Proc_priv <> 'Execute')
+    UNION SELECT User, Host, '' FROM mysql.user WHERE User = ''),
+  administrator (User, Host) AS (
+    /*M! SELECT User, Host FROM mysql.global_priv WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)*/
+    /*!80000 SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y'
+    UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'*/),
+  unlocked (User, Host) AS (
+    /*M! SELECT User, Host FROM mysql.global_priv WHERE Host <> '' AND NOT COALESCE(JSON_VALUE(Priv, '$.account_locked'), 0)*/
+    /*!80000 SELECT User, Host FROM mysql.user WHERE account_locked = 'N'*/),
+  inherits (User, Host, grantee_user, grantee_host) AS (
+    SELECT User, Host, User, Host FROM unlocked
+    /*M! UNION SELECT User, Host, 'PUBLIC', '' FROM unlocked
+    UNION SELECT i.User, i.Host, r.Role, '' FROM inherits AS i
+      JOIN mysql.roles_mapping AS r ON r.User = i.grantee_user AND r.Host = i.grantee_host*/
+    /*!80000 UNION SELECT u.User, u.Host, r.User, r.Host FROM unlocked AS u JOIN mysql.user AS r
+      ON r.account_locked = 'Y' AND r.User <> '' AND LOCATE(r.User, @@GLOBAL.mandatory_roles)
+    UNION SELECT i.User, i.Host, r.FROM_USER, r.FROM_HOST FROM inherits AS i
+      JOIN mysql.role_edges AS r ON r.TO_USER = i.grantee_user AND r.TO_HOST = i.grantee_host*/)
+  SELECT i.User AS user, i.Host AS host, i.grantee_user, i.grantee_host, d.object,
+    (i.User, i.Host) IN (SELECT o.User, o.Host FROM inherits AS o
+      JOIN administrator AS a ON a.User = o.grantee_user AND a.Host = o.grantee_host) AS is_administrator,
+    CAST(i.User AS BINARY) IN (SELECT CAST(USER AS BINARY) FROM information_schema.PROCESSLIST
+      WHERE HOST LIKE '%:%' AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Connect', 'Killed')
+        AND NOT IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID) AS has_session
+  FROM inherits AS i JOIN direct AS d ON d.User = i.grantee_user AND d.Host = i.grantee_host
+  WHERE i.User <> '${manager.user}' ORDER BY 1, 2, 5 LIMIT 3000;
+END;;
 
 DELIMITER ;

@@ -70,6 +70,7 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: starts or stops replication threads'
 BEGIN
   /*M! DECLARE pos, applied TEXT; */
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('control_replication'); END IF;
   /*!80000 IF p_action IN ('stop', 'stop all') THEN
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END; -- on failure, STOP REPLICA is only slower
@@ -130,6 +131,7 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: changes the replication source'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('change_source'); END IF;
   IF p_host NOT REGEXP '^[0-9A-Za-z.:_-]+$' OR NOT EXISTS (SELECT 1 FROM mpp.sources
       WHERE FIND_IN_SET(CONCAT(p_host, ' ', p_port), servers) OR servers = '*') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT =
@@ -153,6 +155,7 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: changes the replication source'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('change_source'); END IF;
   IF p_host NOT REGEXP '^[0-9A-Za-z.:_-]+$' OR NOT EXISTS (SELECT 1 FROM mpp.sources
       WHERE FIND_IN_SET(CONCAT(p_host, ' ', p_port), servers) OR servers = '*') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT =
@@ -181,6 +184,7 @@ BEGIN
       ', ', ssl_option, '_VERIFY_SERVER_CERT = ', verify_identity <> 0)),
     IF(cert_file = '', '', CONCAT(', ', ssl_option, '_CERT = ', QUOTE(cert_file),
       ', ', ssl_option, '_KEY = ', QUOTE(key_file))));
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_channel_tls'); END IF;
   /*M! EXECUTE IMMEDIATE CONCAT('CHANGE MASTER TO ', assignments); */
   /*!80000 CALL mpp.execute_sql(CONCAT('CHANGE REPLICATION SOURCE TO ', assignments, ' FOR CHANNEL ', QUOTE(''))); */
 END;;
@@ -191,6 +195,7 @@ END;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: replicates up to a GTID position'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('fetch_until'); END IF;
   IF gtids REGEXP '[^0-9,-]' THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.fetch_until: invalid GTID position';
   END IF;

@@ -11,6 +11,7 @@ DELIMITER ;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: configures semi-sync on a source'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_semi_sync_source'); END IF;
   IF p_timeout IS NOT NULL THEN
     SET GLOBAL rpl_semi_sync_master_wait_point = p_wait_point,
       GLOBAL rpl_semi_sync_master_timeout = p_timeout,
@@ -33,6 +34,7 @@ END */;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: configures semi-sync on a source'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_semi_sync_source'); END IF;
   IF p_prefix NOT IN ('rpl_semi_sync_source', 'rpl_semi_sync_master') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.set_semi_sync_source: unknown prefix';
   END IF;
@@ -54,6 +56,7 @@ END */;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: enables or disables semi-sync ACKs'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_semi_sync_replica'); END IF;
   SET GLOBAL rpl_semi_sync_slave_enabled = p_enabled;
 END */;;
 
@@ -63,6 +66,7 @@ END */;;
 SQL SECURITY DEFINER
 COMMENT 'MPP: enables or disables semi-sync ACKs'
 BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_semi_sync_replica'); END IF;
   IF p_prefix NOT IN ('rpl_semi_sync_replica', 'rpl_semi_sync_slave') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.set_semi_sync_replica: unknown prefix';
   END IF;
@@ -77,6 +81,7 @@ COMMENT 'MPP: disconnects all replicas'
 BEGIN
   DECLARE target_id BIGINT UNSIGNED DEFAULT 18446744073709551615;
   DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; -- the session has already exited
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('kill_dump_threads'); END IF;
   WHILE target_id IS NOT NULL DO
     SET target_id = (SELECT MAX(ID) FROM information_schema.PROCESSLIST
       WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID') AND ID < target_id);

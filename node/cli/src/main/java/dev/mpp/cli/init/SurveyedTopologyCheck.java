@@ -270,6 +270,7 @@ record SurveyedTopologyCheck(
         ServiceKind.FAILOVER,
         servers,
         use,
-        allowedUntestedSeries);
+        allowedUntestedSeries,
+        List.of());
   }
 }

@@ -180,20 +180,22 @@ class MySqlCheckAndPrepareIT extends CheckAndPrepareContract {
   }
 
   @Test
-  void reportsHolderOfRequiredLock() throws Exception {
+  void reportsAdministratorButKillsApplicationThatHoldsRequiredLock() throws Exception {
     ServerProcess db = startPrepared(32);
     MppCliFixture cli = new MppCliFixture(dir, db, unprepared);
     String before = db.binlogGtids();
-    Connection app = closeLater(db.connectAsApp());
-    String id = Rows.queryValue(app, "SELECT CONNECTION_ID()");
-    for (String lock : List.of("mpp_prepare", "mpp_lease")) {
-      Rows.query(app, "DO RELEASE_ALL_LOCKS(), GET_LOCK(?, 10)", lock);
-      cli.prepare(db)
-          .assertExit(1)
-          .assertErrContains(" of app@", "holds the lock " + lock, "KILL " + id);
-      assertUntouched(db, before);
-    }
+    Connection admin = closeLater(db.connectAsRoot());
+    String id = Rows.queryValue(admin, "SELECT CONNECTION_ID()");
+    Rows.query(admin, "DO GET_LOCK('mpp_prepare', 10)");
+    cli.prepare(db)
+        .assertExit(1)
+        .assertErrContains(" of root@", "holds the lock mpp_prepare", "KILL " + id);
+    assertUntouched(db, before);
     db.execute("KILL " + id);
+
+    for (String lock : List.of("mpp_prepare", "mpp_lease")) {
+      Rows.query(closeLater(db.connectAsApp()), "DO GET_LOCK(?, 10)", lock);
+    }
     cli.prepare(db).assertExit(0);
   }
 

@@ -148,16 +148,16 @@ class MySqlDivergenceIT extends DivergenceContract {
   }
 
   /**
-   * Any account can take the lock. The command must not retry for minutes as it does after a broken
-   * session.
+   * Another command may hold the lock. The command must not retry for minutes as it does after a
+   * broken session.
    */
   @Test
   void reportsPrepareLockHolderImmediately() throws Exception {
     diverge();
-    Rows.query(closeLater(first.connectAsApp()), "DO GET_LOCK('mpp_prepare', 0)");
+    Rows.query(closeLater(first.connectAsRoot()), "DO GET_LOCK('mpp_prepare', 0)");
     mpp.runAsRoot(MppCliFixture.appendArgs(discardErrantArgs(), "--yes"))
         .assertExit(1)
-        .assertErrContains("nothing was reverted", " of app@", "holds the lock mpp_prepare");
+        .assertErrContains("nothing was reverted", " of root@", "holds the lock mpp_prepare");
     assertEquals(expectedErrantGtids, errantGtids(), "nothing was done");
   }
 

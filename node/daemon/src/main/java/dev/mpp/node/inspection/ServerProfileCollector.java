@@ -440,6 +440,24 @@ public final class ServerProfileCollector extends PeriodicWorker {
         inspected.mppCredentials,
         server.replicationAccount(),
         replicas,
-        service.accountsAllowedToBypassReadOnly());
+        () -> findCurrentLease(inspected.service));
+  }
+
+  private Optional<ServerInspector.LeaseSummary> findCurrentLease(ServiceName service) {
+    NodeSnapshot snapshot = node.requireSnapshot();
+    long nowNanos = node.nanos();
+    // A site of a pair knows the current epoch only while it is in contact with its peer.
+    boolean current =
+        snapshot.runsWithoutRaft()
+            ? snapshot.peers().stream().allMatch(peer -> peer.isFresh(nowNanos))
+            : snapshot.hasQuorum(nowNanos);
+    return snapshot
+        .findService(service)
+        .map(NodeSnapshot.Service::entry)
+        .filter(entry -> current && entry.lastActiveSite().isPresent())
+        .map(
+            entry ->
+                new ServerInspector.LeaseSummary(
+                    service.toString(), entry.epoch(), snapshot.sites().size() == 1));
   }
 }

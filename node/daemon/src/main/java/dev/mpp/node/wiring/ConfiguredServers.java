@@ -155,7 +155,8 @@ public final class ConfiguredServers {
           service.kind(),
           Set.copyOf(service.servers()),
           intendedUse(),
-          service.allowedUntestedSeries());
+          service.allowedUntestedSeries(),
+          service.accountsAllowedToBypassReadOnly());
     }
   }
 

@@ -173,6 +173,14 @@ abstract class FailsafeContract extends RealServerTestBase {
   }
 
   @Test
+  void renewsPermitWhileApplicationHoldsHeartbeatLock() throws Exception {
+    Rows.query(closeLater(source.connectAsApp()), "DO GET_LOCK('mpp_heartbeat', 10)");
+
+    awaitPermit();
+    awaitHeartbeats(2);
+  }
+
+  @Test
   void survivesAsynchronousReplicasComingAndGoing() throws Exception {
     connect(other, false);
     await("both replicas receive", () -> query(DUMP_THREADS).size() == 2);
@@ -194,9 +202,7 @@ abstract class FailsafeContract extends RealServerTestBase {
     awaitPermit();
     // No run of the event sees the exchange.
     source.execute("SET GLOBAL event_scheduler = OFF");
-    await(
-        "no heartbeat is in flight",
-        () -> query("SELECT IS_FREE_LOCK('mpp_heartbeat')").equals(List.of("1")));
+    await("no heartbeat is in flight", () -> source.countSessions("USER = 'mppfence'") == 0);
     replica.executeInDialect("STOP SLAVE");
     killDumpThreads();
     connect(other, true);
@@ -223,7 +229,7 @@ abstract class FailsafeContract extends RealServerTestBase {
 
     await(
         "the heartbeat ends",
-        () -> !query("SELECT IS_USED_LOCK('mpp_heartbeat')").contains(waiter));
+        () -> source.countSessions("ID = " + waiter + " AND NOT STATE <=> 'User sleep'") == 0);
     assertTrue(List.of(before, "[]").contains(permitStart()), permitStart());
   }
 

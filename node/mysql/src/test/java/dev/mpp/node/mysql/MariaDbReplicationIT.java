@@ -50,6 +50,24 @@ class MariaDbReplicationIT extends ReplicationContract {
     assertEquals("", firstManaged.replication().error());
   }
 
+  @Test
+  void documentsWhatStolenPasswordRevealsOfRelayLog() throws Exception {
+    secondManaged.startReplication();
+    firstManaged.promote(1);
+    Rows.query(closeLater(first.connectAsApp()), "INSERT INTO app.t (v) VALUES (47124712)");
+    secondManaged.awaitCaughtUpWith(firstManaged);
+    Connection thief = closeLater(second.connectAs(MANAGER));
+    Rows.query(thief, "CALL mpp.control_replication('stop')");
+    String file =
+        Rows.text(Rows.queryRow(thief, "CALL mpp.show_status('replica')"), "Relay_Log_File");
+
+    String events = Rows.query(thief, "CALL mpp.show_relay_log(?, 4)", file).toString();
+
+    StolenPasswordAttack.assertDocumented(
+        "MariaDB: read application statements from the relay log with `mpp.show_relay_log`",
+        events.contains("47124712"));
+  }
+
   /** A routine check may occupy the session for longer than the stop command is awaited. */
   @Test
   void promotionStopsReplicationWhileManagerSessionIsBusy() throws Exception {

@@ -73,10 +73,15 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             ServiceKind.FAILOVER,
             Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA),
             ServerCheck.ServerUsage.CANDIDATE,
-            List.of());
+            List.of(),
+            adminAccounts);
     var expected =
         new ServerInspector.Expectations(
-            requirements, MANAGER, replication, Map.of(REMOTE_REPLICA, channel), adminAccounts);
+            requirements,
+            MANAGER,
+            replication,
+            Map.of(REMOTE_REPLICA, channel),
+            () -> Optional.of(new ServerInspector.LeaseSummary("orders", 7, false)));
     var profile = new ServerProfile(new ServiceName("db.example.com"), db.address(), "", Map.of());
     try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
       return inspector.inspect(session, profile, expected, System.nanoTime()).findings();
@@ -133,6 +138,71 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
       db.prepareAgain();
     }
     assertEquals(List.of(), blockers());
+  }
+
+  @Test
+  void reportsCanaryEpochAheadOfLease() throws Exception {
+    db.executeLocally("INSERT INTO mpp.canary (service, epoch, site) VALUES ('orders', 7, 'a')");
+    assertEquals(List.of(), blockers());
+    String undo = "UPDATE mpp.canary SET epoch = 7 WHERE service = 'orders'";
+    assertBlockedUntilUndone("UPDATE mpp.canary SET epoch = ~0", undo, "refuse a promotion", undo);
+
+    db.executeLocally("UPDATE mpp.canary SET epoch = 8");
+    assertEquals(List.of(), blockers(), "the lease may be about to arrive");
+    assertBlockedUntilUndone("DO 0", "DELETE FROM mpp.canary", "has epoch 8");
+  }
+
+  @Test
+  void reportsRowsThatSuspendDeadManSwitch() throws Exception {
+    assertBlockedUntilUndone(
+        """
+        INSERT INTO mpp.failsafe VALUES (1, NOW(), 1e12, NOW(), '', '');
+        INSERT INTO mpp.armed (id, grace_from, grace_until) VALUES (2, NOW(), '2037-01-01'), (3, NULL, NULL)\
+        """,
+        "DELETE FROM mpp.failsafe; DELETE FROM mpp.armed",
+        "several rows",
+        "grace period of more than",
+        "permit of more than");
+    db.executeLocally("INSERT INTO mpp.fence_exemption VALUES (1, '-', NOW(), NULL)");
+    db.execute("SET GLOBAL read_only = 0");
+    try {
+      assertBlocked("several sites");
+    } finally {
+      db.executeLocally("DELETE FROM mpp.fence_exemption; " + db.setReadOnlySql());
+    }
+  }
+
+  @Test
+  void namesAccountsThatCanWriteToSchema() throws Exception {
+    db.executeLocally(
+        """
+        CREATE USER dml@'%', wildcard@'%', one_column@'%', by_role@'%', reader@'%', ''@'192.0.2.1';
+        CREATE USER locked@'%' ACCOUNT LOCK; CREATE ROLE editor;
+        GRANT SELECT, UPDATE ON *.* TO dml@'%', locked@'%'; GRANT DELETE ON `m%`.* TO wildcard@'%';
+        GRANT UPDATE (epoch) ON mpp.canary TO one_column@'%';
+        GRANT INSERT ON mpp.* TO editor; GRANT editor TO by_role@'%';
+        GRANT SELECT, PROCESS, EXECUTE ON *.* TO reader@'%'\
+        """);
+    try {
+      List<Finding> findings = inspect();
+      assertContains(
+          findings.toString(),
+          "dml@% can change or lock mpp.* with its privileges on *.*",
+          "wildcard@%",
+          "one_column@%",
+          "by_role@%",
+          "through the role editor",
+          "DROP USER ''@'192.0.2.1'");
+      assertEquals(5, findings.size(), findings::toString);
+      adminAccounts = List.of("dml@%", "wildcard");
+      assertEquals(3, inspect().size());
+    } finally {
+      db.executeLocally(
+          """
+          DROP USER dml@'%', wildcard@'%', one_column@'%', by_role@'%', reader@'%', ''@'192.0.2.1', locked@'%';
+          DROP ROLE editor\
+          """);
+    }
   }
 
   @Test
@@ -253,7 +323,8 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   void reportsReadOnlyBypassUntilPrivilegedSessionsEnd() throws Exception {
     assumeTrue(mariaDb, "no account bypasses super_read_only");
     db.executeLocally("CREATE USER shop@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO shop@'%'");
-    assertEquals(List.of(), blockers(), "an unused account");
+    closeLater(() -> db.executeLocally("DROP USER shop@'%'"));
+    assertEquals(List.of(), inspect(), "an unused account");
     String revoke = "REVOKE READ_ONLY ADMIN ON *.* FROM 'shop'@'%'";
     try (Connection session = db.connect("shop", "x")) {
       adminAccounts = List.of("shop"); // as for the rejoin account
@@ -274,6 +345,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   void reportsReadOnlyBypassThroughRoleOrPublic() throws Exception {
     assumeTrue(mariaDb, "no account bypasses super_read_only");
     String revoke = "REVOKE READ_ONLY ADMIN ON *.* FROM ";
+    closeLater(() -> db.executeLocally("DROP ROLE dba, team"));
     assertBlockedUntilUndone(
         "CREATE ROLE dba, team; GRANT ALL ON *.* TO dba; GRANT dba TO team; GRANT team TO app@'%'",
         revoke + "'dba'", "app@%", revoke + "'dba'");

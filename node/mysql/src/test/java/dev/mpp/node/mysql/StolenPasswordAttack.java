@@ -44,7 +44,7 @@ enum StolenPasswordAttack {
   READING("Read application tables", false, "SELECT * FROM app.locks"),
   WRITING("Write to application tables", false, "INSERT INTO app.locks VALUES (66, 6)"),
   BINARY_LOG("Read application writes from the binary log", false, "SHOW BINLOG EVENTS"),
-  RELAY_LOG("Read application writes from the relay log", false, "SHOW RELAYLOG EVENTS"),
+  RELAY_LOG("Read the relay log directly", false, "SHOW RELAYLOG EVENTS"),
   CLEAR_READ_ONLY("Turn off `read_only` directly", false, "SET GLOBAL read_only = 0"),
   STATEMENTS(
       "See running statements and their users",
@@ -91,10 +91,14 @@ enum StolenPasswordAttack {
     assertEquals(String.join("\n", expected), String.join("\n", rows));
     assertEquals("", db.queryValue("SELECT @@global.init_connect"));
     for (StolenPasswordAttack attack : values()) {
-      String row = "| %s | %s |".formatted(attack.description, attack.succeeds ? "yes" : "no");
-      assertEquals(
-          1, readDocumentation().lines().filter(row::equals).count(), row + " in " + SECURITY_DOC);
+      assertDocumented(attack.description, attack.succeeds);
     }
+  }
+
+  static void assertDocumented(String action, boolean succeeds) throws IOException {
+    String row = "| %s | %s |".formatted(action, succeeds ? "yes" : "no");
+    assertEquals(
+        1, readDocumentation().lines().filter(row::equals).count(), row + " in " + SECURITY_DOC);
   }
 
   private static String readDocumentation() throws IOException {

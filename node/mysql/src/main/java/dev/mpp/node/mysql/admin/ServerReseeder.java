@@ -392,9 +392,11 @@ public record ServerReseeder(
     try (ServerSession cloneSession = ServerSession.open(server, manager, connectTimeout)) {
       Connection connection = cloneSession.connection();
       connection.setNetworkTimeout(Runnable::run, (int) timeout.toMillis());
-      Rows.query(
-          connection,
-          "DO GET_LOCK('mpp_lease', 1), GET_LOCK('mpp_clone', 1);SET GLOBAL super_read_only = 0");
+      for (String lock : List.of("mpp_lease", "mpp_clone")) {
+        boolean unused =
+            cloneSession.tryNamedLock(lock, 1); // Without it, a fence aborts the clone.
+      }
+      Rows.query(connection, "SET GLOBAL super_read_only = 0");
       try (ServerSession administrator = openAdminSession(server)) {
         Rows.query(administrator.connection(), "STOP REPLICA");
       }

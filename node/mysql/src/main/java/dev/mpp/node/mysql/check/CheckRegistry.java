@@ -19,6 +19,7 @@ final class CheckRegistry {
           register(
               ServerSupportCheck::new, Scope.POOL_MEMBER, Scope.EXTERNAL_REPLICA, Scope.READINESS),
           register(ReadOnlyBypassCheck::new, Scope.READINESS),
+          register(SchemaContentCheck::new, Scope.READINESS),
           register(DurabilityCheck::new, Scope.READINESS),
           register(ReplicationLoginCheck::new, Scope.READINESS),
           register(ChannelCertificateCheck::new, Scope.READINESS),
@@ -32,6 +33,7 @@ final class CheckRegistry {
           register(SchemaObjectCheck::new, Scope.POOL_MEMBER, Scope.EXTERNAL_REPLICA),
           register(AccountCheck::new, Scope.POOL_MEMBER, Scope.EXTERNAL_REPLICA),
           register(FenceBypassCheck::new, Scope.POOL_MEMBER),
+          register(SchemaAccessCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(LockHolderCheck::new, Scope.POOL_MEMBER),
           register(ReplicationCheck::new, Scope.POOL_MEMBER),
           register(InitSqlCheck::new, Scope.POOL_MEMBER),

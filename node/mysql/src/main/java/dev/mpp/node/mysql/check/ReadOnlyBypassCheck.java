@@ -68,7 +68,7 @@ public final class ReadOnlyBypassCheck implements Check {
   public void run(CheckContext context, Requirements requirements) throws SQLException {
     if (context.isMariaDb()) {
       ServerInspector.Inspection inspection = context.requireInspection();
-      check(context.connection(), inspection.expected().adminAccounts(), inspection.nowNanos())
+      check(context.connection(), requirements.adminAccounts(), inspection.nowNanos())
           .forEach(context::add);
     }
   }
@@ -85,11 +85,7 @@ public final class ReadOnlyBypassCheck implements Check {
     List<ClientSession> sessions = new ArrayList<>(readSessions(connection, false));
     List<Map<String, String>> accounts =
         StoredProcedures.call(connection, "CALL mpp.describe_read_only_bypass()").getFirst();
-    Predicate<String> isExempt =
-        name ->
-            LOCAL_ROOT.contains(name)
-                || adminAccounts.contains(name)
-                || adminAccounts.contains(name.substring(0, name.lastIndexOf('@')));
+    Predicate<String> isExempt = name -> isExempt(name, adminAccounts);
     List<Map<String, String>> privileged =
         accounts.stream()
             .filter(row -> !Rows.text(row, "grantees").isEmpty() && !isExempt.test(nameOf(row)))
@@ -151,6 +147,13 @@ public final class ReadOnlyBypassCheck implements Check {
                   + SqlQuoting.literal(account.substring(0, account.lastIndexOf('@')))));
     }
     return findings;
+  }
+
+  /** Returns whether the account, as {@code user@host}, is known to be an administrator's. */
+  static boolean isExempt(String account, List<String> adminAccounts) {
+    return LOCAL_ROOT.contains(account)
+        || adminAccounts.contains(account)
+        || adminAccounts.contains(account.substring(0, account.lastIndexOf('@')));
   }
 
   private static List<ClientSession> readSessions(Connection connection, boolean ofCommands)

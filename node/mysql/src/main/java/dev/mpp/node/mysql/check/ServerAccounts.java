@@ -66,7 +66,7 @@ final class ServerAccounts {
 
   /** Returns whether the grant is needed only to compare servers, not to manage them. */
   private static boolean isReadinessOnlyGrant(String grant) {
-    return grant.contains(" ON mysql.* TO ") || grant.startsWith("GRANT SHOW");
+    return grant.startsWith("GRANT SHOW");
   }
 
   /**

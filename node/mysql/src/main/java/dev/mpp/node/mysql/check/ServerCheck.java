@@ -42,6 +42,8 @@ public final class ServerCheck {
    * @param kind the kind of the server's service
    * @param servers all servers in the service's pools
    * @param allowedUntestedSeries the untested release series to accept, such as {@code 12.3}
+   * @param adminAccounts the accounts that may bypass {@code read_only} and change the {@code mpp}
+   *     schema, as {@code user@host}, or as {@code user} for every host
    */
   public record Requirements(
       String managerUser,
@@ -53,7 +55,8 @@ public final class ServerCheck {
       ServiceKind kind,
       Set<ServerAddress> servers,
       ServerUsage usage,
-      List<String> allowedUntestedSeries) {
+      List<String> allowedUntestedSeries,
+      List<String> adminAccounts) {
     /** Returns the expected prepare SQL with placeholder passwords. */
     PrepareSql prepareSql(boolean mariaDb) {
       return prepareSql(

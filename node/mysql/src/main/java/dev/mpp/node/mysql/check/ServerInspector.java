@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Runs the readiness checks of one server with MPP's own account. It changes nothing on the server.
@@ -29,14 +30,23 @@ public final class ServerInspector {
    *
    * @param replication empty if the operator configures the replication channels
    * @param replicas the other servers of the service, with the options they would replicate with
-   * @param adminAccounts accounts that may bypass {@code read_only}, as {@code user@host}
+   * @param lease returns the current lease; empty if the node has no quorum, or if the service has
+   *     never had an ACTIVE server
    */
   public record Expectations(
       ServerCheck.Requirements requirements,
       Credentials manager,
       Optional<ReplicationAccount> replication,
       Map<ServerAddress, ChannelOptions> replicas,
-      List<String> adminAccounts) {}
+      Supplier<Optional<LeaseSummary>> lease) {}
+
+  /**
+   * What the contents of MPP's tables must agree with.
+   *
+   * @param service the key of the service's row in {@code mpp.canary}
+   * @param singleSite whether the deployment has only one node that votes
+   */
+  public record LeaseSummary(String service, long epoch, boolean singleSite) {}
 
   /**
    * The input of one inspection.

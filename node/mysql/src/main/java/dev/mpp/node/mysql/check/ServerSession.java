@@ -12,6 +12,7 @@ import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.DetectedFlavor;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -41,6 +42,9 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
   private static final Set<PollFailure> SESSION_KILLED_FAILURES =
       Set.of(PollFailure.RESET, PollFailure.KILLED);
   private static final String CIPHER_QUERY = "SHOW SESSION STATUS LIKE 'Ssl_cipher'";
+
+  /** A session that reconnects can get into the queue for a lock first. */
+  private static final int MAX_EVICTIONS = 10;
 
   private static final int MAX_MAINTENANCE_ATTEMPTS = 10;
   private static final String DISABLE_BINLOG_SQL = "SET SESSION sql_log_bin = 0";
@@ -164,12 +168,17 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
 
   /**
    * Takes a named lock for the rest of the session. Returns false if another session holds it
-   * throughout the timeout.
+   * throughout the timeout. With a positive timeout, a prepared server kills holders that are
+   * neither MPP nor administrators.
    */
   public boolean tryNamedLock(String lock, int timeoutSeconds) throws IOException {
     try {
-      return Rows.queryValue(connection(), "SELECT GET_LOCK(?, ?)", lock, timeoutSeconds)
-          .equals("1");
+      for (int i = 0; timeoutSeconds > 0 && i < MAX_EVICTIONS && evictLockHolder(lock); i++) {
+        if (awaitNamedLock(lock, 1)) {
+          return true;
+        }
+      }
+      return awaitNamedLock(lock, timeoutSeconds);
     } catch (SQLException e) {
       ServerCallException failure = ServerCallException.of(e);
       if (failure.kind() == ServerCallException.Kind.SQL) {
@@ -177,6 +186,26 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
       }
       close();
       throw new IOException(address + ": " + failure.getMessage(), failure);
+    }
+  }
+
+  private boolean awaitNamedLock(String lock, int timeoutSeconds) throws SQLException {
+    return Rows.queryValue(connection(), "SELECT GET_LOCK(?, ?)", lock, timeoutSeconds).equals("1");
+  }
+
+  /**
+   * Returns whether a holder of the lock was killed. An error from the server, for example from a
+   * damaged schema, is ignored, because the command may be about to repair the server.
+   */
+  private boolean evictLockHolder(String lock) throws SQLException {
+    try {
+      return !Rows.queryValue(connection(), "SELECT IS_USED_LOCK(?)", lock).isEmpty()
+          && !StoredProcedures.evictLockHolder(connection(), lock).isEmpty();
+    } catch (SQLException e) {
+      if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
+        throw e;
+      }
+      return false;
     }
   }
 
@@ -269,6 +298,11 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
       wrapped.set(
           wrapped.size() - 1,
           wrapped.getLast() + RESTORE_LOCK_WAIT_SQL + joinWithLeadingSeparator(wrapper.epilogue()));
+      boolean evicted = false;
+      if (!wrapper.prologue().isEmpty()) {
+        evicted = evictLockHolder("mpp_prepare");
+        evicted |= evictLockHolder("mpp_lease");
+      }
       try {
         Rows.executeVerbatim(connection(), wrapped);
         return;
@@ -289,7 +323,7 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
           leftWritable.addSuppressed(restoreFailure);
           throw wrapper.epilogue().isEmpty() ? e : leftWritable;
         }
-        if (!holder.isEmpty()) {
+        if (!holder.isEmpty() && (!evicted || retriesLeft == 0)) {
           throw new SQLException(holder, "HY000", ER_LOCK_WAIT_TIMEOUT);
         }
         if (!fencedConcurrently || retriesLeft == 0) {

@@ -127,6 +127,9 @@ final class BlockingSessionKiller implements AutoCloseable {
         killSession(connection, id, client);
       }
     }
+    if (includeIdle && closed.getCount() > 0) {
+      StoredProcedures.call(connection, "CALL mpp.kill_false_replicas()");
+    }
   }
 
   /**

@@ -5,14 +5,16 @@ import dev.mpp.node.mysql.connection.JdbcSession;
 import dev.mpp.node.mysql.connection.ServerConnector;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.Dialect;
+import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
@@ -34,9 +36,23 @@ final class DeadManLock implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(DeadManLock.class);
 
-  private static final String HOLDER_QUERY =
-      "SELECT IS_USED_LOCK('mpp_lease') AS id, (SELECT MAX(USER)"
-          + " FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK('mpp_lease')) AS user";
+  /** Compares the bytes, because user names are case-sensitive and the column is not. */
+  private static final String MANAGER_HOLDER_QUERY =
+      "SELECT ID AS id FROM information_schema.PROCESSLIST"
+          + " WHERE ID = IS_USED_LOCK('mpp_lease') AND CAST(USER AS BINARY) = ?";
+
+  /** Below the lock session's statement timeout of one second. */
+  private static final long MAX_QUEUE_NANOS = Duration.ofMillis(900).toNanos();
+
+  private static final long EVICTION_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
+
+  private enum AcquireResult {
+    ACQUIRED,
+    /** Another MPP process has the lock, or this process may no longer take it. */
+    MUST_RETRY,
+    /** Other accounts may hold the lock or wait for it. */
+    MUST_QUEUE
+  }
 
   private final ServerConnector connector;
   private final String managerUser;
@@ -318,7 +334,12 @@ final class DeadManLock implements AutoCloseable {
           return;
         }
       }
-      boolean acquired = lockSession.call(callTimeoutNanos, this::tryAcquireKillingHolder);
+      boolean acquired =
+          switch (lockSession.call(callTimeoutNanos, this::tryAcquire)) {
+            case ACQUIRED -> true;
+            case MUST_RETRY -> false;
+            case MUST_QUEUE -> queueWhileEvicting(lockSession);
+          };
       takingOver &= !acquired;
       notHeldReason = acquired ? "" : NAME + " is held by another session";
       conflict = !acquired;
@@ -340,29 +361,90 @@ final class DeadManLock implements AutoCloseable {
   }
 
   /**
-   * Tries to take the lock, killing a holder that belongs to another account, or any holder during
-   * a takeover. Any account can take a named lock. The dead-man event would also kill such a
-   * holder, but on MySQL it does not run while the server is read-only.
-   *
-   * @return whether this session now holds the lock
+   * Tries to take the lock without waiting. Kills a holder from another account, and during a
+   * takeover also the predecessor's session. The dead-man event would kill the former too, but on
+   * MySQL it does not run while the server is read-only.
    */
-  private boolean tryAcquireKillingHolder(Connection connection) throws SQLException {
-    boolean acquired = isHoldPermitted() && tryGetLock(connection);
-    if (acquired || !isHoldPermitted()) {
-      return acquired;
+  private AcquireResult tryAcquire(Connection connection) throws SQLException {
+    if (isHoldPermitted() && tryGetLock(connection)) {
+      return AcquireResult.ACQUIRED;
     }
-    Map<String, String> row = Rows.queryRow(connection, HOLDER_QUERY);
-    long holderId = Rows.number(row, "id");
-    String user = Rows.text(row, "user");
-    boolean foreign = !user.isEmpty() && !user.equals(managerUser) && !user.equals("mppfence");
-    if (holderId == 0 || !(takingOver || foreign)) {
+    if (!isHoldPermitted()) {
+      return AcquireResult.MUST_RETRY;
+    }
+    long managerSessionId =
+        Rows.number(Rows.queryRow(connection, MANAGER_HOLDER_QUERY, managerUser), "id");
+    if (managerSessionId == 0) {
+      evictHolder(connection);
+    } else if (takingOver) {
+      long unused = StoredProcedures.killSessions(connection, List.of(managerSessionId));
+    } else {
+      return AcquireResult.MUST_RETRY;
+    }
+    if (isHoldPermitted() && tryGetLock(connection)) {
+      return AcquireResult.ACQUIRED;
+    }
+    return managerSessionId == 0 ? AcquireResult.MUST_QUEUE : AcquireResult.MUST_RETRY;
+  }
+
+  /**
+   * Waits for the lock while a second session kills each holder. The server grants the lock in the
+   * order of the requests, so sessions that reconnect cannot get ahead. The wait ends by the hold
+   * deadline, and so prolongs the session no more than a refresh would.
+   *
+   * @return whether the lock's session now holds the lock
+   */
+  private boolean queueWhileEvicting(JdbcSession lockSession) throws ServerCallException {
+    AtomicBoolean waiting = new AtomicBoolean(true);
+    Thread.ofVirtual().name("lock-evictor").start(() -> evictHoldersWhile(waiting));
+    try {
+      return lockSession.call(MAX_QUEUE_NANOS + callTimeoutNanos, this::awaitLock);
+    } finally {
+      waiting.set(false);
+    }
+  }
+
+  private boolean awaitLock(Connection connection) throws SQLException {
+    long millis = Math.min(MAX_QUEUE_NANOS, remainingNanos()) / 1_000_000;
+    if (millis <= 0 || !isHoldPermitted()) {
       return false;
     }
-    if (foreign) {
-      log.warn("killing session {} of account {}, which held {}", holderId, user, NAME);
+    // MySQL rounds the timeout to whole seconds, and MariaDB ignores the hint.
+    String sql =
+        "SELECT /*+ MAX_EXECUTION_TIME(%d) */ GET_LOCK('%s', /*M! %s * */ 1) AS got"
+            .formatted(millis, NAME, BigDecimal.valueOf(millis, 3).toPlainString());
+    return ServerError.QUERY_TIMEOUT.defaultOnError(
+        false, () -> Rows.isOn(Rows.queryRow(connection, sql), "got"));
+  }
+
+  private void evictHoldersWhile(AtomicBoolean waiting) {
+    try {
+      LockSupport.parkNanos(EVICTION_INTERVAL_NANOS); // A killed holder may just be exiting.
+      if (!waiting.get()) {
+        return;
+      }
+      JdbcSession evictor = connect();
+      try {
+        while (waiting.get()) {
+          if (!evictor.call(callTimeoutNanos, this::evictHolder)) {
+            LockSupport.parkNanos(EVICTION_INTERVAL_NANOS);
+          }
+        }
+      } finally {
+        evictor.quit();
+      }
+    } catch (ServerCallException e) {
+      log.debug("could not kill the holder of {}: {}", NAME, e.getMessage());
     }
-    long unused = StoredProcedures.killSessions(connection, List.of(holderId));
-    return isHoldPermitted() && tryGetLock(connection);
+  }
+
+  /** Returns whether a holder from another account was killed. */
+  private boolean evictHolder(Connection connection) throws SQLException {
+    String holder = StoredProcedures.evictLockHolder(connection, NAME);
+    if (!holder.isEmpty()) {
+      log.warn("killed a session of {}, which held {}", holder, NAME);
+    }
+    return !holder.isEmpty();
   }
 
   /** Tries to take the named lock without waiting, and returns whether it succeeded. */

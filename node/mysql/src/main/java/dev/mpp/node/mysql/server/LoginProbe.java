@@ -48,9 +48,10 @@ final class LoginProbe {
   /** A process that is releasing or about to promote a server holds the lock for less than this. */
   private static final Duration LOCK_RECHECK_DELAY = Duration.ofSeconds(1);
 
+  /** Any account could take a predictable name first, and so make the standby appear unfit. */
   private static final String NAMED_LOCK_TEST_SQL =
-      "SELECT GET_LOCK(CONCAT('mpp_try_', CONNECTION_ID()), 0) AS got,"
-          + " RELEASE_LOCK(CONCAT('mpp_try_', CONNECTION_ID())) AS released";
+      "SELECT GET_LOCK(@mpp_try := CONCAT('mpp_try_', UUID()), 0) AS got,"
+          + " RELEASE_LOCK(@mpp_try) AS released";
 
   /** A client that leaks prepared statements exhausts them for every application. */
   private static final String PREPARE_TEST_SQL =

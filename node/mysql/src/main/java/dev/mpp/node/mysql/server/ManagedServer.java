@@ -261,7 +261,8 @@ final class ManagedServer implements MySqlServer {
       return facts;
     }
     Map<String, String> maintenance = Rows.queryRow(connection, MAINTENANCE_QUERY);
-    if (Rows.isOn(maintenance, "locked")) {
+    if (Rows.isOn(maintenance, "locked")
+        && StoredProcedures.evictLockHolder(connection, "mpp_prepare").isEmpty()) {
       return facts.withAccess(ServerFacts.WriteAccess.NOBODY);
     }
     return Rows.isOn(maintenance, "finished")

@@ -45,8 +45,9 @@ public final class PrepareSql {
   private static final Pattern POOL_ONLY_STATEMENT =
       Pattern.compile(
           "mpp\\.(?!(version|canary|sources|control_replication|abort_partial_transaction"
-              + "|execute_sql|change_source|set_semi_sync_replica|show_status)\\b)\\w"
-              + "|^GRANT .*(mpp\\.canary|mysql\\.\\*|error_log|SHOW|SUPER|SET USER|XA_RECOVER)");
+              + "|execute_sql|change_source|set_semi_sync_replica|show_status|check_caller"
+              + "|is_authorized)\\b)\\w"
+              + "|^GRANT .*(mpp\\.canary|error_log|SHOW|SUPER|SET USER|XA_RECOVER)");
 
   private final boolean mariaDb;
   private final String text;

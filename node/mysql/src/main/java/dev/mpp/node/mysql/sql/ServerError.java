@@ -38,6 +38,8 @@ public enum ServerError {
    * lock.
    */
   BACKUP_IN_PROGRESS(3857),
+  /** ER_QUERY_TIMEOUT (MySQL), ER_STATEMENT_TIMEOUT (MariaDB). */
+  QUERY_TIMEOUT(3024, 1969),
   /** ER_LOCK_WAIT_TIMEOUT. */
   LOCK_WAIT_TIMEOUT(1205);
 

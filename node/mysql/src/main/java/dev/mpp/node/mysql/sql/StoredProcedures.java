@@ -93,6 +93,19 @@ public final class StoredProcedures {
   }
 
   /**
+   * Kills the session that holds one of MPP's named locks, and the sessions of its user that wait
+   * for a named lock. Spares MPP, administrators who run an MPP command, and commits that wait for
+   * a semi-sync ACK.
+   *
+   * @return the killed holder as {@code user@host}; empty if none was killed, or if the procedure
+   *     is missing or not accessible
+   */
+  public static String evictLockHolder(Connection connection, String lock) throws SQLException {
+    return ServerError.NO_PROCEDURE_OR_SCHEMA.defaultOnError(
+        "", () -> Rows.queryValue(connection, "CALL mpp.evict_lock_holder(?)", lock));
+  }
+
+  /**
    * Returns whether MPP has ever had an ACTIVE server with this data. Until then a server must
    * resume its role by itself after a restart.
    */

@@ -87,7 +87,8 @@ class ServerSupportCheckIT {
             ServiceKind.FAILOVER,
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,
-            List.of(allowed));
+            List.of(allowed),
+            List.of());
     return ServerSupportCheck.findBlockers(connection, requirements).stream()
         .map(finding -> finding.check().name())
         .toList();

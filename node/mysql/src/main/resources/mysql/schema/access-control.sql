@@ -1,0 +1,183 @@
+-- Procedures that tell MPP and administrators from other accounts (ADR 65).
+--
+-- EXECUTE ON *.* includes this schema, so the first statement of every SQL SECURITY DEFINER procedure checks
+-- its caller. The comparison with MPP's own user name is inline, so that a fence needs no other procedure.
+
+DELIMITER ;;
+
+-- Internal: returns whether a login is an administrator's, that is, whether its account or one of its roles
+-- can change read_only. An account with a grant on the procedure p_procedure also qualifies.
+--
+-- A definer procedure cannot see the caller's account, only its user name and client host. Like the server,
+-- this procedure prefers the most specific host. If several accounts match equally well, all must qualify.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.is_authorized*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.is_authorized(
+  IN p_user VARBINARY(512), IN p_host VARBINARY(512), IN p_procedure VARBINARY(64), OUT authorized INT)
+READS SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: checks whether a login belongs to an administrator'
+BEGIN
+  -- A temporary table can hide a grant table. MySQL refuses to open a temporary table twice.
+  /*M! IF EXISTS (SELECT 1 FROM information_schema.SESSION_STATUS
+      WHERE VARIABLE_NAME = 'COM_CREATE_TEMPORARY_TABLE' AND VARIABLE_VALUE <> '0') THEN
+    SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1370,
+      MESSAGE_TEXT = 'this session has created a temporary table: call the procedure in a new session';
+  END IF; */
+  /*!80000 SELECT COUNT(*) INTO authorized FROM mysql.user AS u1, mysql.user AS u2, mysql.global_grants AS g1,
+    mysql.global_grants AS g2, mysql.role_edges AS r1, mysql.role_edges AS r2, mysql.procs_priv AS p1,
+    mysql.procs_priv AS p2 WHERE FALSE; */
+  WITH RECURSIVE administrator (User, Host) AS (
+    /*M! SELECT User, Host FROM mysql.global_priv WHERE JSON_VALUE(Priv, '$.access') & (1 << 33 | 1 << 15)
+    UNION SELECT r.User, r.Host FROM mysql.roles_mapping AS r JOIN administrator AS a ON r.Role = a.User AND a.Host = ''*/
+    /*!80000 SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y'
+    UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
+    UNION SELECT r.TO_USER, r.TO_HOST FROM mysql.role_edges AS r
+      JOIN administrator AS a ON r.FROM_USER = a.User AND r.FROM_HOST = a.Host*/),
+  account AS (
+    SELECT u.User = '' AS is_anonymous, CAST(u.Host AS BINARY) AS pattern,
+      EXISTS (SELECT 1 FROM administrator AS a WHERE a.User = u.User AND a.Host = u.Host)
+      OR EXISTS (SELECT 1 FROM mysql.procs_priv AS p WHERE p.User = u.User AND p.Host = u.Host AND p.Db = 'mpp'
+        AND CAST(p.Routine_name AS BINARY) = p_procedure AND FIND_IN_SET('Execute', p.Proc_priv)) AS qualifies
+    FROM /*M! mysql.global_priv*//*!80000 mysql.user*/ AS u
+    WHERE CAST(u.User AS BINARY) IN (p_user, '') /*M! AND u.Host <> ''*/),
+  best_match AS (
+    SELECT MIN(qualifies) AS qualifies FROM (
+      -- A netmask is not evaluated. It counts as a match only against the caller.
+      SELECT qualifies, is_anonymous, CASE WHEN pattern = p_host THEN 0 WHEN pattern = '%' THEN 2
+        WHEN p_host LIKE pattern OR (pattern LIKE '%/%' AND NOT qualifies) THEN 1 ELSE 3 END AS distance
+      FROM account) AS ranked
+    GROUP BY distance, is_anonymous ORDER BY distance, is_anonymous LIMIT 1)
+  SELECT COALESCE(MAX(qualifies), 0) INTO authorized FROM best_match;
+END;;
+
+-- Internal: raises error 1370 unless the session's login may call the procedure. The process list shows a
+-- session under the definer's name while it is in a procedure, so a refused caller is disconnected if that
+-- disguise could matter: if it holds the dead-man lock, or if a fence is in progress.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.check_caller*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.check_caller(IN p_procedure VARCHAR(64))
+READS SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: refuses unknown callers'
+BEGIN
+  DECLARE login VARBINARY(1024) DEFAULT USER();
+  DECLARE client_host VARBINARY(512) DEFAULT SUBSTRING_INDEX(login, '@', -1);
+  DECLARE authorized INT DEFAULT 0;
+  DECLARE refusal VARCHAR(128) DEFAULT
+    CONCAT('execute command denied for routine ', QUOTE(CONCAT('mpp.', p_procedure)), ': only MPP and administrators may call it');
+  CALL mpp.is_authorized(LEFT(login, LENGTH(login) - LENGTH(client_host) - 1), client_host, p_procedure, authorized);
+  IF authorized IS NOT TRUE THEN
+    IF IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID() OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+        WHERE USER = 'mppfence' AND INFO LIKE 'SET GLOBAL %read_only = 1') THEN
+      KILL CONNECTION_ID();
+    END IF;
+    SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = 1370, MESSAGE_TEXT = refusal;
+  END IF;
+END;;
+
+-- Internal: returns whether a session belongs to an administrator. Unlike the process list, MySQL's
+-- performance schema names the login even while the session is in another account's routine or trigger.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.is_administrator_session*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.is_administrator_session(
+  IN p_id BIGINT UNSIGNED, OUT is_administrator INT)
+READS SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: checks whether a session belongs to an administrator'
+BEGIN
+  DECLARE login_user, client_host VARBINARY(512);
+  /*!80000 SELECT MAX(PROCESSLIST_USER), MAX(PROCESSLIST_HOST) INTO login_user, client_host
+  FROM performance_schema.threads WHERE PROCESSLIST_ID = p_id; */
+  IF login_user IS NULL THEN
+    SELECT MAX(USER), MAX(REGEXP_REPLACE(HOST, '^[[:punct:]]?(?=.*])|]?:[0-9]+$', '')) INTO login_user, client_host
+    FROM information_schema.PROCESSLIST WHERE ID = p_id;
+  END IF;
+  CALL mpp.is_authorized(login_user, client_host, NULL, is_administrator);
+END;;
+
+-- Kills the holder of one of MPP's named locks, which any account can take, and first the sessions of the
+-- same user that wait for a named lock. Returns the holder as user@host, or an empty string if the lock is
+-- free or its holder is spared:
+--   - MPP and the dead-man event.
+--   - An administrator. For mpp_lease, only one who runs prepare.sql on a read-only MySQL server.
+--   - On MariaDB, a commit that may wait for a semi-sync ACK (see mpp.kill_waiting_commits).
+/*!80000 DROP PROCEDURE IF EXISTS mpp.evict_lock_holder*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.evict_lock_holder(IN p_lock VARCHAR(64))
+READS SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: kills another account that holds a lock of MPP'
+BEGIN
+  DECLARE holder, target_id BIGINT UNSIGNED;
+  DECLARE holder_user VARBINARY(512);
+  DECLARE holder_name, evicted TEXT DEFAULT '';
+  DECLARE is_administrator INT DEFAULT 0;
+  DECLARE more INT DEFAULT 1;
+  /*M! DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled AND ${read-only} <> 1; */
+  DECLARE sessions CURSOR FOR
+    SELECT ID FROM information_schema.PROCESSLIST
+    WHERE ID <> CONNECTION_ID() AND (ID = holder OR (STATE = 'User lock' AND CAST(USER AS BINARY) = holder_user))
+      /*M! AND NOT (semi_sync_on AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))*/
+    ORDER BY ID = holder;
+  DECLARE CONTINUE HANDLER FOR NOT FOUND SET more = 0;
+  DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; -- the session has already exited
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('evict_lock_holder'); END IF;
+  SET holder = IS_USED_LOCK(p_lock);
+  IF holder IS NOT NULL THEN
+    SELECT MAX(USER), MAX(CONCAT(USER, '@', HOST)) INTO holder_user, holder_name
+    FROM information_schema.PROCESSLIST WHERE ID = holder;
+  END IF;
+  IF holder_user NOT IN ('${manager.user}', 'mppfence', 'system user') THEN
+    IF p_lock <> 'mpp_lease' /*!80000 OR (${read-only} = 1 AND holder <=> IS_USED_LOCK('mpp_prepare'))*/ THEN
+      CALL mpp.is_administrator_session(holder, is_administrator);
+    END IF;
+    IF is_administrator IS NOT TRUE THEN
+      OPEN sessions;
+      FETCH sessions INTO target_id;
+      WHILE more = 1 DO
+        KILL target_id;
+        SET evicted = IF(target_id = holder, holder_name, evicted);
+        FETCH sessions INTO target_id;
+      END WHILE;
+      CLOSE sessions;
+    END IF;
+  END IF;
+  SELECT evicted;
+END;;
+
+-- Internal: kills clients that look like sessions which a fence spares. Any client can send the command of a
+-- replica or a daemon, and keeps that label in the process list for as long as it does not read the error.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.kill_disguised_sessions*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_disguised_sessions()
+READS SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: kills clients that imitate replicas or system threads'
+BEGIN
+  DECLARE target_id BIGINT UNSIGNED;
+  DECLARE more INT DEFAULT 1;
+  DECLARE sessions CURSOR FOR
+    SELECT ID FROM information_schema.PROCESSLIST
+    WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
+      AND STATE IN ('Writing to net', 'Sending to client')
+      AND NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES
+        WHERE PRIVILEGE_TYPE = 'REPLICATION SLAVE' AND LOCATE(CONCAT(QUOTE(USER), '@'), GRANTEE) = 1);
+  DECLARE CONTINUE HANDLER FOR NOT FOUND SET more = 0;
+  DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; -- the session has already exited
+  OPEN sessions;
+  FETCH sessions INTO target_id;
+  WHILE more = 1 DO
+    KILL target_id;
+    FETCH sessions INTO target_id;
+  END WHILE;
+  CLOSE sessions;
+END;;
+
+-- Lets MPP call mpp.kill_disguised_sessions when locks block a promotion.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.kill_false_replicas*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_false_replicas()
+READS SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: kills clients that imitate replicas or system threads'
+BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('kill_false_replicas'); END IF;
+  CALL mpp.kill_disguised_sessions();
+END;;
+
+DELIMITER ;

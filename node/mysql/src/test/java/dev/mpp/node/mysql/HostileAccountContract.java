@@ -1,0 +1,288 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Attacks on MPP's locks, procedures and process list checks (docs/concepts/security.md). The
+ * account {@code app} has only its own schema, {@code nobody} has no password and can only lock one
+ * table, and {@code monitor} has {@code SELECT, PROCESS, EXECUTE ON *.*}.
+ */
+abstract class HostileAccountContract extends RealServerTestBase {
+  private static final int ER_PROCACCESS_DENIED = 1370;
+
+  /** The comment does not fit the character set of the process list. */
+  private static final String QUEUE_FOR_LOCK =
+      "SET @name = '%s'; DO GET_LOCK(@name, 100) /* \uD83D\uDE00 */; DO SLEEP(100) /* \uD83D\uDE00 */";
+
+  private static final String BLOCKED_IMITATOR =
+      "USER = 'nobody' AND COMMAND = 'Binlog Dump' AND TIME >= 2";
+
+  private ServerProcess db;
+  private ManagedServerFixture server;
+  private long epoch;
+
+  @BeforeAll
+  void start() throws Exception {
+    db = startPrepared(61);
+    db.executeLocally(
+        """
+        CREATE USER monitor@'%' IDENTIFIED BY 'monitor';
+        GRANT SELECT, PROCESS, EXECUTE ON *.* TO monitor@'%';
+        CREATE USER nobody@'%';
+        GRANT SELECT, LOCK TABLES ON app.* TO nobody@'%';
+        CREATE PROCEDURE app.run_as_root() DO SLEEP(100)\
+        """);
+  }
+
+  @BeforeEach
+  void reset() throws Exception {
+    db.retryCleanup(() -> db.execute(db.setReadOnlySql()));
+    server = manage(db).awaitReachable();
+  }
+
+  /** Runs the SQL in sessions that reconnect whenever they are killed, until the test ends. */
+  private void attackRepeatedly(String user, int sessions, String sql) {
+    AtomicBoolean stopped = new AtomicBoolean();
+    List<Thread> threads = new ArrayList<>();
+    for (int i = 0; i < sessions; i++) {
+      threads.add(
+          Thread.startVirtualThread(
+              () -> {
+                while (!stopped.get()) {
+                  try (Connection connection = db.connect(user, user)) {
+                    Rows.executeVerbatim(connection, List.of(sql));
+                  } catch (SQLException e) {
+                    // Killed or refused.
+                  }
+                }
+              }));
+    }
+    closeLater(
+        () -> {
+          stopped.set(true);
+          await(
+              "the attack ends",
+              () -> {
+                killSessions("USER = '%s' OR INFO LIKE 'DO SLEEP(100)%%'".formatted(user));
+                return threads.stream().noneMatch(Thread::isAlive);
+              });
+        });
+  }
+
+  private void killSessions(String condition) {
+    try (Connection root = db.connectAsRoot()) {
+      String sql = "SELECT ID FROM information_schema.PROCESSLIST WHERE " + condition;
+      for (String id : Rows.queryColumn(root, sql)) {
+        Rows.query(root, "KILL " + id);
+      }
+    } catch (SQLException e) {
+      // The session has exited, or a fence has killed this session. The caller retries.
+    }
+  }
+
+  private void awaitSessions(int count, String condition) throws Exception {
+    await(
+        count + " sessions with " + condition,
+        () ->
+            db.evaluatesTrue(
+                "COUNT(*) >= %d FROM information_schema.PROCESSLIST WHERE %s"
+                    .formatted(count, condition)));
+  }
+
+  private void assertFencesWithoutManager() throws Exception {
+    server.close();
+    await("the dead-man switch fences", db::isFenced);
+  }
+
+  @Test
+  void singleSiteServerFencesWhileApplicationHoldsReplicaCheckLock() throws Exception {
+    server.promote(++epoch);
+    server.assertSucceeds(new ServerCommand.StayWritableUnmanaged(List.of("192.0.2.1")));
+    Rows.query(closeLater(db.connectAsApp()), "DO GET_LOCK('mpp_replica_check', 5)");
+
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  void promotesAndFencesWhileSessionsQueueForDeadManLock() throws Exception {
+    attackRepeatedly("app", 12, QUEUE_FOR_LOCK.formatted("mpp_lease"));
+    awaitSessions(11, "STATE = 'User lock'");
+
+    server.promote(++epoch);
+
+    awaitSessions(12, "STATE = 'User lock'");
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  void promotesWhileLockHolderRunsProcedureOfAdministrator() throws Exception {
+    attackRepeatedly(
+        "app",
+        1,
+        "DO GET_LOCK('mpp_prepare', 100), GET_LOCK('mpp_lease', 100); CALL app.run_as_root()");
+    awaitSessions(1, "INFO = 'DO SLEEP(100)'");
+
+    server.promote(++epoch);
+  }
+
+  @Test
+  void commandTakesItsLockFromApplicationButNotFromAnotherCommand() throws Exception {
+    attackRepeatedly("app", 4, QUEUE_FOR_LOCK.formatted("mpp_rejoin"));
+    awaitSessions(3, "STATE = 'User lock'");
+
+    ServerSession first = closeLater(db.openAdminSession());
+    assertTrue(first.tryNamedLock("mpp_rejoin", 10));
+    assertFalse(closeLater(db.openAdminSession()).tryNamedLock("mpp_rejoin", 1));
+    assertEquals("1", Rows.queryValue(first.connection(), "SELECT 1"));
+  }
+
+  @Test
+  void promotesWhileApplicationImitatesPendingFence() throws Exception {
+    assumeTrue(!mariaDb, "only MySQL looks for a pending fence");
+    server.promote(++epoch);
+    Rows.query(closeLater(db.connectAsApp()), "LOCK TABLES app.locks WRITE");
+    // The server waits for the table before it checks the privilege.
+    attackRepeatedly("app", 1, "SET GLOBAL super_read_only = (SELECT MAX(v) FROM app.locks)");
+    awaitSessions(1, "INFO LIKE 'SET GLOBAL super%' AND STATE LIKE 'Waiting for table%'");
+
+    server.promote(++epoch);
+  }
+
+  @Test
+  void fencesWhileApplicationImitatesReplica() throws Exception {
+    server.promote(++epoch);
+    closeLater(new ImitatedReplica(db.address(), "nobody", "LOCK TABLES app.locks WRITE"));
+    awaitSessions(1, BLOCKED_IMITATOR);
+
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  void promotesWhileLockHolderImitatesReplica() throws Exception {
+    db.resetPromotionState(db.setReadOnlySql()); // An armed dead-man switch kills the holder first.
+    closeLater(new ImitatedReplica(db.address(), "nobody", "DO GET_LOCK('mpp_lease', 10)"));
+    awaitSessions(1, BLOCKED_IMITATOR);
+
+    server.promote(++epoch);
+  }
+
+  @Test
+  void fencesWhileEventTableIsBeingRead() throws Exception {
+    assumeTrue(mariaDb, "MySQL's data dictionary cannot be locked by a query");
+    server.promote(++epoch);
+    String previousRun = db.lastDeadManRun();
+    await("a run finds the server writable", () -> !db.lastDeadManRun().equals(previousRun));
+    attackRepeatedly(
+        "monitor", 1, "SELECT SLEEP(100) FROM mysql.event UNION ALL SELECT 1 FROM mysql.event");
+    awaitSessions(1, "USER = 'event_scheduler' AND STATE = 'Waiting for table level lock'");
+
+    assertFencesWithoutManager();
+  }
+
+  /** The process list shows a session under the definer's name while it is in a procedure. */
+  @Test
+  void fencesWhileLockHolderCallsProcedures() throws Exception {
+    server.promote(++epoch);
+    attackRepeatedly(
+        "monitor", 3, "DO GET_LOCK('mpp_lease', 100);" + "CALL mpp.describe_server();".repeat(50));
+    awaitSessions(3, "STATE = 'User lock'");
+
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  void everyDefinerProcedureRefusesAccountWithGlobalExecute() throws Exception {
+    db.executeLocally("DELETE FROM mpp.armed");
+    try (Connection root = db.connectAsRoot()) {
+      Rows.executeVerbatim(root, db.prepareSql().withAccountBlocking().statements());
+    }
+    List<Map<String, String>> procedures =
+        db.queryRows(
+            """
+            SELECT ROUTINE_NAME AS name, (SELECT COUNT(*) FROM information_schema.PARAMETERS AS p
+              WHERE p.SPECIFIC_SCHEMA = 'mpp' AND p.SPECIFIC_NAME = r.ROUTINE_NAME) AS parameters
+            FROM information_schema.ROUTINES AS r
+            WHERE ROUTINE_SCHEMA = 'mpp' AND SECURITY_TYPE = 'DEFINER'\
+            """);
+    assertTrue(procedures.size() > 20, procedures::toString);
+    Connection monitor = closeLater(db.connect("monitor", "monitor"));
+    for (Map<String, String> procedure : procedures) {
+      List<String> arguments =
+          Collections.nCopies((int) Rows.number(procedure, "parameters"), "@a");
+      assertRefused(
+          monitor,
+          "CALL mpp.%s(%s)".formatted(Rows.text(procedure, "name"), String.join(",", arguments)));
+    }
+  }
+
+  private static void assertRefused(Connection connection, String call) {
+    SQLException refusal =
+        assertThrows(SQLException.class, () -> Rows.query(connection, call), call);
+    assertEquals(ER_PROCACCESS_DENIED, refusal.getErrorCode(), call + ": " + refusal);
+  }
+
+  @Test
+  void acceptsAdministratorThroughRoleButNotNamesakeOrForgedGrantTable() throws Exception {
+    db.executeLocally(
+        """
+        CREATE ROLE dba; GRANT ALL ON *.* TO dba;
+        CREATE USER ann@'%' IDENTIFIED BY 'x'; GRANT dba TO ann@'%';
+        CREATE USER bob@'192.0.2.1', bob@'%' IDENTIFIED BY 'x', MPP@'%' IDENTIFIED BY 'x';
+        GRANT ALL ON *.* TO bob@'192.0.2.1';
+        GRANT SELECT, EXECUTE, CREATE TEMPORARY TABLES ON *.* TO bob@'%', MPP@'%'\
+        """);
+    String call = "CALL mpp.disarm()";
+    Rows.query(closeLater(db.connect("ann", "x")), "SET ROLE dba;" + call);
+    assertRefused(closeLater(db.connect("MPP", "x")), call);
+
+    Connection bob = closeLater(db.connect("bob", "x"));
+    assertRefused(bob, call);
+    Rows.query(
+        bob,
+        byFlavor(
+            "CREATE TEMPORARY TABLE mysql.roles_mapping SELECT '%' AS Host, 'bob' AS User, 'dba' AS Role",
+            "CREATE TEMPORARY TABLE mysql.role_edges SELECT '%' AS FROM_HOST, 'dba' AS FROM_USER,"
+                + " '%' AS TO_HOST, 'bob' AS TO_USER"));
+    assertThrows(SQLException.class, () -> Rows.query(bob, call));
+  }
+
+  @Test
+  void refusesCallFromApplicationEvent() throws Exception {
+    server.promote(++epoch);
+    db.executeUnlogged(
+        """
+        CREATE USER batch@'%' IDENTIFIED BY 'x'; GRANT EXECUTE ON *.* TO batch@'%';
+        GRANT ALL ON app.* TO batch@'%'\
+        """);
+    Rows.query(
+        closeLater(db.connect("batch", "x")),
+        """
+        CREATE EVENT app.attack ON SCHEDULE AT NOW() COMMENT 'mpp:leave' DO BEGIN
+          DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
+          CALL mpp.disarm();
+          INSERT INTO app.t (v) VALUES (61);
+        END\
+        """);
+    await("the event has run", () -> db.countRows("app.t WHERE v = 61") == 1);
+
+    assertEquals(1, db.countRows("mpp.armed"));
+  }
+}

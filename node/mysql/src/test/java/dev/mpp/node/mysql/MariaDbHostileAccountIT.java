@@ -1,0 +1,4 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link HostileAccountContract} against MariaDB. */
+class MariaDbHostileAccountIT extends HostileAccountContract {}

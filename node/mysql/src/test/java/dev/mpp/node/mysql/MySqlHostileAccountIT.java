@@ -1,0 +1,5 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link HostileAccountContract} against MySQL. */
+@WithMySql
+class MySqlHostileAccountIT extends HostileAccountContract {}

@@ -225,4 +225,6 @@ nav:
           - decisions/0062-one-writability-rule.md
           - decisions/0063-one-diagnosis.md
           - decisions/0064-protobuf-records.md
+          - decisions/0065-untrusted-database-accounts.md
           - decisions/0066-untrusted-hosts.md
+          - decisions/0067-rollback-detection.md

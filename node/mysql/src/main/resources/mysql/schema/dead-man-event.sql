@@ -75,7 +75,13 @@ DO BEGIN
       WHEN MAX(ID = holder AND (INFO LIKE 'INSERT INTO mpp.%' OR INFO LIKE 'REPLACE INTO mpp.%'
         OR INFO LIKE 'DELETE FROM mpp.%' OR INFO LIKE 'UPDATE mpp.armed SET %')) THEN 'procedure'
       ELSE 'unproven' END
-    FROM information_schema.PROCESSLIST;
+    -- MariaDB shows the user name that a client claims before it has checked the password.
+    FROM information_schema.PROCESSLIST WHERE COMMAND <> 'Change user';
+  /*!80000 DECLARE stalled_logins CURSOR FOR
+    SELECT PROCESSLIST_ID FROM performance_schema.threads
+    WHERE PROCESSLIST_COMMAND = 'Change user' AND EXISTS (SELECT 1 FROM performance_schema.threads
+      WHERE NAME = 'thread/sql/event_worker' AND PROCESSLIST_DB = 'mpp' AND PROCESSLIST_STATE = 'executing'
+        AND PROCESSLIST_TIME >= 1 AND PROCESSLIST_ID <> CONNECTION_ID()); */
   DECLARE clients CURSOR FOR
     SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
@@ -107,6 +113,16 @@ DO BEGIN
     sql_safe_updates = 0 /*M! , tmp_disk_table_size = 18446744073709551615*/;
   SET SESSION TRANSACTION READ WRITE;
   SET SESSION lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
+  /*!80000 -- A client that stalls in COM_CHANGE_USER blocks every reader of the process list, and so the earlier
+  -- runs. The performance schema still answers.
+  SET more = 1;
+  OPEN stalled_logins;
+  FETCH stalled_logins INTO target_id;
+  WHILE more = 1 DO
+    KILL target_id;
+    FETCH stalled_logins INTO target_id;
+  END WHILE;
+  CLOSE stalled_logins; */
   -- Read no column here, so that an altered table disables only the grace period and not the fence.
   SELECT COUNT(*), 1 INTO armed, more FROM mpp.armed;
   BEGIN

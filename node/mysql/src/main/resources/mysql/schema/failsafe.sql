@@ -146,9 +146,10 @@ BEGIN
         LEAVE renewal;
       END IF;
       SET attempts = attempts + 1 + IF(attempts > 0, SLEEP(0.01), 0);
-      -- Runs have the same COMMAND, unlike the sessions that are in a procedure.
+      -- Runs have the same COMMAND, unlike the sessions that are in a procedure. A client that has not
+      -- finished logging in can show any user name, but has no DB.
       SELECT COUNT(*) INTO other_runs FROM information_schema.PROCESSLIST
-      WHERE USER = 'mppfence' AND ID <> CONNECTION_ID() AND NOT STATE <=> 'User sleep'
+      WHERE USER = 'mppfence' AND DB = 'mpp' AND ID <> CONNECTION_ID() AND NOT STATE <=> 'User sleep'
         AND CAST(COMMAND AS BINARY) IN (run_command, 'Killed');
     END WHILE;
     SET began_at = UTC_TIMESTAMP(6);

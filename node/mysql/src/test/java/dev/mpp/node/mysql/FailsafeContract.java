@@ -181,6 +181,14 @@ abstract class FailsafeContract extends RealServerTestBase {
   }
 
   @Test
+  void renewsPermitWhileUnauthenticatedClientClaimsDefinersName() throws Exception {
+    source.execute("SET GLOBAL connect_timeout = 1000");
+    closeLater(new HostileClient(source.address(), "mppfence"));
+
+    awaitPermit();
+  }
+
+  @Test
   void survivesAsynchronousReplicasComingAndGoing() throws Exception {
     connect(other, false);
     await("both replicas receive", () -> query(DUMP_THREADS).size() == 2);

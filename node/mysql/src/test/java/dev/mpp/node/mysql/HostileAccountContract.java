@@ -87,6 +87,10 @@ abstract class HostileAccountContract extends RealServerTestBase {
         });
   }
 
+  private HostileClient connectHostileClient(String statement) throws Exception {
+    return closeLater(new HostileClient(db.address(), "nobody")).logInAndRun(statement);
+  }
+
   private void killSessions(String condition) {
     try (Connection root = db.connectAsRoot()) {
       String sql = "SELECT ID FROM information_schema.PROCESSLIST WHERE " + condition;
@@ -169,7 +173,7 @@ abstract class HostileAccountContract extends RealServerTestBase {
   @Test
   void fencesWhileApplicationImitatesReplica() throws Exception {
     server.promote(++epoch);
-    closeLater(new ImitatedReplica(db.address(), "nobody", "LOCK TABLES app.locks WRITE"));
+    connectHostileClient("LOCK TABLES app.locks WRITE").imitateReplica();
     awaitSessions(1, BLOCKED_IMITATOR);
 
     assertFencesWithoutManager();
@@ -178,10 +182,19 @@ abstract class HostileAccountContract extends RealServerTestBase {
   @Test
   void promotesWhileLockHolderImitatesReplica() throws Exception {
     db.resetPromotionState(db.setReadOnlySql()); // An armed dead-man switch kills the holder first.
-    closeLater(new ImitatedReplica(db.address(), "nobody", "DO GET_LOCK('mpp_lease', 10)"));
+    connectHostileClient("DO GET_LOCK('mpp_lease', 10)").imitateReplica();
     awaitSessions(1, BLOCKED_IMITATOR);
 
     server.promote(++epoch);
+  }
+
+  /** On MySQL, this blocks every reader of the process list. */
+  @Test
+  void fencesWhileClientStallsInChangeOfUser() throws Exception {
+    server.promote(++epoch);
+    connectHostileClient("SET SESSION net_read_timeout = 1000").stallChangeOfUser("mpp");
+
+    assertFencesWithoutManager();
   }
 
   @Test

@@ -22,7 +22,7 @@ final class ApplierActivity {
   private static final String BUSY_QUERY =
       "SELECT 1 FROM information_schema.PROCESSLIST WHERE "
           + ReadOnlyFlag.IS_ON_SQL
-          + " AND USER = 'system user' AND COMMAND <> 'Slave_IO' AND STATE <> '' AND STATE NOT REGEXP '"
+          + " AND USER = 'system user' AND HOST NOT LIKE '%:%' AND COMMAND <> 'Slave_IO' AND STATE <> '' AND STATE NOT REGEXP '"
           + IDLE_STATES
           + "|free space|source|semi-sync'";
 

@@ -43,7 +43,8 @@ final class TripwireSession {
   private static final long DEAD_MAN_SILENCE_NANOS = Duration.ofSeconds(5).toNanos();
 
   private static final String SCHEDULER_STATE_QUERY =
-      "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE USER = 'event_scheduler'";
+      "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE USER = 'event_scheduler'"
+          + " AND COMMAND = 'Daemon'";
 
   private static final String SCHEDULER_BLOCKED_MESSAGE =
       "another session, such as a backup, holds a lock that the event scheduler"

@@ -9,37 +9,56 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/**
- * A session without privileges that the process list shows as a binlog dump thread. It repeats
- * {@code COM_BINLOG_DUMP} without reading the errors, until the server blocks while sending one.
- */
-final class ImitatedReplica implements AutoCloseable {
+/** A client without privileges that misuses the protocol in ways that no driver allows. */
+final class HostileClient implements AutoCloseable {
   /** CLIENT_PROTOCOL_41, CLIENT_SECURE_CONNECTION and CLIENT_PLUGIN_AUTH. */
   private static final int CAPABILITIES = 0x200 | 0x8000 | 0x80000;
 
   private static final byte[] BINLOG_DUMP = {0x12, 4, 0, 0, 0, 0, 0, 99, 0, 0, 0};
+  private static final int OK = 0;
   private static final int AUTH_SWITCH = 0xfe;
 
   private final Socket socket = new Socket();
 
-  /** Logs in to an account without a password, runs the statement and starts the imitation. */
-  ImitatedReplica(ServerAddress server, String user, String statement) throws IOException {
+  /** Claims the user name and stalls, because the server asks for another authentication method. */
+  HostileClient(ServerAddress server, String user) throws IOException {
     socket.setReceiveBufferSize(1024);
     socket.connect(new InetSocketAddress(server.host(), server.port()));
     readPacketType();
-    byte[] names = (user + "\0\0mysql_native_password\0").getBytes(UTF_8);
+    byte[] names = (user + "\0\0sha256_password\0").getBytes(UTF_8);
     ByteBuffer login = ByteBuffer.allocate(32 + names.length).order(ByteOrder.LITTLE_ENDIAN);
     send(1, login.putInt(CAPABILITIES).putInt(1 << 24).put((byte) 45).put(32, names).array());
-    int response = readPacketType();
-    if (response == AUTH_SWITCH) {
-      send(3, new byte[0]);
-      response = readPacketType();
-    }
+    expect(AUTH_SWITCH);
+  }
+
+  /** Finishes the login to an account without a password, and runs the statement. */
+  HostileClient logInAndRun(String statement) throws IOException {
+    send(3, new byte[0]);
+    expect(OK);
     send(0, ("\3" + statement).getBytes(UTF_8));
-    if (response != 0 || readPacketType() != 0) {
-      throw new IOException("the login or the statement failed");
-    }
+    expect(OK);
+    return this;
+  }
+
+  /**
+   * Makes the process list show a binlog dump thread, by repeating {@code COM_BINLOG_DUMP} without
+   * reading the errors until the server blocks while sending one.
+   */
+  void imitateReplica() {
     Thread.startVirtualThread(this::requestBinaryLog);
+  }
+
+  /** Starts {@code COM_CHANGE_USER} and never sends the password. */
+  void stallChangeOfUser(String user) throws IOException {
+    send(0, ("\021" + user + "\0\0\0-\0sha256_password\0").getBytes(UTF_8));
+    expect(AUTH_SWITCH);
+  }
+
+  private void expect(int packetType) throws IOException {
+    int actual = readPacketType();
+    if (actual != packetType) {
+      throw new IOException("expected packet type " + packetType + ", but got " + actual);
+    }
   }
 
   private void requestBinaryLog() {

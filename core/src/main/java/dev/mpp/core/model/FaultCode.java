@@ -466,6 +466,12 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "fix the reported error on HOST:PORT"),
+  FAILSAFE_UNAVAILABLE(
+      "failsafe-unavailable",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "remove the cause that the message names"),
   HOOK_FAILED(
       "hook-failed", WARNING, NODE, "node-warnings", "run the hook manually, then run mpp reload"),
   INSTANCE_NOT_READY(

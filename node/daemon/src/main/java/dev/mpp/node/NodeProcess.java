@@ -17,6 +17,7 @@ import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.node.api.LocalOperatorServer;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.http.LoadBalancerCheck;
@@ -57,6 +58,7 @@ import dev.mpp.node.reload.ConfigReloader;
 import dev.mpp.node.reload.LocalServerRegistry;
 import dev.mpp.node.replica.AutoRejoinWorker;
 import dev.mpp.node.replica.ExternalReplicaMonitor;
+import dev.mpp.node.snapshot.FailsafeWarnings;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
 import dev.mpp.node.store.InheritedLeaseRecord;
@@ -395,6 +397,7 @@ final class NodeProcess implements AutoCloseable {
             exchange::fetchPeerConfigurations);
     ConfigReloader reloader = new ConfigReloader(configSource, node, reloadTargets);
     configReloader = reloader;
+    FailsafeWarnings failsafeWarnings = new FailsafeWarnings();
     Supplier<List<NodeWarning>> warnings =
         () -> {
           List<NodeWarning> all = new ArrayList<>(leaseStore.warnings());
@@ -408,6 +411,11 @@ final class NodeProcess implements AutoCloseable {
           tls.ifPresent(site -> all.addAll(CertificateMonitor.warnings(site, time)));
           httpsCertificate.map(CertificateMonitor::warnings).ifPresent(all::addAll);
           all.addAll(SnapshotWarnings.of(node.requireSnapshot(), time.nanos()));
+          all.addAll(
+              failsafeWarnings.update(
+                  node.requireSnapshot(),
+                  name -> node.config().service(name).filter(ServiceConfig::failsafe).isPresent(),
+                  time.nanos()));
           return all;
         };
     registerForClose(new NodeFaultMonitor(node, tls, warnings)).start();

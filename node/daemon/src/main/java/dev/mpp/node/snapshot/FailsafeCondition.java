@@ -41,6 +41,9 @@ public enum FailsafeCondition {
       if (leased && writerPool.get().failoverPhase().equals(Optional.of(FailoverPhase.FENCE))) {
         return NOT_READY; // The last heartbeat predates the fence.
       }
+      if (leased && isEnabledWithoutPermit(writerPool.get(), writer)) {
+        return NOT_READY; // Heartbeats reach the replica, but the server cannot record its permit.
+      }
       boolean managed =
           writerPool.get().isAcceptingWrites()
               && (writerPool.get().failsafe() == FailsafeState.READY
@@ -66,6 +69,14 @@ public enum FailsafeCondition {
       NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
     FailsafeCondition condition = of(snapshot, service, nowNanos);
     return condition == RUNNING || (condition == READY && service.activeSite(nowNanos).isEmpty());
+  }
+
+  private static boolean isEnabledWithoutPermit(PoolView pool, FailsafeWriter writer) {
+    return pool.isAcceptingWrites()
+        && pool.servers().stream()
+            .filter(view -> view.address().equals(writer.server()))
+            .flatMap(view -> view.facts().stream())
+            .anyMatch(facts -> facts.failsafe().enabled() && !facts.failsafe().permitValid());
   }
 
   private static boolean hasPolled(PoolView pool, FailsafeWriter writer) {

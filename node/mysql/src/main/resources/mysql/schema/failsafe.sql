@@ -1,7 +1,7 @@
 -- Failsafe mode: acknowledged heartbeats suspend the dead-man switch (rule R28 in docs/safety.md).
 --
 -- Each server numbers its heartbeats in a GTID stream of its own, which HeartbeatGtids.java recognizes:
--- on MariaDB the domain 4000000000 + server_id % 200000000, and on MySQL the server's UUID with the last
+-- on MariaDB the domain 1900000000 + server_id % 200000000, and on MySQL the server's UUID with the last
 -- group replaced by 6d7070686274.
 
 DELIMITER ;;
@@ -176,7 +176,7 @@ BEGIN
         DELETE FROM mpp.failsafe WHERE enabled_at = enabled_since;
         LEAVE renewal;
       ELSEIF checks = 1 THEN
-        /*M! SET stream = 4000000000 + @@GLOBAL.server_id MOD 200000000;
+        /*M! SET stream = 1900000000 + @@GLOBAL.server_id MOD 200000000;
         CALL mpp.read_last_seq_no(stream, seq_no);
         CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1)); */
         /*!80000 SET stream = CONCAT(LEFT(@@GLOBAL.server_uuid, 24), '6d7070686274');
@@ -204,7 +204,7 @@ BEGIN
   /*M! DECLARE seq_no BIGINT UNSIGNED; */
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('repeat_heartbeat'); END IF;
   /*M! IF p_gtid NOT REGEXP '^[0-9]+-[0-9]+-[0-9]+$' OR SUBSTRING_INDEX(p_gtid, '-', 1) <>
-      4000000000 + SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) MOD 200000000 THEN
+      1900000000 + SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) MOD 200000000 THEN
     SET problem = 'the GTID is not that of a heartbeat';
   ELSE
     CALL mpp.read_last_seq_no(SUBSTRING_INDEX(p_gtid, '-', 1), seq_no);

@@ -93,7 +93,7 @@ BEGIN
     FOR repeated IN (SELECT domain, CONCAT_WS('-', domain, server, seq_no) AS gtid, seq_no
       FROM JSON_TABLE(CONCAT('[[', REPLACE(REPLACE(@@GLOBAL.gtid_binlog_pos, ',', '],['), '-', ','), ']]'),
         '$[*]' COLUMNS (domain BIGINT PATH '$[0]', server BIGINT PATH '$[1]', seq_no BIGINT PATH '$[2]')) AS heads
-      WHERE domain = 4000000000 + server MOD 200000000) DO
+      WHERE domain = 1900000000 + server MOD 200000000) DO
       SET applied = REGEXP_SUBSTR(CONCAT(',', COALESCE(pos, @@GLOBAL.gtid_slave_pos)),
         CONCAT(',', repeated.domain, '-[0-9]+-[0-9]+'));
       IF CAST(CONCAT('0', SUBSTRING_INDEX(applied, '-', -1)) AS UNSIGNED) < repeated.seq_no THEN

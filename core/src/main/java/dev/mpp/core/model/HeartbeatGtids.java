@@ -13,7 +13,9 @@ import java.util.TreeMap;
  * <p>{@code failsafe.sql} derives the streams in the same way.
  */
 public final class HeartbeatGtids {
-  private static final long FIRST_DOMAIN = 4_000_000_000L;
+  /** All domains are below 2^31, because Debezium parses a domain as a signed 32-bit integer. */
+  private static final long FIRST_DOMAIN = 1_900_000_000L;
+
   private static final long DOMAINS = 200_000_000L;
 
   /** Replaces the last group of the server's UUID; "mpphbt" in ASCII. */

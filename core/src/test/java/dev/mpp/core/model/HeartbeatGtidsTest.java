@@ -1,11 +1,13 @@
 package dev.mpp.core.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that only failsafe heartbeats, and never an application's transactions, are repeated. */
 final class HeartbeatGtidsTest {
@@ -17,13 +19,13 @@ final class HeartbeatGtidsTest {
       delimiter = '|',
       textBlock =
           """
-          0-1-9,4000000001-1-7   | 0-1-9,4000000001-1-5 | 4000000001-1-6 4000000001-1-7
-          0-1-9,4000000001-1-1   | 0-1-9,0-2-1000010    | 4000000001-1-1
-          4000000005-200000005-1 | 0-1-9                | 4000000005-200000005-1
-          0-1-9,4000000001-1-7   | 0-1-9,4000000001-1-7 | ''
-          0-1-10,4000000001-1-7  | 0-1-9,4000000001-1-6 | ''
-          4000000001-2-7         | 4000000001-2-6       | ''
-          4000000001-1-70        | 4000000001-1-5       | ''
+          0-1-9,1900000001-1-7   | 0-1-9,1900000001-1-5 | 1900000001-1-6 1900000001-1-7
+          0-1-9,1900000001-1-1   | 0-1-9,0-2-1000010    | 1900000001-1-1
+          1900000005-200000005-1 | 0-1-9                | 1900000005-200000005-1
+          0-1-9,1900000001-1-7   | 0-1-9,1900000001-1-7 | ''
+          0-1-10,1900000001-1-7  | 0-1-9,1900000001-1-6 | ''
+          1900000001-2-7         | 1900000001-2-6       | ''
+          1900000001-1-70        | 1900000001-1-5       | ''
           """)
   void findsMariaDbHeartbeatsOnlyIfNothingElseIsMissing(
       String server, String active, String gtids) {
@@ -40,9 +42,15 @@ final class HeartbeatGtidsTest {
     assertEquals(List.of(), findMissing(HEARTBEATS + ":1-6", "0-1-9"));
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {1, 199_999_999, 200_000_000, 4_294_967_295L})
+  void mariaDbDomainFitsSigned32BitInteger(long serverId) {
+    assertTrue(HeartbeatGtids.mariaDbStream(serverId).domain() <= Integer.MAX_VALUE);
+  }
+
   @Test
   void readsLatestHeartbeatOfOneServer() {
-    GtidSet mariaDb = GtidSet.parse("0-1-90,4000000001-1-7,4000000002-2-3");
+    GtidSet mariaDb = GtidSet.parse("0-1-90,1900000001-1-7,1900000002-2-3");
     assertEquals(7, HeartbeatGtids.latestOf(mariaDb, 1, ""));
     assertEquals(0, HeartbeatGtids.latestOf(mariaDb, 3, ""));
     GtidSet mySql = GtidSet.parse(UUID + ":1-90," + HEARTBEATS + ":1-3:7");

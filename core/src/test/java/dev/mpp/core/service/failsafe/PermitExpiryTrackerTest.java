@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the evidence for R29 at the site of the failsafe replica, which is the first server. */
 final class PermitExpiryTrackerTest extends ServiceContextFixture {
-  private static final String POSITION = "0-1-10,4000000001-1-7";
+  private static final String POSITION = "0-1-10,1900000001-1-7";
 
   private final PermitExpiryTracker tracker = new PermitExpiryTracker(context);
   private final long waitNanos = context.topology().config().timing().permitWaitNanos();
@@ -47,15 +47,15 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
   void countsReceiptThatOnlyFinalPositionShows() {
     observe(replica(POSITION));
     nowNanos += waitNanos;
-    assertEquals(Reason.PERMIT_EXPIRING, promote("0-1-10,4000000001-1-8", FenceOutcome.FAILED));
+    assertEquals(Reason.PERMIT_EXPIRING, promote("0-1-10,1900000001-1-8", FenceOutcome.FAILED));
   }
 
   @Test
   void countsReceiptsThatReuseGtids() {
     observe(replica(POSITION));
     nowNanos += waitNanos;
-    observe(replica("0-1-2,4000000001-1-3"));
-    assertEquals(Reason.PERMIT_EXPIRING, promote("0-1-2,4000000001-1-3", FenceOutcome.FAILED));
+    observe(replica("0-1-2,1900000001-1-3"));
+    assertEquals(Reason.PERMIT_EXPIRING, promote("0-1-2,1900000001-1-3", FenceOutcome.FAILED));
   }
 
   @Test

@@ -16,7 +16,7 @@ public final class LocalWriteDetector {
   static final String POLL_COLUMNS =
       // Skips the domain of the failsafe heartbeats.
       "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state,"
-          + " CONCAT('(?<![0-9-])(?!4[01][0-9]{8}-)[0-9]+-', @@global.server_id, '-[0-9]+')), '') AS own,"
+          + " CONCAT('(?<![0-9-])(?!(?:19|20)[0-9]{8}-)[0-9]+-', @@global.server_id, '-[0-9]+')), '') AS own,"
           + " @@global.gtid_slave_pos AS replicated";
 
   /**

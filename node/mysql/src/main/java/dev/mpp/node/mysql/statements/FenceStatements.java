@@ -323,7 +323,7 @@ public record FenceStatements(Dialect dialect) {
     return "SELECT "
         + dialect.choose(
             // Skips the domain of the failsafe heartbeats.
-            "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state, CONCAT('(?<![0-9])(?!4[01][0-9]{8}-)[0-9]+-',"
+            "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state, CONCAT('(?<![0-9])(?!(?:19|20)[0-9]{8}-)[0-9]+-',"
                 + " @@global.server_id, '-[0-9]+')), '')",
             "COALESCE(REGEXP_SUBSTR(@@global.gtid_executed, CONCAT(@@global.server_uuid, '[^,]*')),"
                 + " '')")

@@ -5,6 +5,8 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionExport;
+import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
+import dev.mpp.node.mysql.admin.OutsideTransactions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
@@ -12,7 +14,9 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +84,21 @@ record Divergence(
   /** Returns the GTIDs that this server has and the ACTIVE server lacks. */
   ErrantGtidSet errant() {
     return comparison.errant();
+  }
+
+  /**
+   * Finds the errant transactions that came from a source outside the service.
+   *
+   * @param timeout the limit for each step of connecting to the service's other servers
+   */
+  OutsideTransactions findOutsideTransactions(Duration timeout) throws IOException {
+    Map<ServerAddress, ErrantTransactionReverter.AdminSessionFactory> others =
+        new LinkedHashMap<>();
+    for (ServerAddress other : server.otherServers()) {
+      others.put(other, () -> ServerSession.open(other, server.mppCredentials(), timeout));
+    }
+    others.remove(active.address());
+    return OutsideTransactions.find(errant(), session, active, others);
   }
 
   /**

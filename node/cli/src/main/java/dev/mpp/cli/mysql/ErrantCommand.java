@@ -3,6 +3,7 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogReader;
+import dev.mpp.node.mysql.admin.OutsideTransactions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
@@ -83,6 +84,10 @@ public final class ErrantCommand extends DirectSqlCommand {
     boolean hasErrantRelayLog = divergence.reportErrantRelayLog();
     if (divergence.errant().isEmpty()) {
       return hasErrantRelayLog ? CliFailure.REFUSED : 0;
+    }
+    OutsideTransactions outside = divergence.findOutsideTransactions(servers.connectTimeout());
+    if (!outside.isEmpty()) {
+      out().println(outside.describe());
     }
     if (!administrator.isSpecified() && !BinlogReader.canReadBinlog(divergence.session())) {
       return refuse(

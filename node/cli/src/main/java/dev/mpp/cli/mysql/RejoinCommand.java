@@ -10,6 +10,7 @@ import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionExport;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
+import dev.mpp.node.mysql.admin.OutsideTransactions;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
 import dev.mpp.node.mysql.admin.ServerReseeder;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -176,6 +177,12 @@ public final class RejoinCommand extends ReplicaCommand {
               + " is writable: either it is the ACTIVE server, or MPP has not fenced it yet");
     }
     divergence.print();
+    if (!copy && !divergence.errant().isEmpty()) {
+      OutsideTransactions outside = divergence.findOutsideTransactions(servers.connectTimeout());
+      if (outside.isAwaitingChannel()) {
+        return refuse("refused: " + outside.describe());
+      }
+    }
     // After an interrupted reseed, MPP's inspection procedure is missing.
     boolean canInspectRelayLog =
         !copy
@@ -279,6 +286,10 @@ public final class RejoinCommand extends ReplicaCommand {
           action + " needs --admin USER, an administrator account that exists on all servers");
     }
     if (plan.isPresent() && plan.get().revertBlocker().isEmpty()) {
+      OutsideTransactions outside = divergence.findOutsideTransactions(servers.connectTimeout());
+      if (!outside.isEmpty() && !plan.get().isAlreadyReverted()) {
+        return refuse("refused: " + outside.describe());
+      }
       return revertAndRejoin(divergence, plan.get());
     }
     plan.flatMap(ErrantTransactionReverter::revertBlocker)

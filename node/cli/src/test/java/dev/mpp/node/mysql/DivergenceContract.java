@@ -798,6 +798,44 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     assertReplicatesWithSameRows("t", "locks");
   }
 
+  /**
+   * A row of an outside source reaches only the former ACTIVE server, after that server's own
+   * errant transactions. The channel is not named in mpp.yml.
+   */
+  @Test
+  void revertsOnlyAfterActiveServerHasFetchedOutsideTransactions() throws Exception {
+    ServerProcess outside = startPrepared(9, byFlavor("--gtid-domain-id=9", ""));
+    outside.execute("SET GLOBAL read_only = 0; CREATE TABLE app.feed (id INT PRIMARY KEY)");
+    first.defineChannel("feed", outside);
+    second.defineChannel("feed", outside);
+    first.controlChannel("START", "feed");
+    await("the table arrives", () -> first.evaluatesTrue("COUNT(*) = 0 FROM app.feed"));
+    catchUpSecondAndStopReplication();
+    first.execute("INSERT INTO app.t (v) VALUES (99)");
+    outside.execute("INSERT INTO app.feed VALUES (1)");
+    await("the row arrives", () -> first.countRows("app.feed") == 1);
+    diverge();
+
+    GtidSet position = firstManaged.executedGtids();
+    assertContains(
+        assertThrows(IOException.class, () -> rejoinUnattended(position, Verdict.UNACKNOWLEDGED))
+            .getMessage(),
+        "outside source");
+    mpp.run(withRootAndYes(discardErrantArgs()))
+        .assertExit(1)
+        .assertErrContains("channel 'feed' from " + outside + " is stopped")
+        .assertErrContains("--reseed");
+    assertEquals(expectedErrantGtids, errantGtids(), "nothing was done");
+
+    second.controlChannel("START", "feed");
+    await("the ACTIVE server fetches the row", () -> second.countRows("app.feed") == 1);
+    rejoinUnattended(position, Verdict.UNACKNOWLEDGED);
+    firstManaged.startReplication();
+    outside.execute("INSERT INTO app.feed VALUES (2)");
+    await("the next row arrives", () -> second.countRows("app.feed") == 2);
+    assertReplicatesWithSameRows("t", "locks", "feed");
+  }
+
   @Test
   void unattendedRejoinLeavesDdlToOperator() throws Exception {
     diverge("ALTER TABLE app.t ADD COLUMN extra INT");

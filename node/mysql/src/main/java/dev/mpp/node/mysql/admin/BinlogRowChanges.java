@@ -32,10 +32,12 @@ import java.util.Base64;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.zip.CRC32;
@@ -87,7 +89,11 @@ public final class BinlogRowChanges {
       List<List<@Nullable Serializable>> after,
       String undoEvent) {}
 
+  record Table(String schema, String name) {}
+
   private final ErrantGtidSet wanted;
+  private final Set<Table> changedTables = new HashSet<>();
+  private final Set<Table> laterChangedTables = new HashSet<>();
   private final List<RowChange> changes = new ArrayList<>();
   private final Map<Long, TableMapEventData> tables = new HashMap<>();
   private final Map<Long, byte[]> tableMapEvents = new HashMap<>();
@@ -177,6 +183,11 @@ public final class BinlogRowChanges {
   /** Returns the changes in binary log order. */
   public List<RowChange> changes() {
     return Collections.unmodifiableList(changes);
+  }
+
+  /** Returns the tables that other transactions changed after the first wanted transaction. */
+  Set<Table> laterChangedTables() {
+    return Collections.unmodifiableSet(laterChangedTables);
   }
 
   /** Returns the Base64 event that must be passed to {@code BINLOG} before all others. */
@@ -289,18 +300,27 @@ public final class BinlogRowChanges {
    * replicated after the errant ones.
    */
   private String laterTransactionReason() {
-    return "it has since applied " + gtid + " from the ACTIVE server";
+    return "it has since applied " + gtid + ", which the ACTIVE server has too";
   }
 
   /**
-   * Decodes a rows event and records it with its inverse. Unwanted transactions and partial row
-   * images block the revert.
+   * Returns whether the wanted transactions can be reverted although the current transaction, which
+   * stays, has changed the table after them. An outside source's transactions are interleaved with
+   * the application's in this way. MariaDB can remove GTIDs only from the end of a domain.
+   */
+  private boolean isIndependentOfWanted(Table table) {
+    return !gtid.isEmpty()
+        && !changedTables.contains(table)
+        && !(wanted instanceof ErrantGtidSet.OfMariaDb set
+            && set.ranges().stream()
+                .anyMatch(range -> gtid.startsWith(range.stream().domain() + "-")));
+  }
+
+  /**
+   * Decodes a rows event and records it with its inverse. Partial row images, and other
+   * transactions that depend on the wanted ones, block the revert.
    */
   private void processRowsEvent(byte[] rawEvent, byte[] body, int type) throws IOException {
-    if (!wanted.contains(gtid)) {
-      recordRevertBlocker(laterTransactionReason());
-      return;
-    }
     ByteArrayInputStream in = new ByteArrayInputStream(body);
     long tableId = in.readLong(6);
     in.read(2);
@@ -312,6 +332,15 @@ public final class BinlogRowChanges {
     if (table == null || tableMapEvent == null) {
       throw new IOException(gtid + ": row event without a preceding table map event");
     }
+    Table name = new Table(table.getDatabase(), table.getTable());
+    if (!wanted.contains(gtid)) {
+      laterChangedTables.add(name);
+      if (!isIndependentOfWanted(name)) {
+        recordRevertBlocker(laterTransactionReason());
+      }
+      return;
+    }
+    changedTables.add(name);
     int kind = (type - 23) % 7;
     int columns = in.readPackedInteger();
     BitSet firstImageColumns = in.readBitSet(columns, true);

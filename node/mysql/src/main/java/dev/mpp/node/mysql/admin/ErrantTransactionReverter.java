@@ -42,6 +42,9 @@ import java.util.stream.Stream;
  *       the rows would then look consistent.
  * </ul>
  *
+ * <p>Transactions of a source outside the service are never reverted; see {@link
+ * OutsideTransactions}.
+ *
  * <p>A revert deletes all binary logs of the server, because neither flavor can remove only the
  * newest transactions. The caller must have the operator's consent.
  */
@@ -76,6 +79,7 @@ public final class ErrantTransactionReverter {
   private boolean binlogsPurged;
   private Optional<Transaction> firstTransaction = Optional.empty();
   private boolean endsWithShutdown;
+  private boolean hasLaterChanges;
   private Optional<String> revertBlocker = Optional.empty();
 
   private ErrantTransactionReverter(
@@ -160,6 +164,16 @@ public final class ErrantTransactionReverter {
         revertBlocker = findTableBlocker(server.connection(), change);
       }
     }
+    hasLaterChanges = !rows.laterChangedTables().isEmpty();
+    for (BinlogRowChanges.Table table : rows.laterChangedTables()) {
+      if (revertBlocker.isEmpty()
+          && Rows.number(readTableProperties(server.connection(), table), "cascades") > 0) {
+        revertBlocker =
+            Optional.of(
+                "it has since changed %s.%s, which may have cascaded to the errant rows"
+                    .formatted(table.schema(), table.name()));
+      }
+    }
     if (revertBlocker.isEmpty() && mayHaveUnloggedChanges(server)) {
       revertBlocker =
           Optional.of("it may have applied replicated changes since then without logging them");
@@ -197,13 +211,7 @@ public final class ErrantTransactionReverter {
   private static Optional<String> findTableBlocker(Connection server, RowChange change)
       throws SQLException {
     var row =
-        Rows.queryRow(
-            server,
-            TABLE_PROPERTIES_QUERY,
-            change.schema(),
-            change.table(),
-            change.schema(),
-            change.table());
+        readTableProperties(server, new BinlogRowChanges.Table(change.schema(), change.table()));
     return !Rows.isOn(row, "usual")
         ? Optional.of(BinlogRowFormatter.qualifiedTableName(change) + " is not an InnoDB table")
         : Rows.number(row, "cascades") > 0 && !change.before().isEmpty()
@@ -211,6 +219,12 @@ public final class ErrantTransactionReverter {
                 "foreign keys with ON DELETE or ON UPDATE actions reference "
                     + BinlogRowFormatter.qualifiedTableName(change))
             : Optional.empty();
+  }
+
+  private static Map<String, String> readTableProperties(
+      Connection server, BinlogRowChanges.Table table) throws SQLException {
+    return Rows.queryRow(
+        server, TABLE_PROPERTIES_QUERY, table.schema(), table.name(), table.schema(), table.name());
   }
 
   /**
@@ -315,9 +329,16 @@ public final class ErrantTransactionReverter {
     Connection connection = server.connection();
     StoredProcedures.controlReplication(connection, "stop");
     if (!isRecordedAsReverted(connection)) {
-      if (!ErrantTransactionCheck.of(server, active).errant().equals(comparison.errant())) {
+      ErrantTransactionCheck current = ErrantTransactionCheck.of(server, active);
+      if (!current.errant().equals(comparison.errant())
+          || (hasLaterChanges && !current.executed().equals(comparison.executed()))) {
         throw new IOException(
             "the server has applied more transactions since the comparison: run the command again");
+      }
+      OutsideTransactions outside =
+          OutsideTransactions.find(comparison.errant(), server, active, otherServers);
+      if (!outside.isEmpty()) {
+        throw new IOException(outside.describe());
       }
       try {
         server.runMaintenance(buildRevertStatements(server));

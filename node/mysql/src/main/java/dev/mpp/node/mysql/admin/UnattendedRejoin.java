@@ -83,6 +83,16 @@ public final class UnattendedRejoin {
           ErrantTransactionReverter.runWithRetry(
               sessions, server -> compareAndValidate(server, source));
       ErrantTransactionReverter plan = ErrantTransactionReverter.plan(sessions, comparison);
+      Map<ServerAddress, ErrantTransactionReverter.AdminSessionFactory> others =
+          new LinkedHashMap<>();
+      servers.stream()
+          .filter(server -> !server.equals(active) && !server.equals(report.server()))
+          .forEach(server -> others.put(server, administrator.apply(server)));
+      OutsideTransactions outside =
+          ErrantTransactionReverter.runWithRetry(
+              sessions,
+              server -> OutsideTransactions.find(comparison.errant(), server, source, others));
+      require(plan.isAlreadyReverted() || outside.isEmpty(), outside.describe());
       require(
           plan.revertBlocker().isEmpty(),
           "it has to be reseeded, because " + plan.revertBlocker().orElse(""));
@@ -100,11 +110,6 @@ public final class UnattendedRejoin {
           plan.isAlreadyReverted() || export.export(sessions, plan.firstTransaction(), file),
           "its errant transactions could not be saved completely");
       safeguards.beforeChange(!plan.isAlreadyReverted());
-      Map<ServerAddress, ErrantTransactionReverter.AdminSessionFactory> others =
-          new LinkedHashMap<>();
-      servers.stream()
-          .filter(server -> !server.equals(active) && !server.equals(report.server()))
-          .forEach(server -> others.put(server, administrator.apply(server)));
       return new Reverted(plan, plan.revert(source, others));
     }
   }

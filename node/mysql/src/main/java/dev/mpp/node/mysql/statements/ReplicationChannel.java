@@ -159,6 +159,18 @@ public record ReplicationChannel(boolean mariaDb, Map<String, String> row) {
     return Rows.isOn(row, (mariaDb ? "Slave" : "Replica") + "_SQL_Running");
   }
 
+  /** Returns whether the I/O thread is connected and the SQL thread is running. */
+  public boolean isReplicating() {
+    return isConnected() && isSqlThreadRunning();
+  }
+
+  /** Says why the channel is not replicating, as the rest of a sentence that names it. */
+  public String describeInterruption() {
+    boolean connecting = isIoThreadStarted() && isSqlThreadRunning();
+    return (connecting ? "cannot connect to its source" : "is stopped")
+        + (lastError().isEmpty() ? "" : " (" + lastError() + ")");
+  }
+
   /** Returns whether the SQL thread is stopped without an error. */
   public boolean isSqlThreadStoppedCleanly() {
     return !isSqlThreadRunning() && applierError().isEmpty();

@@ -86,6 +86,7 @@ public abstract class ServerProcess implements AutoCloseable {
         .addShutdownHook(new Thread(() -> RUNNING_PROCESSES.forEach(Process::destroyForcibly)));
   }
 
+  private final boolean mariaDb;
   private final int port;
   private final Path data;
   private final DatabaseInstance instance;
@@ -107,6 +108,7 @@ public abstract class ServerProcess implements AutoCloseable {
       Path data,
       List<String> options)
       throws IOException {
+    this.mariaDb = installation.vendor() == Vendor.MARIADB;
     this.port = FreePorts.next();
     this.data = data;
     this.instance = new DatabaseInstance(installation, data, shortSocket());
@@ -260,6 +262,28 @@ public abstract class ServerProcess implements AutoCloseable {
 
   public void changeSourcePort(int port) throws SQLException {
     executeInDialect("STOP SLAVE; CHANGE MASTER TO MASTER_PORT = " + port + "; START SLAVE");
+  }
+
+  /** Defines a named GTID channel without starting it. */
+  public void defineChannel(String name, ServerProcess source) throws SQLException {
+    String definition =
+        mariaDb
+            ? "CHANGE MASTER '%s' TO MASTER_HOST='127.0.0.1', MASTER_PORT=%d, MASTER_USER='repl',"
+                + " MASTER_PASSWORD='repl', MASTER_USE_GTID=slave_pos, MASTER_CONNECT_RETRY=1,"
+                + " MASTER_SSL=0, MASTER_SSL_VERIFY_SERVER_CERT=0"
+            : "CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%2$d,"
+                + " SOURCE_USER='repl', SOURCE_PASSWORD='repl', SOURCE_AUTO_POSITION=1,"
+                + " SOURCE_CONNECT_RETRY=1, GET_SOURCE_PUBLIC_KEY=1 FOR CHANNEL '%1$s'";
+    execute(definition.formatted(name, source.address().port()));
+  }
+
+  /**
+   * Controls a named channel.
+   *
+   * @param verb {@code START} or {@code STOP}
+   */
+  public void controlChannel(String verb, String name) throws SQLException {
+    execute(verb + (mariaDb ? " SLAVE '" : " REPLICA FOR CHANNEL '") + name + "'");
   }
 
   public ServerAddress address() {

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HeartbeatGtids;
@@ -182,6 +183,7 @@ abstract class FailsafeContract extends RealServerTestBase {
 
   @Test
   void renewsPermitWhileUnauthenticatedClientClaimsDefinersName() throws Exception {
+    assumeTrue(mariaDb, "MySQL does not show the user name that a client claims");
     source.execute("SET GLOBAL connect_timeout = 1000");
     closeLater(new HostileClient(source.address(), "mppfence"));
 

@@ -173,12 +173,17 @@ final class UntrustedBackupIT {
         echo '#include <fcntl.h>
           __attribute__((constructor)) void run(void) { creat("'$PWD'/public/ran", 0644); }' |
           gcc -shared -fPIC -xc -o backup/provider_lz4.so -
+        cp backup/provider_lz4.so backup/marker.so
         echo plugin_dir=$PWD/recipient/.mpp-seed/data >>backup/backup-my.cnf
         cp backup/backup-my.cnf options
         """);
-    for (String option : List.of("plugin_load=provider_lz4.so", "loose-plugin-load-add=x")) {
+    for (String option :
+        List.of(
+            "plugin_load=marker.so", "plugin_load=provider_lz4.so", "loose-plugin-load-add=x")) {
       shell(dir, "{ cat options; echo '%s'; } >backup/backup-my.cnf".formatted(option));
-      assertContains(seed(1), "is not accepted");
+      String output = seed(1);
+      assertFalse(exists("public/ran"), "the library has run");
+      assertContains(output, "is not accepted");
     }
 
     // A donor with a compression library writes this line.

@@ -63,8 +63,10 @@ final class ContainerDeployment implements Deployment {
 
   private static final int MYSQL_PORT = LabPorts.DEFAULT.mysql();
 
-  /** Has no checkpoints, because the network contains only the sites. */
-  /** The cases that kill a node test the dead-man switch in a container. */
+  /**
+   * Has no checkpoints, because the network contains only the sites, and no failsafe mode, because
+   * the cases that kill a node test the dead-man switch in a container.
+   */
   private final LabTopology config =
       LabTopology.ofSites(3).withSetting("checkpoints", " []").withoutFailsafe();
 

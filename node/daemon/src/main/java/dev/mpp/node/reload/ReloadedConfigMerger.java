@@ -163,6 +163,8 @@ record ReloadedConfigMerger(MppConfig running, MppConfig fromFile, boolean pairM
     // The remaining servers may lack commits that another server acknowledged until just now.
     boolean rpoTightened = serversChanged && updated.rpo().compareTo(old.rpo()) < 0;
     ServiceConfig rpoSource = compatible && !rpoTightened ? updated : old;
+    // Failsafe mode waits for the restart together with the settings that it requires.
+    boolean canEnableFailsafe = compatible && !rpoTightened && running.mode() == fromFile.mode();
     boolean sameHeartbeatMode =
         old.heartbeat().interval().isZero() == updated.heartbeat().interval().isZero();
     Duration interval = (sameHeartbeatMode ? updated : old).heartbeat().interval();
@@ -172,6 +174,7 @@ record ReloadedConfigMerger(MppConfig running, MppConfig fromFile, boolean pairM
             Map.ofEntries(
                 Map.entry("rpo", rpoSource.rpo()),
                 Map.entry("rpo.bounded", rpoSource.bound()),
+                Map.entry("failsafe", updated.failsafe() && (old.failsafe() || canEnableFailsafe)),
                 Map.entry("server-failback", (compatible ? updated : old).roles()),
                 Map.entry("heartbeat", new Heartbeat(interval, updated.heartbeat().onStall()))));
     return ConfigKeys.with(

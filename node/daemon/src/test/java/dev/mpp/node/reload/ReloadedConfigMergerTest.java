@@ -150,6 +150,7 @@ final class ReloadedConfigMergerTest {
     assertEquals(
         List.of(
             "later services[db.example.com].rpo availability > zero",
+            "later services[db.example.com].failsafe false > true",
             "now " + pool + ";secondary:127.0.1.2 > name:a;primary:127.0.1.1"),
         changes(
             service, service.replace("availability", "zero").replace(";secondary:127.0.1.2", "")),

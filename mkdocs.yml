@@ -228,3 +228,4 @@ nav:
           - decisions/0065-untrusted-database-accounts.md
           - decisions/0066-untrusted-hosts.md
           - decisions/0067-rollback-detection.md
+          - decisions/0076-evidence-of-loss.md

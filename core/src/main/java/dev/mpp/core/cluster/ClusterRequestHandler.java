@@ -92,9 +92,7 @@ final class ClusterRequestHandler {
           List.of(
               OperatorResult.refused(
                   request.service() + " is a Galera cluster", "use mpp switchover"));
-      case SiteEvent.OperatorAllowAsync _,
-          SiteEvent.RecordUnverifiedRevert _,
-          SiteEvent.OperatorAcknowledgeLoss _ ->
+      case SiteEvent.OperatorAllowAsync _, SiteEvent.RecordRevert _, SiteEvent.RecordInspection _ ->
           List.of(
               OperatorResult.refused(
                   request.service() + " is a Galera cluster and does not use semi-sync"));

@@ -6,6 +6,7 @@ import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.DataDeclaration;
+import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
@@ -184,7 +185,11 @@ public sealed interface SiteEvent {
    * @param detail each hook's outcome and last output lines, for operators
    */
   record HookDone(
-      ServiceName service, ServerAddress server, long commandId, FenceOutcome outcome, String detail)
+      ServiceName service,
+      ServerAddress server,
+      long commandId,
+      FenceOutcome outcome,
+      String detail)
       implements ServiceEvent {}
 
   /**
@@ -499,14 +504,12 @@ public sealed interface SiteEvent {
       ServiceName service, Optional<ServerAddress> server, String requestedBy, String reason)
       implements ServiceRequest {}
 
-  /** Automatic rejoin is about to revert transactions whose loss is unknown. */
-  record RecordUnverifiedRevert(ServiceName service, LossEvidence.UnverifiedRevert revert)
+  /** The node has inspected the errant transactions of a local server. */
+  record RecordInspection(ServiceName service, ErrantInspection inspection)
       implements ServiceRequest {}
 
-  /** An operator has reviewed the transactions of {@link RecordUnverifiedRevert}. */
-  record OperatorAcknowledgeLoss(
-      ServiceName service, ServerAddress server, String requestedBy, String reason)
-      implements ServiceRequest {}
+  /** Automatic rejoin has saved errant transactions and is about to revert their rows. */
+  record RecordRevert(ServiceName service, LossEvidence.Revert revert) implements ServiceRequest {}
 
   /**
    * An operator runs {@code mpp recover} for one server or, if none is given, for the whole pool.

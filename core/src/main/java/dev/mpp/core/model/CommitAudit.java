@@ -37,6 +37,12 @@ public record CommitAudit(
    */
   public record Conclusion(GtidSet position, Protection protection) {}
 
+  /** Returns the audit of a server of which only the final position is known. */
+  public static CommitAudit unobserved(ServerAddress server, GtidSet position) {
+    return new CommitAudit(server, GtidSet.parse(""), 0, Protection.UNVERIFIED, Optional.empty())
+        .conclude(position, Protection.UNVERIFIED);
+  }
+
   /** Returns a copy with that conclusion. */
   public CommitAudit conclude(GtidSet position, Protection protection) {
     return new CommitAudit(

@@ -487,12 +487,6 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "open ports.lease-store between all sites"),
-  LOSS_NOT_REVIEWED(
-      "loss-not-reviewed",
-      WARNING,
-      NODE,
-      "node-warnings",
-      "review the saved transactions, then run mpp recover HOST:PORT --acknowledge-loss"),
   NODE_NOT_VOTING(
       "node-not-voting",
       WARNING,

@@ -6,27 +6,29 @@ import java.util.stream.Stream;
 
 /**
  * What a site knows about the data that past failovers may have lost. The site publishes all of it,
- * and stores everything except the reports, which it can derive again. See ADR 33.
+ * and stores everything except the reports and inspections, which it can derive again. See ADR 33.
  *
  * @param audits of the site's own servers that are or were ACTIVE and do not replicate yet
  * @param replacements the site's promotions whose former ACTIVE servers have not rejoined yet
  * @param reports about servers of any site; only the ACTIVE site has any
- * @param unreviewed the reverts on the site's servers that no operator has acknowledged, oldest
- *     first
+ * @param inspections of the site's own servers that have errant transactions
+ * @param reverts the latest automatic reverts on the site's servers, oldest first for each server
  */
 public record LossEvidence(
     List<CommitAudit> audits,
     List<Replacement> replacements,
     List<LossReport> reports,
-    List<UnverifiedRevert> unreviewed) {
+    List<ErrantInspection> inspections,
+    List<Revert> reverts) {
   public static final LossEvidence NONE =
-      new LossEvidence(List.of(), List.of(), List.of(), List.of());
+      new LossEvidence(List.of(), List.of(), List.of(), List.of(), List.of());
 
   public LossEvidence {
     audits = List.copyOf(audits);
     replacements = List.copyOf(replacements);
     reports = List.copyOf(reports);
-    unreviewed = List.copyOf(unreviewed);
+    inspections = List.copyOf(inspections);
+    reverts = List.copyOf(reverts);
   }
 
   /** The promotion of a local server in place of a former ACTIVE server of any site. */
@@ -43,26 +45,38 @@ public record LossEvidence(
   }
 
   /**
-   * Errant transactions that automatic rejoin reverts although clients may have seen them succeed.
+   * Errant transactions with application rows that automatic rejoin has saved and reverts.
    *
    * @param file where the transactions are saved, on the host of the node that reverted them
+   * @param wallMillis when they were saved, in epoch milliseconds; for display and notifications
    */
-  public record UnverifiedRevert(ServerAddress server, Transactions errant, String file) {}
+  public record Revert(ServerAddress server, Transactions errant, String file, long wallMillis) {}
 
   public LossEvidence withAudits(List<CommitAudit> newAudits) {
-    return new LossEvidence(newAudits, replacements, reports, unreviewed);
+    return new LossEvidence(newAudits, replacements, reports, inspections, reverts);
   }
 
   public LossEvidence withReplacements(List<Replacement> newReplacements) {
-    return new LossEvidence(audits, newReplacements, reports, unreviewed);
+    return new LossEvidence(audits, newReplacements, reports, inspections, reverts);
   }
 
   public LossEvidence withReports(List<LossReport> newReports) {
-    return new LossEvidence(audits, replacements, newReports, unreviewed);
+    return new LossEvidence(audits, replacements, newReports, inspections, reverts);
   }
 
-  public LossEvidence withUnreviewed(List<UnverifiedRevert> newUnreviewed) {
-    return new LossEvidence(audits, replacements, reports, newUnreviewed);
+  public LossEvidence withInspections(List<ErrantInspection> newInspections) {
+    return new LossEvidence(audits, replacements, reports, newInspections, reverts);
+  }
+
+  public LossEvidence withReverts(List<Revert> newReverts) {
+    return new LossEvidence(audits, replacements, reports, inspections, newReverts);
+  }
+
+  /** Returns the inspection of the server at this position, if there is one. */
+  public Optional<ErrantInspection> findInspection(ServerAddress server, GtidSet position) {
+    return inspections.stream()
+        .filter(inspection -> inspection.server().equals(server) && inspection.appliesTo(position))
+        .findFirst();
   }
 
   /** Returns the server's audit, if there is one. */
@@ -78,7 +92,8 @@ public record LossEvidence(
             .filter(replacement -> replacement.successor().equals(server))
             .toList(),
         List.of(),
-        unreviewed.stream().filter(revert -> revert.server().equals(server)).toList());
+        List.of(),
+        reverts.stream().filter(revert -> revert.server().equals(server)).toList());
   }
 
   /** Returns this evidence followed by the other. */
@@ -90,7 +105,8 @@ public record LossEvidence(
         concat(audits, other.audits),
         concat(replacements, other.replacements),
         concat(reports, other.reports),
-        concat(unreviewed, other.unreviewed));
+        concat(inspections, other.inspections),
+        concat(reverts, other.reverts));
   }
 
   private static <T> List<T> concat(List<T> first, List<T> second) {

@@ -12,11 +12,22 @@ public record LossReport(
   public enum Verdict {
     /** It is proven that no client saw them succeed. */
     UNACKNOWLEDGED,
+    /** Scheduled events wrote them after a restart, so no client committed them. */
+    STRAY_WRITES,
+    /** There is no proof, and the server's site has not inspected its binary log yet. */
+    UNCHECKED,
     /**
-     * No loss is expected, because the failover was automatic and its server was in sync. The proof
-     * is missing, for example because the old server crashed.
+     * No loss is expected: the failover was automatic, its server was in sync, and the inspection
+     * found no evidence of a loss. The proof is missing, for example because the old server
+     * crashed.
      */
     UNVERIFIED,
+    /** There is no proof, and the binary log cannot be inspected. */
+    UNREADABLE,
+    /** MySQL was shut down without a verified fence. */
+    SHUTDOWN,
+    /** They survived MariaDB's crash recovery, and no fence explains why they had completed. */
+    SURVIVED_CRASH,
     /** The failover does not explain the transactions, or this site has no record of it. */
     UNKNOWN,
     /**
@@ -26,25 +37,43 @@ public record LossReport(
     UNPROTECTED
   }
 
-  /** Whether acknowledged commits may be among the errant transactions. */
+  /**
+   * Whether acknowledged commits may be lost, so that an operator has to review the transactions.
+   */
   public boolean isPossibleLoss() {
-    return verdict != Verdict.UNACKNOWLEDGED;
+    return !isRevertible() && verdict != Verdict.UNCHECKED;
   }
 
-  /** Whether only an operator may revert the errant transactions, under every policy. */
-  public boolean isLossSuspected() {
-    return verdict != Verdict.UNACKNOWLEDGED && verdict != Verdict.UNVERIFIED;
+  /** Whether automatic rejoin may revert the errant transactions. */
+  public boolean isRevertible() {
+    return verdict == Verdict.UNACKNOWLEDGED
+        || verdict == Verdict.STRAY_WRITES
+        || verdict == Verdict.UNVERIFIED;
   }
 
-  /** The loss of acknowledged commits: none, unknown, or the transactions concerned. */
+  /** Whether an {@link ErrantInspection} is still missing. */
+  public boolean needsInspection() {
+    return verdict == Verdict.UNCHECKED || verdict == Verdict.UNREADABLE;
+  }
+
+  /** What is known about the loss of acknowledged commits. */
   public WriteLoss writeLoss() {
     return switch (verdict) {
       case UNACKNOWLEDGED -> new WriteLoss.None();
-      case UNVERIFIED, UNKNOWN ->
-          new WriteLoss.Unknown(
-              "MPP could not observe whether %s acknowledged %s".formatted(server, errant));
+      case STRAY_WRITES -> new WriteLoss.Unverified(WriteLoss.OldServer.STRAY_WRITES);
+      case UNCHECKED -> new WriteLoss.Unverified(WriteLoss.OldServer.ERRANT);
+      case UNVERIFIED -> new WriteLoss.Unverified(WriteLoss.OldServer.INSPECTED);
+      case UNREADABLE -> unknown("MPP cannot read the binary log of %s to check %s");
+      case SHUTDOWN -> unknown("%s was shut down without a fence, which may have acknowledged %s");
+      case SURVIVED_CRASH ->
+          unknown("%s completed %s before it crashed, and has no record of a fence");
+      case UNKNOWN -> unknown("MPP could not observe whether %s acknowledged %s");
       case UNPROTECTED -> new WriteLoss.Known(errant);
     };
+  }
+
+  private WriteLoss unknown(String format) {
+    return new WriteLoss.Unknown(format.formatted(server, errant));
   }
 
   /** The verdict as a clause for operators. */
@@ -52,7 +81,15 @@ public record LossReport(
     return switch (verdict) {
       case UNACKNOWLEDGED ->
           "no client saw the errant transactions of %s succeed: %s".formatted(server, errant);
-      case UNVERIFIED, UNKNOWN -> writeLoss().describe();
+      case STRAY_WRITES ->
+          "scheduled events made stray writes on %s after its restart: %s"
+              .formatted(server, errant);
+      case UNCHECKED ->
+          "the errant transactions of %s have not been checked yet: %s".formatted(server, errant);
+      case UNVERIFIED ->
+          "no data loss is expected: nothing indicates that a client saw the errant transactions of %s succeed: %s"
+              .formatted(server, errant);
+      case UNREADABLE, SHUTDOWN, SURVIVED_CRASH, UNKNOWN -> writeLoss().describe();
       case UNPROTECTED ->
           "acknowledged commits may be lost: %s has transactions that semi-sync did not protect and the ACTIVE server lacks: %s"
               .formatted(server, errant);

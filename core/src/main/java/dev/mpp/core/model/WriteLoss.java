@@ -28,7 +28,12 @@ public sealed interface WriteLoss {
   /** The observed state of the old ACTIVE server since the failover. */
   enum OldServer {
     UNCHECKED,
+    /** It has errant transactions that MPP has not inspected. */
     ERRANT,
+    /** Nothing indicates that it acknowledged its errant transactions. */
+    INSPECTED,
+    /** Its only errant transactions are writes of scheduled events after a restart. */
+    STRAY_WRITES,
     REPLICATING
   }
 
@@ -43,8 +48,13 @@ public sealed interface WriteLoss {
       case Unverified unknown ->
           switch (unknown.oldServer()) {
             case UNCHECKED ->
-                "data loss is unknown until the old server is checked (none expected)";
-            case ERRANT -> "data loss is unknown: the old server returned with errant transactions";
+                "no data loss is expected, but the old server has not been checked yet";
+            case ERRANT ->
+                "no data loss is expected, but the old server's errant transactions have not been checked";
+            case INSPECTED ->
+                "no data loss is expected: nothing indicates that a client saw the old server's errant transactions succeed";
+            case STRAY_WRITES ->
+                "no data loss found: the old server returned with only stray writes of scheduled events";
             case REPLICATING ->
                 "no data loss found: the old server returned without errant transactions";
           };

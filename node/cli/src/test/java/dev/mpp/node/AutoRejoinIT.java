@@ -1,6 +1,7 @@
 package dev.mpp.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.TestProcesses;
@@ -33,20 +34,19 @@ import org.junit.jupiter.api.Test;
 /** Tests automatic rejoin after a crash, with a real node and two real servers. */
 final class AutoRejoinIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
-  private static final String WARNING = "loss-not-reviewed";
 
   /** Polls hold the read lock, so the test suspends them by taking the write lock. */
   private final ReadWriteLock pollLock = new ReentrantReadWriteLock(true);
 
   @Test
-  void rejoinsMariaDbAndWarnsUntilLossIsAcknowledged() throws Exception {
+  void rejoinsMariaDbAndNamesSavedFile() throws Exception {
     rejoinAfterCrash(
         register(MariaDbProcess.start(63, "--ssl")), register(MariaDbProcess.start(64, "--ssl")));
   }
 
   @Test
   @Tag("nightly")
-  void rejoinsMySqlAndWarnsUntilLossIsAcknowledged() throws Exception {
+  void rejoinsMySqlAndNamesSavedFile() throws Exception {
     rejoinAfterCrash(register(MySqlProcess.start(63)), register(MySqlProcess.start(64)));
   }
 
@@ -79,7 +79,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     resources.remove(node);
     node.close();
     startNode(config);
-    awaitCondition(TIMEOUT, "the loss is reported", () -> status().contains(WARNING));
+    awaitCondition(TIMEOUT, "the revert is reported", () -> status().contains("Last rejoin:"));
     awaitOk();
     assertEquals(0, old.countRows("app.t WHERE v = 4711"));
     assertTrue(
@@ -87,11 +87,9 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     try (Stream<Path> files = Files.walk(dir)) {
       Path saved = files.filter(file -> file.toString().endsWith(".sql")).findFirst().orElseThrow();
       assertTrue(Files.readString(saved).contains("4711"));
+      assertTrue(status().contains(saved.getFileName().toString()), status());
     }
-
-    assertTrue(status().contains(WARNING));
-    cliAt("a").run("recover " + old.address() + " --acknowledge-loss").assertExit(0);
-    awaitCondition(TIMEOUT, "the warning ends", () -> !status().contains(WARNING));
+    assertFalse(cliAt("a").run("journal --kind data-loss").out().contains("correction"));
   }
 
   /** Kills the ACTIVE server while a commit that the replica never receives waits for its ACK. */
@@ -176,7 +174,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
             poll: {interval: 500ms, timeout: 4s}
             mysql: {user: mpp, password-file: secret}
             replication-account: {user: repl, password-file: repl}
-            auto-rejoin: {user: mpp_rejoin, password-file: secret, on-unknown-loss: revert}
+            auto-rejoin: {user: mpp_rejoin, password-file: secret}
             sites:
               - {site: a, addresses: servers, pool: "name:p;primary:%s;secondary:%s"}
         """

@@ -93,11 +93,6 @@ public enum OperatorCommand {
           "--force",
           "Also recover an ACTIVE server. It is fenced first, which may cause a failover. For a Galera member, accept outdated or foreign data."),
       Argument.flag(
-          "acknowledge_loss",
-          "--acknowledge-loss",
-          "Only confirm that you have reviewed the transactions that automatic rejoin reverted"
-              + " on the server, which ends the loss-not-reviewed warning."),
-      Argument.flag(
           "data_complete",
           "--data-complete",
           "Confirm that you have verified or repaired the server's data, so that MPP clears"

@@ -3,9 +3,7 @@ package dev.mpp.node;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
-import dev.mpp.core.model.LossEvidence.UnverifiedRevert;
 import dev.mpp.core.model.PromotionBlocker;
-import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.service.health.ReplicationSourceWarnings;
@@ -13,9 +11,7 @@ import dev.mpp.node.api.FailoverTargets;
 import dev.mpp.node.snapshot.FailoverPrediction;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -97,7 +93,6 @@ public final class SnapshotWarnings {
         .map(message -> new NodeWarning(FaultCode.SITE_MAINTENANCE, message))
         .ifPresent(warnings::add);
     currentViews.forEach(view -> addCheckpointWarning(view, warnings));
-    snapshot.lastKnownViews().forEach(view -> addUnreviewedLossWarnings(view, warnings));
     return warnings;
   }
 
@@ -174,31 +169,5 @@ public final class SnapshotWarnings {
                     .formatted(pool.service(), n.address())));
       }
     }
-  }
-
-  /** Adds one warning per server whose transactions were reverted under {@code on-unknown-loss}. */
-  private static void addUnreviewedLossWarnings(SiteView view, List<NodeWarning> warnings) {
-    Map<ServerAddress, List<UnverifiedRevert>> byServer =
-        view.pools().stream()
-            .flatMap(pool -> pool.losses().unreviewed().stream())
-            .collect(
-                Collectors.groupingBy(
-                    UnverifiedRevert::server, LinkedHashMap::new, Collectors.toList()));
-    byServer.forEach(
-        (server, reverts) ->
-            warnings.add(
-                new NodeWarning(
-                    FaultCode.LOSS_NOT_REVIEWED,
-                    server.toString(),
-                    ("data loss is unknown: MPP could not observe whether %s acknowledged %s, which"
-                            + " automatic rejoin discards. Review %s at %s%s, then run mpp recover %1$s --acknowledge-loss")
-                        .formatted(
-                            server,
-                            reverts.getLast().errant(),
-                            reverts.getLast().file(),
-                            view.site(),
-                            reverts.size() == 1
-                                ? ""
-                                : " and the files of earlier rejoins (mpp journal --kind rejoin)"))));
   }
 }

@@ -154,8 +154,7 @@ public record LabTopology(
       return withSetting(REJOIN, "manual");
     }
     String yaml =
-        "    auto-rejoin: {user: %s, password-file: ../secrets/root, delete-binary-logs: true,"
-            + " on-unknown-loss: revert}";
+        "    auto-rejoin: {user: %s, password-file: ../secrets/root, delete-binary-logs: true}";
     return withExtraConfig(yaml.formatted(RejoinOperator.ADMIN)).withSetting(REJOIN, AUTOMATIC);
   }
 

@@ -53,7 +53,7 @@ class DashboardIT {
       demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, initialActive);
       assertDashboardShows(page, "DEGRADED", initialStandby);
       Locator failover = page.locator("#timeline > .outage").first();
-      assertThat(page.locator(".last-outage")).containsText("Last failover");
+      assertThat(page.locator(".recent-event").first()).containsText("Last failover");
       assertThat(page.locator("#topology")).containsText("Pool down");
       page.locator("article").getByText("docs/runbooks/servers.md#server-down").click();
       assertThat(page.locator("dialog.manual")).containsText("Database server problems");

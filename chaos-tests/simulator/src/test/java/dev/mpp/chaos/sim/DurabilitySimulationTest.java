@@ -104,7 +104,7 @@ final class DurabilitySimulationTest {
   }
 
   @Test
-  void reportsUnknownWhenShutdownReleasedWaitingCommits() {
+  void claimsNoProofWhenShutdownReleasedWaitingCommits() {
     deploy(3, 1);
 
     Runnable shutdown =
@@ -112,15 +112,15 @@ final class DurabilitySimulationTest {
           active.releaseWaitingCommits();
           world.faults.crash(active);
         };
-    assertEquals(List.of(Verdict.UNVERIFIED), verdictsAfterPartition(shutdown), this::trace);
+    assertEquals(List.of(Verdict.UNCHECKED), verdictsAfterPartition(shutdown), this::trace);
     assertCheckerFoundLoss();
   }
 
   @Test
-  void reportsUnknownWhenMppMissedTheFence() {
+  void claimsNoProofWhenMppMissedTheFence() {
     deploy(3, 1);
     assertEquals(
-        List.of(Verdict.UNVERIFIED),
+        List.of(Verdict.UNCHECKED),
         verdictsAfterPartition(() -> world.sites[active.site].kill(false)),
         this::trace);
   }

@@ -5,11 +5,13 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitAudit.Protection;
+import dev.mpp.core.model.ErrantInspection;
+import dev.mpp.core.model.ErrantInspection.Finding;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossEvidence.Basis;
 import dev.mpp.core.model.LossEvidence.Replacement;
-import dev.mpp.core.model.LossEvidence.UnverifiedRevert;
+import dev.mpp.core.model.LossEvidence.Revert;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.LossReport.Verdict;
 import dev.mpp.core.model.OperatorResult;
@@ -30,7 +32,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,18 +43,22 @@ import org.jspecify.annotations.Nullable;
  * ------------------------------------------------------------------  --------------
  * the promotion was forced, or its server was not in sync             UNPROTECTED
  * the ACTIVE server lacks a commit that the audit calls unprotected   UNPROTECTED
- * the promotion was not made here, or the server wrote after a fence  UNKNOWN
- * the audit verifies every commit                                     UNACKNOWLEDGED
- * the promotion was an automatic failover                             UNVERIFIED
+ * the audit verifies every transaction of the server                  UNACKNOWLEDGED
+ * the binary log has not been inspected, or cannot be                 UNCHECKED, UNREADABLE
+ * the inspection found only writes of events after a restart          STRAY_WRITES
+ * the promotion was not made here, or a client wrote after a fence    UNKNOWN
+ * the audit verifies every commit of a client                         UNACKNOWLEDGED
+ * the inspection found evidence of acknowledged commits               SHUTDOWN, SURVIVED_CRASH
+ * the promotion was an automatic failover, or no client committed     UNVERIFIED
  * otherwise                                                           UNKNOWN
  * </pre>
  *
- * <p>Event-loop thread only. See ADR 33.
+ * <p>Event-loop thread only. See ADRs 33 and 76.
  */
 public final class LossReporter {
 
   /** Limits the size of a view. The journal has every revert. */
-  private static final int MAX_UNREVIEWED_PER_SERVER = 20;
+  private static final int MAX_REVERTS_PER_SERVER = 3;
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
@@ -66,9 +71,12 @@ public final class LossReporter {
   private final Map<ServerAddress, ErrantTransactionDetector> formerActives = new LinkedHashMap<>();
   private final Map<ServerAddress, LossReport> reports = new LinkedHashMap<>();
 
-  /**
-   * The latest report without a suspected loss. It also covers replicas with the same transactions.
-   */
+  /** The position of each server's first report, which stands in for a missing audit. */
+  private final Map<ServerAddress, GtidSet> firstReportedPositions = new LinkedHashMap<>();
+
+  private final Map<ServerAddress, ErrantInspection> localInspections = new LinkedHashMap<>();
+
+  /** The latest revertible report. It also covers replicas with the same transactions. */
   private @Nullable LossReport reportForReplicas;
 
   private String atRiskSummary = "";
@@ -85,7 +93,9 @@ public final class LossReporter {
 
   /** Returns the evidence that this site publishes in its view. */
   public LossEvidence evidence() {
-    return stored().withReports(List.copyOf(reports.values()));
+    return stored()
+        .withReports(List.copyOf(reports.values()))
+        .withInspections(List.copyOf(localInspections.values()));
   }
 
   private LossEvidence stored() {
@@ -122,7 +132,7 @@ public final class LossReporter {
       formerActives.clear();
       bases.replaceAll((_, _) -> basis);
       reportForReplicas = null;
-      reports.values().removeIf(report -> !report.isLossSuspected());
+      reports.values().removeIf(report -> !report.isPossibleLoss());
     }
     replaced.ifPresent(server -> bases.put(server, basis));
     replaced.ifPresent(formerActives::remove);
@@ -138,6 +148,7 @@ public final class LossReporter {
 
   /** Updates the reports; called after every event. */
   public void update(StepContext step) {
+    localInspections.values().removeIf(this::isOutdated);
     if (ownership.isHeldByOtherSite()) {
       formerActives.clear();
       reports.clear();
@@ -168,13 +179,21 @@ public final class LossReporter {
     }
   }
 
+  private boolean isOutdated(ErrantInspection inspection) {
+    return localPool.localServers().stream()
+        .filter(server -> server.address.equals(inspection.server()))
+        .flatMap(server -> server.polls.facts().stream())
+        .noneMatch(facts -> inspection.appliesTo(facts.executed()));
+  }
+
   /**
    * Compares another server's transactions with those of the ACTIVE server and updates its data
    * loss report. Waits while the check of its semi-sync counters is incomplete.
    */
   private void evaluate(ServerObservation server, LocalServerState active, StepContext step) {
     GtidSet activeExecuted = active.polls.requireFacts().executed();
-    CommitAudit audit = findAudit(server, step);
+    LossEvidence evidence = findEvidence(server, step);
+    CommitAudit audit = evidence.findAudit(server.address()).orElse(null);
     if (audit != null && audit.conclusion().isEmpty()) {
       return;
     }
@@ -204,12 +223,26 @@ public final class LossReporter {
     if (comparison instanceof WriteLoss.Known errant) {
       atRiskSummary = "";
       GtidSet position = server.requireFacts().executed();
-      Verdict verdict = verdict(basis, audit, position, activeExecuted);
+      if (!reports.containsKey(server.address())) {
+        firstReportedPositions.put(server.address(), position);
+      }
+      Verdict verdict =
+          verdict(
+              basis,
+              audit != null
+                  ? audit
+                  : CommitAudit.unobserved(
+                      server.address(),
+                      firstReportedPositions.getOrDefault(server.address(), position)),
+              evidence.findInspection(server.address(), position).orElse(null),
+              position,
+              activeExecuted);
       LossReport report =
           publish(new LossReport(server.address(), position, errant.missing(), verdict), step);
-      if (!report.isLossSuspected()) {
+      if (report.isRevertible()) {
         reportForReplicas = report;
-      } else if (reportForReplicas != null && reportForReplicas.isPossibleLoss()) {
+      } else if (reportForReplicas != null
+          && reportForReplicas.verdict() != Verdict.UNACKNOWLEDGED) {
         reportForReplicas = null;
       }
     } else if (comparison instanceof WriteLoss.None) {
@@ -251,70 +284,92 @@ public final class LossReporter {
   }
 
   /**
-   * Classifies a former ACTIVE server's errant transactions as not protected by semi-sync, never
-   * acknowledged to clients, or unknown.
+   * Classifies a former ACTIVE server's errant transactions by the table of this class.
    *
    * @param basis how that server was replaced, or null if this site has no record
-   * @param audit the evidence from that server's semi-sync counters, or null
+   * @param audit the concluded evidence from that server's semi-sync counters
+   * @param inspection the evidence from its binary log at this position, or null
    * @param position that server's executed GTIDs
    */
   static Verdict verdict(
       @Nullable Basis basis,
-      @Nullable CommitAudit audit,
+      CommitAudit audit,
+      @Nullable ErrantInspection inspection,
       GtidSet position,
       GtidSet activeExecuted) {
-    CommitAudit.Conclusion end =
-        audit == null
-            ? new CommitAudit.Conclusion(position, Protection.UNVERIFIED)
-            : audit.conclusion().orElseThrow();
+    CommitAudit.Conclusion end = audit.conclusion().orElseThrow();
     if (basis == Basis.NOT_IN_SYNC
-        || (audit != null && !activeExecuted.contains(audit.unprotected()))
+        || !activeExecuted.contains(audit.unprotected())
         || (end.protection() == Protection.BROKEN && !activeExecuted.contains(end.position()))) {
       return Verdict.UNPROTECTED;
     }
-    if (basis == null || !end.position().contains(position)) {
-      return Verdict.UNKNOWN;
-    }
-    if (end.protection() == Protection.VERIFIED) {
+    boolean verified = basis != null && end.protection() == Protection.VERIFIED;
+    if (verified && end.position().contains(position)) {
       return Verdict.UNACKNOWLEDGED;
     }
-    return basis == Basis.IN_SYNC ? Verdict.UNVERIFIED : Verdict.UNKNOWN;
+    if (inspection == null) {
+      return Verdict.UNCHECKED;
+    }
+    Finding finding = inspection.finding();
+    if (finding == Finding.UNREADABLE) {
+      return Verdict.UNREADABLE;
+    }
+    if (finding == Finding.STRAY_WRITES) {
+      return Verdict.STRAY_WRITES;
+    }
+    if (basis == null
+        || finding == Finding.WROTE_AFTER_RESTART
+        || !end.position().contains(inspection.commits())) {
+      return Verdict.UNKNOWN;
+    }
+    if (verified) {
+      return Verdict.UNACKNOWLEDGED;
+    }
+    if (finding != Finding.NO_EVIDENCE) {
+      return finding == Finding.SHUTDOWN ? Verdict.SHUTDOWN : Verdict.SURVIVED_CRASH;
+    }
+    return basis == Basis.IN_SYNC || activeExecuted.contains(inspection.commits())
+        ? Verdict.UNVERIFIED
+        : Verdict.UNKNOWN;
   }
 
-  /**
-   * Returns the evidence of whether the server acknowledged commits without a semi-sync ACK, from
-   * local state or its site's view, or null if there is none.
-   */
-  private @Nullable CommitAudit findAudit(ServerObservation server, StepContext step) {
-    Optional<LossEvidence> evidence =
-        server.site().equals(topology.localSite())
-            ? Optional.of(stored())
-            : directory.peerPool(server.site(), step).map(pool -> pool.losses());
-    return evidence.flatMap(losses -> losses.findAudit(server.address())).orElse(null);
+  /** Returns the evidence of the server's site, from local state or that site's view. */
+  private LossEvidence findEvidence(ServerObservation server, StepContext step) {
+    return server.site().equals(topology.localSite())
+        ? evidence()
+        : directory
+            .peerPool(server.site(), step)
+            .map(pool -> pool.losses())
+            .orElse(LossEvidence.NONE);
   }
 
   /** Stores the report and journals a new verdict. Returns the report that is now in force. */
   private LossReport publish(LossReport report, StepContext step) {
     LossReport previous = reports.get(report.server());
     if (previous != null && previous.position().equals(report.position())) {
-      // An audit that disappears with its node's data directory does not undo what it showed.
+      // Evidence that disappears with a node or its data directory does not undo what it showed.
       boolean lostEvidence =
-          report.verdict() == Verdict.UNVERIFIED
-              || (report.verdict() == Verdict.UNKNOWN && previous.verdict() != Verdict.UNVERIFIED);
+          report.verdict() == Verdict.UNCHECKED
+              || (!previous.needsInspection()
+                  && report.verdict() != Verdict.UNACKNOWLEDGED
+                  && report.verdict() != Verdict.UNPROTECTED
+                  && (!previous.isRevertible()
+                      || previous.verdict() == Verdict.UNACKNOWLEDGED
+                      || report.needsInspection()));
       if (lostEvidence || report.verdict() == previous.verdict()) {
         return previous;
       }
     } else if (previous != null
-        && report.verdict() == Verdict.UNVERIFIED
-        && formerActives.containsKey(report.server())
-        && !previous.position().contains(report.position())) {
-      // The server has written since the last report, which only an audit would show otherwise.
+        && previous.isPossibleLoss()
+        && report.verdict() == Verdict.UNCHECKED) {
+      // Further writes do not clear a suspicion.
       return publish(
-          new LossReport(report.server(), report.position(), report.errant(), Verdict.UNKNOWN),
+          new LossReport(report.server(), report.position(), report.errant(), previous.verdict()),
           step);
     }
     reports.put(report.server(), report);
-    if (previous == null || previous.verdict() != report.verdict()) {
+    if (report.verdict() != Verdict.UNCHECKED
+        && (previous == null || previous.verdict() != report.verdict())) {
       journal.append(
           step,
           JournalKind.AT_RISK,
@@ -326,37 +381,27 @@ public final class LossReporter {
     return report;
   }
 
-  /** Stores the revert, which every site then reports until {@link #acknowledgeLoss}. */
-  public OperatorResult recordRevert(UnverifiedRevert revert, boolean dryRun, StepContext step) {
-    LossEvidence own = persistentStates.get(revert.server()).losses();
-    List<UnverifiedRevert> reverts = new ArrayList<>(own.unreviewed());
-    reverts.removeIf(earlierAttempt -> earlierAttempt.errant().equals(revert.errant()));
-    reverts.add(revert);
-    if (reverts.size() > MAX_UNREVIEWED_PER_SERVER) {
-      reverts.removeFirst();
-    }
+  /** Publishes the inspection of a local server for as long as the server keeps its position. */
+  public OperatorResult recordInspection(ErrantInspection inspection, boolean dryRun) {
     if (!dryRun) {
-      persistentStates.saveLossEvidence(revert.server(), own.withUnreviewed(reverts), step);
+      localInspections.put(inspection.server(), inspection);
     }
     return OperatorResult.done("recorded");
   }
 
-  /** Handles {@code mpp recover --acknowledge-loss} for a local server. */
-  public OperatorResult acknowledgeLoss(ServerAddress server, boolean dryRun, StepContext step) {
-    LossEvidence own = persistentStates.get(server).losses();
-    if (own.unreviewed().isEmpty()) {
-      return OperatorResult.refused(
-          server + " has no automatically reverted transactions to acknowledge");
+  /** Stores the revert for status and notifications. A repeated attempt keeps the first record. */
+  public OperatorResult recordRevert(Revert revert, boolean dryRun, StepContext step) {
+    LossEvidence own = persistentStates.get(revert.server()).losses();
+    List<Revert> reverts = new ArrayList<>(own.reverts());
+    if (!dryRun
+        && reverts.stream().noneMatch(earlier -> earlier.errant().equals(revert.errant()))) {
+      reverts.add(revert);
+      if (reverts.size() > MAX_REVERTS_PER_SERVER) {
+        reverts.removeFirst();
+      }
+      persistentStates.saveLossEvidence(revert.server(), own.withReverts(reverts), step);
     }
-    if (!dryRun) {
-      persistentStates.saveLossEvidence(server, own.withUnreviewed(List.of()), step);
-    }
-    return OperatorResult.done(
-        (dryRun ? "would acknowledge" : "acknowledged")
-            + " the possible loss of "
-            + own.unreviewed().stream()
-                .map(revert -> revert.errant() + ", saved in " + revert.file())
-                .collect(Collectors.joining("; ")));
+    return OperatorResult.done("recorded");
   }
 
   /**

@@ -217,17 +217,10 @@ public final class ServiceRequestHandler {
               List.of(strictMode.allowAsync(dryRun)),
               dryRun,
               step);
-      case SiteEvent.RecordUnverifiedRevert command ->
+      case SiteEvent.RecordRevert command ->
           List.of(lossReporter.recordRevert(command.revert(), dryRun, step));
-      case SiteEvent.OperatorAcknowledgeLoss command ->
-          journal.journalCommand(
-              "recover --acknowledge-loss",
-              command.server(),
-              command.requestedBy(),
-              command.reason(),
-              List.of(lossReporter.acknowledgeLoss(command.server(), dryRun, step)),
-              dryRun,
-              step);
+      case SiteEvent.RecordInspection command ->
+          List.of(lossReporter.recordInspection(command.inspection(), dryRun));
       case SiteEvent.OperatorRecover command -> recover(command, dryRun, step);
     };
   }

@@ -93,10 +93,10 @@ public final class StatusSummary {
             verdict.getFaultCode() + " (" + verdict.getRunbook().replaceFirst("#.*", "") + ")";
         lines.addAll(labelled("Code", List.of(code), width));
       }
-      if (verdict.hasLastOutage()) {
+      for (var event : verdict.getRecentEventsList()) {
         lines.add("");
-        lines.add("  Last " + CliText.sanitize(verdict.getLastOutage().getKind()) + ":");
-        lines.addAll(indentFacts(verdict.getLastOutage().getFactsList(), width));
+        lines.add("  Last " + CliText.sanitize(event.getKind()) + ":");
+        lines.addAll(indentFacts(event.getFactsList(), width));
       }
     }
     return lines.isEmpty() ? List.of(NO_SERVICES) : lines;

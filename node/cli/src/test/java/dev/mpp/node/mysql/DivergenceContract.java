@@ -7,22 +7,27 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DataDeclaration;
+import dev.mpp.core.model.ErrantInspection;
+import dev.mpp.core.model.ErrantInspection.Finding;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.LossReport.Verdict;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.Transactions;
 import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
+import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
+import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.admin.UnattendedRejoin;
@@ -49,6 +54,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -848,17 +854,50 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   }
 
   @Test
-  void unattendedRejoinSuspectsLossAfterMySqlShutdown() throws Exception {
-    assumeFalse(mariaDb, "only MySQL acknowledges waiting commits when it shuts down");
+  void inspectionFindsEvidenceInHowServerStopped() throws Exception {
     diverge();
-    GtidSet position = firstManaged.executedGtids();
-    first.execute("SHUTDOWN");
-    await("the server exits", () -> !first.isAlive());
+    first.execute("FLUSH LOCAL BINARY LOGS");
+    assertEquals(Finding.NO_EVIDENCE, inspect().finding());
+
+    if (mariaDb) {
+      first.kill();
+    } else {
+      first.execute("SHUTDOWN");
+      await("the server exits", () -> !first.isAlive());
+    }
     first.restart();
-    IOException refusal =
-        assertThrows(IOException.class, () -> rejoinUnattended(position, Verdict.UNVERIFIED));
-    assertContains(refusal.toString(), "shut down");
-    assertEquals(1, first.countRows("app.t WHERE v = 100"));
+    assertEquals(mariaDb ? Finding.SURVIVED_CRASH : Finding.SHUTDOWN, inspect().finding());
+  }
+
+  @Test
+  @Tag("nightly")
+  void inspectionFindsNoEvidenceAfterHarmlessStop() throws Exception {
+    diverge();
+    if (mariaDb) {
+      first.execute("SHUTDOWN");
+      await("the server exits", () -> !first.isAlive());
+    } else {
+      first.kill();
+    }
+    first.restart();
+    assertEquals(Finding.NO_EVIDENCE, inspect().finding());
+
+    assumeTrue(mariaDb, "super_read_only stops the administrator on MySQL");
+    first.execute("INSERT INTO app.t (v) VALUES (101)");
+    assertEquals(Finding.WROTE_AFTER_RESTART, inspect().finding());
+  }
+
+  private ErrantInspection inspect() throws Exception {
+    try (ServerSession server = first.openAdminSession();
+        ServerSession active = second.openAdminSession()) {
+      GtidSet position = ErrantTransactionCheck.of(server, active).executed();
+      return ErrantTransactionInspector.inspect(
+          new LossReport(first.address(), position, Transactions.NONE, Verdict.UNCHECKED),
+          () ->
+              ServerSession.openProtected(
+                  first.address(), ServerProcess.ROOT, Duration.ofSeconds(30)),
+          active);
+    }
   }
 
   private void rejoinUnattended(GtidSet position, Verdict verdict) throws Exception {

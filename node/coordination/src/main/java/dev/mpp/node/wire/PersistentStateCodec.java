@@ -92,7 +92,8 @@ public final class PersistentStateCodec {
         .addAllAudits(losses.audits().stream().map(ViewCodec::encode).toList())
         .addAllReplacements(losses.replacements().stream().map(ViewCodec::encode).toList())
         .addAllReports(losses.reports().stream().map(ViewCodec::encode).toList())
-        .addAllUnreviewedReverts(losses.unreviewed().stream().map(ViewCodec::encode).toList())
+        .addAllInspections(losses.inspections().stream().map(ViewCodec::encode).toList())
+        .addAllReverts(losses.reverts().stream().map(ViewCodec::encode).toList())
         .build();
   }
 
@@ -101,6 +102,7 @@ public final class PersistentStateCodec {
         losses.getAuditsList().stream().map(ViewCodec::decode).toList(),
         losses.getReplacementsList().stream().map(ViewCodec::decode).toList(),
         losses.getReportsList().stream().map(ViewCodec::decode).toList(),
-        losses.getUnreviewedRevertsList().stream().map(ViewCodec::decode).toList());
+        losses.getInspectionsList().stream().map(ViewCodec::decode).toList(),
+        losses.getRevertsList().stream().map(ViewCodec::decode).toList());
   }
 }

@@ -8,6 +8,7 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -27,6 +28,7 @@ import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.CommitProtection;
 import dev.mpp.proto.v1.ConsistencyRiskKind;
+import dev.mpp.proto.v1.InspectionFinding;
 import dev.mpp.proto.v1.LossVerdict;
 import dev.mpp.proto.v1.NetworkAlertKind;
 import dev.mpp.proto.v1.PoolMessageKind;
@@ -219,11 +221,27 @@ final class ProtoEnums {
     };
   }
 
+  static InspectionFinding encodeInspectionFinding(ErrantInspection.Finding finding) {
+    return switch (finding) {
+      case NO_EVIDENCE -> InspectionFinding.INSPECTION_FINDING_NO_EVIDENCE;
+      case STRAY_WRITES -> InspectionFinding.INSPECTION_FINDING_STRAY_WRITES;
+      case SHUTDOWN -> InspectionFinding.INSPECTION_FINDING_SHUTDOWN;
+      case SURVIVED_CRASH -> InspectionFinding.INSPECTION_FINDING_SURVIVED_CRASH;
+      case WROTE_AFTER_RESTART -> InspectionFinding.INSPECTION_FINDING_WROTE_AFTER_RESTART;
+      case UNREADABLE -> InspectionFinding.INSPECTION_FINDING_UNREADABLE;
+    };
+  }
+
   static LossVerdict encodeLossVerdict(LossReport.Verdict value) {
     return switch (value) {
       case UNACKNOWLEDGED -> LossVerdict.LOSS_VERDICT_UNACKNOWLEDGED;
       case UNKNOWN -> LossVerdict.LOSS_VERDICT_UNKNOWN;
+      case STRAY_WRITES -> LossVerdict.LOSS_VERDICT_STRAY_WRITES;
+      case UNCHECKED -> LossVerdict.LOSS_VERDICT_UNCHECKED;
       case UNVERIFIED -> LossVerdict.LOSS_VERDICT_UNVERIFIED;
+      case UNREADABLE -> LossVerdict.LOSS_VERDICT_UNREADABLE;
+      case SHUTDOWN -> LossVerdict.LOSS_VERDICT_SHUTDOWN;
+      case SURVIVED_CRASH -> LossVerdict.LOSS_VERDICT_SURVIVED_CRASH;
       case UNPROTECTED -> LossVerdict.LOSS_VERDICT_UNPROTECTED;
     };
   }

@@ -9,6 +9,7 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.FaultCode;
@@ -54,6 +55,7 @@ import dev.mpp.proto.v1.BinlogProblemKind;
 import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.CommitProtection;
 import dev.mpp.proto.v1.ConsistencyRiskKind;
+import dev.mpp.proto.v1.InspectionFinding;
 import dev.mpp.proto.v1.LossVerdict;
 import dev.mpp.proto.v1.NetworkAlertKind;
 import dev.mpp.proto.v1.PromotionBlockerKind;
@@ -138,6 +140,12 @@ public final class ViewCodec {
           LossReport.Verdict.UNKNOWN,
           LossVerdict.LOSS_VERDICT_UNSPECIFIED,
           ProtoEnums::encodeLossVerdict);
+
+  private static final WireEnum<ErrantInspection.Finding, InspectionFinding> INSPECTION =
+      new WireEnum<>(
+          ErrantInspection.Finding.UNREADABLE,
+          InspectionFinding.INSPECTION_FINDING_UNSPECIFIED,
+          ProtoEnums::encodeInspectionFinding);
 
   private static final WireEnum<CommitAudit.Protection, CommitProtection> PROTECTION =
       new WireEnum<>(
@@ -342,7 +350,8 @@ public final class ViewCodec {
     pool.losses().audits().forEach(audit -> builder.addCommitAudits(encode(audit)));
     pool.losses().reports().forEach(report -> builder.addLossReports(encode(report)));
     pool.losses().replacements().forEach(item -> builder.addReplacements(encode(item)));
-    pool.losses().unreviewed().forEach(revert -> builder.addUnreviewedReverts(encode(revert)));
+    pool.losses().inspections().forEach(item -> builder.addInspections(encode(item)));
+    pool.losses().reverts().forEach(revert -> builder.addReverts(encode(revert)));
     pool.stoppedReplicas().forEach(replica -> builder.addStoppedReplicas(replica.toString()));
     builder.setFailsafe(ProtoEnums.FAILSAFE_STATE.encode(pool.failsafe()));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
@@ -382,7 +391,8 @@ public final class ViewCodec {
             pool.getCommitAuditsList().stream().map(ViewCodec::decode).toList(),
             pool.getReplacementsList().stream().map(ViewCodec::decode).toList(),
             pool.getLossReportsList().stream().map(ViewCodec::decode).toList(),
-            pool.getUnreviewedRevertsList().stream().map(ViewCodec::decode).toList()),
+            pool.getInspectionsList().stream().map(ViewCodec::decode).toList(),
+            pool.getRevertsList().stream().map(ViewCodec::decode).toList()),
         FailoverPhase.of(pool.getFailoverPhase()),
         pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty(),
         pool.getStoppedReplicasList().stream().map(ServerAddress::parse).toList(),
@@ -438,20 +448,41 @@ public final class ViewCodec {
         BASIS.decode(replacement.getBasis()));
   }
 
-  static dev.mpp.proto.v1.UnverifiedRevert encode(LossEvidence.UnverifiedRevert revert) {
-    return dev.mpp.proto.v1.UnverifiedRevert.newBuilder()
+  static dev.mpp.proto.v1.AutomaticRevert encode(LossEvidence.Revert revert) {
+    return dev.mpp.proto.v1.AutomaticRevert.newBuilder()
         .setServer(revert.server().toString())
         .setErrant(revert.errant().gtids())
         .setErrantCount(revert.errant().count())
         .setFile(revert.file())
+        .setWallMillis(revert.wallMillis())
         .build();
   }
 
-  static LossEvidence.UnverifiedRevert decode(dev.mpp.proto.v1.UnverifiedRevert revert) {
-    return new LossEvidence.UnverifiedRevert(
+  static LossEvidence.Revert decode(dev.mpp.proto.v1.AutomaticRevert revert) {
+    return new LossEvidence.Revert(
         ServerAddress.parse(revert.getServer()),
         new Transactions(revert.getErrant(), revert.getErrantCount()),
-        revert.getFile());
+        revert.getFile(),
+        revert.getWallMillis());
+  }
+
+  static dev.mpp.proto.v1.ErrantInspection encode(ErrantInspection inspection) {
+    return dev.mpp.proto.v1.ErrantInspection.newBuilder()
+        .setServer(inspection.server().toString())
+        .setPosition(inspection.position().toString())
+        .addAllPositionGaps(encodeGaps(inspection.position()))
+        .setCommits(inspection.commits().toString())
+        .addAllCommitsGaps(encodeGaps(inspection.commits()))
+        .setFinding(INSPECTION.encode(inspection.finding()))
+        .build();
+  }
+
+  static ErrantInspection decode(dev.mpp.proto.v1.ErrantInspection inspection) {
+    return new ErrantInspection(
+        ServerAddress.parse(inspection.getServer()),
+        decodeGtids(inspection.getPosition(), inspection.getPositionGapsList()),
+        decodeGtids(inspection.getCommits(), inspection.getCommitsGapsList()),
+        INSPECTION.decode(inspection.getFinding()));
   }
 
   static dev.mpp.proto.v1.LossReport encode(LossReport report) {

@@ -412,13 +412,6 @@ final class OperatorRequestHandler {
     if (!arguments.getServer().isEmpty()) {
       TargetResolver.LocalServerTarget server =
           targets.resolveServer(arguments.getServer(), arguments.getPool());
-      if (arguments.getAcknowledgeLoss()) {
-        refuseIf(
-            arguments.getForce() || arguments.getDataComplete() || arguments.getReseeded(),
-            "--acknowledge-loss cannot be combined with --force, --data-complete or --reseeded");
-        return new SiteEvent.OperatorAcknowledgeLoss(
-            server.service(), server.address(), user, reason);
-      }
       return new SiteEvent.OperatorRecover(
           server.service(),
           Optional.of(server.address()),
@@ -430,8 +423,6 @@ final class OperatorRequestHandler {
           reason);
     }
     refuseIf(arguments.getPool().isEmpty(), "name a server (HOST:PORT), or a pool with --pool");
-    refuseIf(
-        arguments.getAcknowledgeLoss(), "--acknowledge-loss requires a single server (HOST:PORT)");
     refuseIf(arguments.getReseeded(), "--reseeded requires a single server (HOST:PORT)");
     refuseIf(arguments.getDataComplete(), "--data-complete requires a single server (HOST:PORT)");
     return new SiteEvent.OperatorRecover(

@@ -32,6 +32,8 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
 import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import dev.mpp.node.snapshot.OutageHistory;
+import dev.mpp.node.snapshot.RecentOutage;
+import dev.mpp.node.snapshot.RecentRevert;
 import dev.mpp.node.snapshot.ServiceVerdict;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.CheckpointsReply;
@@ -206,15 +208,21 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         .addAllDataRisks(Clauses.split(verdict.dataImpact()))
         .setRemedy(verdict.remedy())
         .addAllRemedySteps(Clauses.split(verdict.remedy()));
-    verdict
-        .recentOutage()
-        .ifPresent(
-            outage ->
-                builder
-                    .getVerdictBuilder()
-                    .getLastOutageBuilder()
-                    .setKind(outage.kind())
-                    .addAllFacts(outage.facts()));
+    for (RecentOutage outage : verdict.recentOutages()) {
+      builder
+          .getVerdictBuilder()
+          .addRecentEventsBuilder()
+          .setKind(outage.kind())
+          .addAllFacts(outage.facts());
+    }
+    List<RecentRevert> reverts = RecentRevert.find(snapshot, service.name(), wallMillis);
+    if (!reverts.isEmpty()) {
+      builder
+          .getVerdictBuilder()
+          .addRecentEventsBuilder()
+          .setKind("rejoin")
+          .addAllFacts(reverts.stream().map(RecentRevert::describeWithAge).toList());
+    }
     verdict
         .durationMillis()
         .ifPresent(ms -> builder.getVerdictBuilder().setSinceWallMillis(wallMillis - ms));

@@ -33,6 +33,8 @@ public record NotifyConfig(
     SERVER_FAILED,
     /** A former ACTIVE server has returned with transactions that may have been acknowledged. */
     DATA_LOSS,
+    /** Automatic rejoin has saved errant transactions with application rows and reverts them. */
+    REJOIN,
     /** A site loses or regains quorum. */
     NO_QUORUM,
     /** A service enters or leaves failsafe mode. */

@@ -775,14 +775,14 @@ final class SchemaKeys {
             Structure.BLOCK,
             NoDefault.OPTIONAL,
             Restart.YES,
-            "after a failover, saves and reverts errant transactions that MPP can prove"
-                + " were never acknowledged to a client (docs/how-to/automatic-rejoin.md)"),
+            "after a failover, saves and reverts errant transactions unless there is evidence"
+                + " that a client saw them succeed; `mpp init` writes this block (docs/how-to/automatic-rejoin.md)"),
         key(
             "services[].auto-rejoin.user",
             Format.TEXT,
             NoDefault.REQUIRED,
             Restart.YES,
-            "a dedicated account with all privileges, which `mpp mysql prepare` creates"),
+            "a dedicated account, which `mpp mysql prepare` creates; it may write only from a server's own site"),
         key(
             "services[].auto-rejoin.password",
             SecretType.SECRET,
@@ -795,14 +795,7 @@ final class SchemaKeys {
             new Literal("false"),
             Restart.YES,
             "allows automatic rejoin to delete the server's binary logs without an archive, which"
-                + " breaks point-in-time recovery from them; required unless an `archive-binary-logs` hook applies"),
-        key(
-            "services[].auto-rejoin.on-unknown-loss",
-            oneOf("wait", "revert"),
-            new Literal("wait"),
-            Restart.YES,
-            "what happens after an automatic failover if no loss is expected but the proof is missing:"
-                + " `wait` for an operator, or save and `revert` the transactions and raise a warning"));
+                + " breaks point-in-time recovery from them; required unless an `archive-binary-logs` hook applies"));
   }
 
   private static List<Key> fenceKeys() {
@@ -1571,6 +1564,7 @@ final class SchemaKeys {
                     "not-ready",
                     "server-failed",
                     "data-loss",
+                    "rejoin",
                     "no-quorum",
                     "failsafe",
                     "isolated",

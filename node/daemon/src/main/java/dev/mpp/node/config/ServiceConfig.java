@@ -175,23 +175,14 @@ public record ServiceConfig(
       @ConfigKey("fast-crash-detection") boolean fastCrashDetection) {}
 
   /**
-   * The account and the policy with which MPP reverts errant transactions.
+   * The account with which MPP reverts errant transactions.
    *
    * @param deleteBinaryLogs whether binary logs may be deleted when no archive hook applies
    */
   public record AutoRejoin(
       @ConfigKey("user") String user,
       @ConfigKey("password") Secret password,
-      @ConfigKey("delete-binary-logs") boolean deleteBinaryLogs,
-      @ConfigKey("on-unknown-loss") OnUnknownLoss onUnknownLoss) {}
-
-  /** The automatic rejoin policy if no loss is expected, but the proof is missing. */
-  public enum OnUnknownLoss {
-    /** Leaves the server to an operator. */
-    WAIT,
-    /** Saves and reverts the transactions, and warns until an operator acknowledges the loss. */
-    REVERT
-  }
+      @ConfigKey("delete-binary-logs") boolean deleteBinaryLogs) {}
 
   /**
    * The probes of the service addresses.

@@ -7,6 +7,7 @@ import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.snapshot.OutageHistory.Outage;
+import dev.mpp.node.snapshot.RecentRevert;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -76,7 +77,7 @@ record Notification(
 
     private static Optional<FaultCode> faultCodeOf(Event event) {
       return switch (event) {
-        case FAILOVER, SWITCHOVER, CERTIFICATE, DISK, WARNING -> Optional.empty();
+        case FAILOVER, SWITCHOVER, REJOIN, CERTIFICATE, DISK, WARNING -> Optional.empty();
         case DOWN -> Optional.of(FaultCode.NO_ACTIVE_SITE);
         case NO_FAILOVER_TARGET -> Optional.of(FaultCode.NO_FAILOVER_TARGET);
         case NOT_READY -> Optional.of(FaultCode.READINESS_CHECK_FAILED);
@@ -178,6 +179,34 @@ record Notification(
         details,
         outage.endedAtNanos(),
         outage.wallMillis(),
+        1);
+  }
+
+  /**
+   * Reports an automatic revert. It is numbered by the time at the reverting site.
+   *
+   * @param sinceNanos the monotonic time at which this node learned of the revert
+   */
+  static Notification ofRevert(
+      ServiceName service, RecentRevert recent, List<SiteId> sites, long sinceNanos) {
+    var topic =
+        new Topic(
+            "rejoin/" + service + "/" + recent.revert().server(),
+            Event.REJOIN,
+            Optional.of(service),
+            senderOrder(recent.site(), sites),
+            "mpp journal --kind rejoin");
+    long wallMillis = recent.revert().wallMillis();
+    return new Notification(
+        topic,
+        wallMillis,
+        Phase.OCCURS,
+        service
+            + ": automatic rejoin reverts errant transactions, and no data loss is expected: "
+            + recent.describe(),
+        Details.ofReason(Optional.empty()),
+        sinceNanos,
+        wallMillis,
         1);
   }
 

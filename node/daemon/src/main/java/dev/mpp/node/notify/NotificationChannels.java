@@ -197,7 +197,7 @@ final class NotificationChannels implements AutoCloseable {
             DISK ->
             "error";
         case CERTIFICATE, NOT_READY, WARNING -> "warning";
-        case SWITCHOVER -> "info";
+        case SWITCHOVER, REJOIN -> "info";
       };
     }
   }

@@ -3,6 +3,7 @@ package dev.mpp.node.notify;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -18,6 +19,7 @@ import dev.mpp.node.notify.Notification.Topic;
 import dev.mpp.node.snapshot.FailsafeCondition;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory;
+import dev.mpp.node.snapshot.RecentRevert;
 import dev.mpp.node.snapshot.ServiceVerdict;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +57,9 @@ final class NotificationPlanner {
 
   private Map<String, ObservedCondition> observedBySubject = new HashMap<>();
   private List<ObservedCondition> stableConditions = List.of();
+
+  /** The notification of each recent automatic revert, oldest first for each service. */
+  private Map<LossEvidence.Revert, Notification> reverts = Map.of();
 
   /**
    * Per target, the condition starts that this site was to report. They stay due even after the
@@ -169,6 +174,12 @@ final class NotificationPlanner {
     Stream.concat(roleChanges, conditionChanges)
         .filter(notification -> election.isLocalSender(notification, name, nowNanos))
         .forEach(notification -> due.put(notification.subject(), notification));
+    // Each revert names its own file, so they are sent one by one instead of as a summary.
+    reverts.values().stream()
+        .filter(revert -> wants(target, revert.topic()))
+        .filter(revert -> revert.number() > watermarks.lastDelivered(name, revert.subject()))
+        .filter(revert -> election.isLocalSender(revert, name, nowNanos))
+        .forEach(revert -> due.putIfAbsent(revert.subject(), revert));
     due.values().stream()
         .filter(notification -> notification.phase() == Notification.Phase.BEGINS)
         .forEach(notification -> undelivered.put(notification.subject(), notification));
@@ -375,12 +386,27 @@ final class NotificationPlanner {
       next.put(condition.topic().subject(), result.getLast());
     }
     observedBySubject = next;
+    observeReverts(snapshot, nowNanos, wallMillis);
     stableConditions =
         result.stream()
             .filter(
                 observed ->
                     nowNanos - observed.sinceNanos() >= observed.condition().debounce().toNanos())
             .toList();
+  }
+
+  private void observeReverts(NodeSnapshot snapshot, long nowNanos, long wallMillis) {
+    Map<LossEvidence.Revert, Notification> next = new LinkedHashMap<>();
+    for (NodeSnapshot.Service service : snapshot.services()) {
+      for (RecentRevert recent : RecentRevert.find(snapshot, service.name(), wallMillis)) {
+        next.put(
+            recent.revert(),
+            reverts.getOrDefault(
+                recent.revert(),
+                Notification.ofRevert(service.name(), recent, sites.get(), nowNanos)));
+      }
+    }
+    reverts = next;
   }
 
   /**

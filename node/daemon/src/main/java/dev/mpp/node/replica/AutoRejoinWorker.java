@@ -4,6 +4,7 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalKind;
+import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.LossEvidence;
@@ -18,6 +19,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogReader;
+import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.UnattendedRejoin;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -42,10 +44,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Implements {@code auto-rejoin}: reverts the errant transactions of this site's servers when the
- * ACTIVE site reports them as unacknowledged or, with {@code on-unknown-loss: revert}, as
- * unverified. The controller then restarts replication as it does after {@code mpp rejoin}. Reverts
- * one server at a time, on its own thread. See ADR 33.
+ * Inspects the errant transactions of this site's servers for the ACTIVE site's loss report, and
+ * implements {@code auto-rejoin}: reverts them if that report expects no loss. The controller then
+ * restarts replication as it does after {@code mpp rejoin}. Handles one server at a time, on its
+ * own thread. See ADRs 75 and 76.
  */
 public final class AutoRejoinWorker extends PeriodicWorker {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -99,7 +101,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
     for (Job job : jobs) {
       Attempt last = attempts.get(job.report());
       if (last == null || node.nanos() - last.endedAtNanos() >= last.retryAfter().toNanos()) {
-        String problem = rejoin(job);
+        String problem = job.report().needsInspection() ? inspect(job, last != null) : rejoin(job);
         Duration delay = last == null ? INITIAL_RETRY_DELAY : last.retryAfter().multipliedBy(2);
         attempts.put(
             job.report(),
@@ -122,41 +124,77 @@ public final class AutoRejoinWorker extends PeriodicWorker {
         .toList();
   }
 
-  /** A pause, a site in maintenance or a held server means that an operator is at work. */
+  /**
+   * A pause, a site in maintenance or a held server means that an operator is at work, and allows
+   * only inspections.
+   */
   static List<Job> findJobs(NodeSnapshot snapshot, ServiceConfig config, long now) {
-    if (config.autoRejoin().isEmpty()
-        || snapshot.localView().passive()
-        || !snapshot.hasQuorum(now)) {
+    if (snapshot.localView().passive() || !snapshot.hasQuorum(now)) {
       return List.of();
     }
     NodeSnapshot.Service service = snapshot.findService(config.name()).orElse(null);
+    if (service == null || snapshot.lossReports(service).isEmpty()) {
+      return List.of();
+    }
     StandbyReadiness.ActiveServer active = snapshot.activeServer(config.name(), now).orElse(null);
-    if (service == null
-        || active == null
+    if (active == null
         || snapshot.isObserveOnly(service)
         || service.activeSite(now).isEmpty()
         || service.entry().isChangingHolder()
-        || service.entry().paused().isPresent()
-        || snapshot.freshPool(active.site(), config.name(), now).isEmpty()
-        || snapshot.siteRestrictions().containsKey(snapshot.localView().site())) {
+        || snapshot.freshPool(active.site(), config.name(), now).isEmpty()) {
       return List.of();
     }
-    List<ServerAddress> errant =
-        snapshot
-            .freshServers(snapshot.localView().site(), config.name(), now)
-            .filter(
-                server ->
-                    server.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS
-                        && !server.isForcedFailed())
-            .map(ServerView::address)
-            .toList();
-    boolean needsProof =
-        config.autoRejoin().get().onUnknownLoss() == ServiceConfig.OnUnknownLoss.WAIT;
+    boolean mayRevert =
+        config.autoRejoin().isPresent()
+            && service.entry().paused().isEmpty()
+            && !snapshot.siteRestrictions().containsKey(snapshot.localView().site());
+    List<ServerView> local =
+        snapshot.freshServers(snapshot.localView().site(), config.name(), now).toList();
     return snapshot.lossReports(service).stream()
-        .filter(report -> errant.contains(report.server()))
-        .filter(report -> needsProof ? !report.isPossibleLoss() : !report.isLossSuspected())
+        .filter(
+            report ->
+                local.stream()
+                    .filter(server -> server.address().equals(report.server()))
+                    .anyMatch(
+                        server ->
+                            report.needsInspection()
+                                || (mayRevert && report.isRevertible() && isErrant(server))))
         .map(report -> new Job(config, report, active.server()))
         .toList();
+  }
+
+  private static boolean isErrant(ServerView server) {
+    return server.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS
+        && !server.isForcedFailed();
+  }
+
+  /**
+   * Publishes what the binary log shows. Returns why it could not be read, or an empty string.
+   *
+   * @param repeated whether an earlier attempt failed; a single failure raises no alarm
+   */
+  private String inspect(Job job, boolean repeated) {
+    LossReport report = job.report();
+    ErrantInspection inspection = ErrantInspection.unreadable(report.server(), report.position());
+    String problem = "";
+    if (job.service().autoRejoin().isPresent()) {
+      try (ServerSession active = sessions(job, job.active()).open()) {
+        inspection =
+            ErrantTransactionInspector.inspect(report, sessions(job, report.server()), active);
+      } catch (IOException e) {
+        problem = describeFailure(report.server(), e);
+        journal(job, "FAILED", problem);
+      }
+    }
+    if (problem.isEmpty() || repeated) {
+      var _ = node.submitRequest(new SiteEvent.RecordInspection(job.service().name(), inspection));
+    }
+    return problem;
+  }
+
+  private static String describeFailure(ServerAddress server, Exception failure) {
+    return "automatic rejoin of %s failed: %s; fix the cause (mpp mysql check --admin USER checks the account), or run mpp rejoin %1$s"
+        .formatted(server, failure.getMessage());
   }
 
   /** Returns what keeps the server from replicating; empty if nothing does. */
@@ -186,9 +224,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
           : "automatic rejoin of %s waits for %s, which may have the same errant transactions"
               .formatted(server, result.awaited().keySet());
     } catch (IOException | UncheckedIOException e) {
-      String problem =
-          "automatic rejoin of %s failed: %s; fix the cause, or run mpp rejoin %1$s"
-              .formatted(server, e.getMessage());
+      String problem = describeFailure(server, e);
       journal(job, "FAILED", problem);
       return problem;
     }
@@ -225,14 +261,13 @@ public final class AutoRejoinWorker extends PeriodicWorker {
     public void beforeChange(boolean saved) throws IOException {
       requireCurrent();
       LossReport report = job.report();
-      if (saved && report.isPossibleLoss()) {
+      if (saved) {
         var revert =
-            new LossEvidence.UnverifiedRevert(report.server(), report.errant(), file.toString());
+            new LossEvidence.Revert(
+                report.server(), report.errant(), file.toString(), node.time().wallMillis());
         if (OperatorResult.noneAccepted(
-            await(
-                node.submitRequest(
-                    new SiteEvent.RecordUnverifiedRevert(job.service().name(), revert))))) {
-          throw new IOException("this node could not record the loss report");
+            await(node.submitRequest(new SiteEvent.RecordRevert(job.service().name(), revert))))) {
+          throw new IOException("this node could not record the revert");
         }
       }
       deletionNote.ifPresent(note -> journal(job, "DELETING_BINARY_LOGS", note));

@@ -654,6 +654,12 @@ public final class OutageHistory {
     return Optional.ofNullable(histories.get(service)).map(history -> history.outages.peekLast());
   }
 
+  /** Returns the service's outages of the last hour, oldest first. */
+  synchronized List<Outage> outages(ServiceName service) {
+    ServiceHistory history = histories.get(service);
+    return history == null ? List.of() : List.copyOf(history.outages);
+  }
+
   /** Returns the outages of the last hour as one list per service, oldest first. */
   public synchronized List<List<Outage>> recentOutages() {
     return histories.values().stream().map(history -> List.copyOf(history.outages)).toList();
@@ -882,7 +888,8 @@ public final class OutageHistory {
       Outage outage, NodeSnapshot snapshot, Service service, long nowNanos) {
     if (!(outage.writeLoss().orElse(null)
             instanceof WriteLoss.Unverified(WriteLoss.OldServer startSeen))
-        || (startSeen == WriteLoss.OldServer.REPLICATING
+        || (startSeen != WriteLoss.OldServer.UNCHECKED
+            && startSeen != WriteLoss.OldServer.ERRANT
             && outage.to().epoch() != service.entry().epoch())) {
       return outage;
     }
@@ -892,8 +899,15 @@ public final class OutageHistory {
     }
     if (outage.to().epoch() == service.entry().epoch()
         && snapshot.lossReports(service).stream()
-            .anyMatch(r -> r.server().equals(old.address()) && !r.isPossibleLoss())) {
+            .anyMatch(
+                r ->
+                    r.server().equals(old.address())
+                        && r.verdict() == LossReport.Verdict.UNACKNOWLEDGED)) {
       return outage.withLoss(new WriteLoss.None());
+    }
+    if (startSeen == WriteLoss.OldServer.INSPECTED
+        || startSeen == WriteLoss.OldServer.STRAY_WRITES) {
+      return outage;
     }
     // A rejoin removes errant transactions, but does not show that they were unacknowledged.
     if (startSeen == WriteLoss.OldServer.ERRANT
@@ -915,8 +929,13 @@ public final class OutageHistory {
    */
   private void correctLosses(NodeSnapshot snapshot, Service service, List<AppendJournal> entries) {
     ServiceHistory history = historyOf(service.name());
-    List<LossReport> reports = snapshot.possibleLosses(service);
-    for (LossReport report : reports) {
+    for (LossReport report : snapshot.lossReports(service)) {
+      boolean wasReportedAsLoss =
+          history.reportedLosses.stream().anyMatch(r -> r.server().equals(report.server()));
+      if (report.verdict() == LossReport.Verdict.UNCHECKED
+          || (report.verdict() == LossReport.Verdict.UNACKNOWLEDGED && !wasReportedAsLoss)) {
+        continue; // See checkOldServer.
+      }
       List<Outage> outages = new ArrayList<>(history.outages);
       boolean ofCurrentOutage =
           history.activeLocation != null
@@ -928,11 +947,18 @@ public final class OutageHistory {
                   o.hasServerChanged()
                       && o.from().server().map(report.server()::equals).orElse(true))
           .findFirst()
+          .filter(
+              o ->
+                  report.isPossibleLoss()
+                      || wasReportedAsLoss
+                      || o.writeLoss().stream().allMatch(WriteLoss.Unverified.class::isInstance))
           .ifPresent(o -> outages.set(outages.indexOf(o), o.withLoss(report.writeLoss())));
       history.outages.clear();
       history.outages.addAll(outages);
-      if (history.reportedLosses.stream()
-          .noneMatch(r -> r.server().equals(report.server()) && r.verdict() == report.verdict())) {
+      if (report.isPossibleLoss()
+          && history.reportedLosses.stream()
+              .noneMatch(
+                  r -> r.server().equals(report.server()) && r.verdict() == report.verdict())) {
         String text = "correction of the failover report: " + report.describe();
         entries.add(
             new AppendJournal(
@@ -946,7 +972,7 @@ public final class OutageHistory {
                 .withWriteLoss(report.writeLoss()));
       }
     }
-    history.reportedLosses = reports;
+    history.reportedLosses = snapshot.possibleLosses(service);
   }
 
   /**
@@ -1068,7 +1094,12 @@ public final class OutageHistory {
             wallMillis);
     history.outages.addLast(outage);
     if (history.outages.size() > MAX_OUTAGES_PER_SERVICE) {
-      history.outages.removeFirst();
+      // Many interruptions must not displace a role change.
+      history.outages.remove(
+          history.outages.stream()
+              .filter(old -> !old.hasServerChanged() && !old.equals(outage))
+              .findFirst()
+              .orElse(history.outages.getFirst()));
     }
     history.writeLoss = Optional.empty();
     return outage;

@@ -1,5 +1,6 @@
 package dev.mpp.node.snapshot;
 
+import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.text.ElapsedTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,6 +11,32 @@ import java.util.List;
  * @param ageNanos the time since the outage ended
  */
 public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
+  private static final long ROLE_CHANGE_DISPLAY_NANOS = 600_000_000_000L;
+  private static final long INTERRUPTION_DISPLAY_NANOS = 60_000_000_000L;
+
+  /**
+   * Selects the last failover, a later switchover and a later interruption, so that a minor event
+   * never hides what is known about the data of a failover.
+   *
+   * @param outages the outages of one service, oldest first
+   */
+  static List<RecentOutage> select(List<OutageHistory.Outage> outages, long nowNanos) {
+    List<RecentOutage> selected = new ArrayList<>();
+    for (OutageHistory.Outage outage : outages) {
+      var recent = new RecentOutage(outage, nowNanos - outage.endedAtNanos());
+      long limit =
+          outage.hasServerChanged() ? ROLE_CHANGE_DISPLAY_NANOS : INTERRUPTION_DISPLAY_NANOS;
+      if (recent.ageNanos() < limit) {
+        selected.removeIf(earlier -> earlier.importance() <= recent.importance());
+        selected.add(recent);
+      }
+    }
+    return List.copyOf(selected);
+  }
+
+  private int importance() {
+    return !outage.hasServerChanged() ? 0 : outage.isPlanned() ? 1 : 2;
+  }
 
   /** Returns "failover", "switchover", or "interruption" if the same server is writable again. */
   public String kind() {
@@ -26,7 +53,10 @@ public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
             ? "%s, from %s to %s".formatted(describeAge(), outage.source(), outage.target())
             : "ended %s at %s".formatted(describeAge(), outage.to().site()));
     outage.describeDuration().ifPresent(facts::add);
-    facts.add(outage.describeLoss());
+    // The claim would seem to include an earlier failover.
+    if (outage.hasServerChanged() || !(outage.writeLoss().orElse(null) instanceof WriteLoss.None)) {
+      facts.add(outage.describeLoss());
+    }
     return facts;
   }
 

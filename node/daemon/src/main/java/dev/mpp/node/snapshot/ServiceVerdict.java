@@ -68,7 +68,7 @@ import java.util.stream.Stream;
  * @param durationMillis how long the condition has lasted, or empty if unknown
  * @param dataImpact what was lost or is at risk; may be an empty string
  * @param remedy what the operator should do, or an empty string
- * @param recentOutage the last failover, switchover or interruption, if it is still worth showing
+ * @param recentOutages the outages that are still worth showing, oldest first
  */
 public record ServiceVerdict(
     Level level,
@@ -77,7 +77,7 @@ public record ServiceVerdict(
     OptionalLong durationMillis,
     String dataImpact,
     String remedy,
-    Optional<RecentOutage> recentOutage) {
+    List<RecentOutage> recentOutages) {
 
   /** Creates a verdict that describes only the present state. */
   ServiceVerdict(
@@ -87,7 +87,7 @@ public record ServiceVerdict(
       OptionalLong durationMillis,
       String dataImpact,
       String remedy) {
-    this(level, code, text, durationMillis, dataImpact, remedy, Optional.empty());
+    this(level, code, text, durationMillis, dataImpact, remedy, List.of());
   }
 
   /** Service health in order of increasing severity. */
@@ -104,11 +104,6 @@ public record ServiceVerdict(
 
   private static final String NO_TARGET = "no failover target is available";
 
-  /** How long status keeps showing the impact of the last failover or switchover. */
-  private static final long FAILOVER_DISPLAY_NANOS = 600_000_000_000L;
-
-  private static final long INTERRUPTION_DISPLAY_NANOS = 60_000_000_000L;
-
   /** An outage that lasts longer is no longer expected to end without an operator. */
   private static final long EXPECTED_RECOVERY_MILLIS = 20_000;
 
@@ -119,14 +114,16 @@ public record ServiceVerdict(
   public String toSingleLine() {
     return text.description()
         + (dataImpact.isEmpty() ? "" : "; " + dataImpact)
-        + recentOutage.map(outage -> "; " + outage.toSingleLine()).orElse("")
+        + recentOutages.stream()
+            .map(outage -> "; " + outage.toSingleLine())
+            .collect(Collectors.joining())
         + (remedy.isEmpty() ? "" : " -> " + remedy);
   }
 
   /** Adds a clause to the detail, unless the clause is empty. */
   ServiceVerdict withDetail(String clause) {
     return new ServiceVerdict(
-        level, code, text.withDetail(clause), durationMillis, dataImpact, remedy, recentOutage);
+        level, code, text.withDetail(clause), durationMillis, dataImpact, remedy, recentOutages);
   }
 
   /**
@@ -288,7 +285,7 @@ public record ServiceVerdict(
             faultDurationMillis(fault),
             base.dataImpact(),
             remedyFor(fault),
-            base.recentOutage());
+            base.recentOutages());
       }
       return base;
     }
@@ -320,7 +317,7 @@ public record ServiceVerdict(
           down ? base.durationMillis() : faultDurationMillis(first),
           splitBrain ? "" : base.dataImpact(),
           remedyFor(first) + (both ? "; " + base.remedy() : ""),
-          base.recentOutage().filter(_ -> !splitBrain));
+          splitBrain ? List.of() : base.recentOutages());
     }
 
     /**
@@ -1028,19 +1025,7 @@ public record ServiceVerdict(
       if (service.hasSingleInSyncSite()) {
         dataImpact.add(describeSingleCopyRisk());
       }
-      List<LossReport> losses = snapshot.possibleLosses(service);
-      losses.forEach(loss -> dataImpact.add(loss.describe()));
-      Optional<RecentOutage> recentOutage =
-          outageHistory
-              .lastOutage(service.name())
-              .filter(_ -> losses.isEmpty())
-              .filter(
-                  o ->
-                      nowNanos - o.endedAtNanos()
-                          < (o.hasServerChanged()
-                              ? FAILOVER_DISPLAY_NANOS
-                              : INTERRUPTION_DISPLAY_NANOS))
-              .map(o -> new RecentOutage(o, nowNanos - o.endedAtNanos()));
+      snapshot.possibleLosses(service).forEach(loss -> dataImpact.add(loss.describe()));
       return new ServiceVerdict(
           code.isPresent() ? Level.DEGRADED : Level.OK,
           code,
@@ -1048,7 +1033,7 @@ public record ServiceVerdict(
           durationMillis,
           String.join("; ", dataImpact),
           remedy,
-          recentOutage);
+          RecentOutage.select(outageHistory.outages(service.name()), nowNanos));
     }
 
     /**

@@ -82,7 +82,7 @@ final class VerdictCaveats {
         OptionalLong.empty(),
         base.dataImpact(),
         worst.remedy(),
-        base.recentOutage());
+        base.recentOutages());
   }
 
   /** Names the checks that the status OK does not cover. */

@@ -46,7 +46,7 @@ export function listServices(status, sites) {
     level: verdict.level,
     sinceWallMillis: verdict.sinceWallMillis,
     runbook: verdict.runbook,
-    lastOutageKind: verdict.lastOutage?.kind,
+    recentEventKinds: verdict.recentEvents.map(event => event.kind),
     activeSite,
     observed,
     paused: !!paused,
@@ -61,7 +61,7 @@ export function listServices(status, sites) {
       faultCode: verdict.faultCode,
       dataRisks: verdict.dataRisks.join("\n"),
       remedy: verdict.remedySteps.join("\n"),
-      lastOutage: verdict.lastOutage?.facts.join("\n") ?? "",
+      ...Object.fromEntries(verdict.recentEvents.map(({kind, facts}) => [`last-${kind}`, facts.join("\n")])),
       reason: switchover?.reason,
     },
   })).sort(compareWorstFirst);

@@ -54,8 +54,8 @@ export function renderServices(services, renderControls) {
       h("dl", {}, SERVICE_DETAILS.filter(([, field]) => service.textFields.includes(field))
         .map(([label, field]) => h("div", {}, h("dt", {}, label), h("dd", {"data-field": field}))),
         service.runbook ? h("div", {}, h("dt", {}, "Runbook"), h("dd", {}, manualLink(service.runbook))) : null),
-      service.lastOutageKind ? h("div", {class: "last-outage"},
-        h("h3", {}, `Last ${service.lastOutageKind}`), h("p", {"data-field": "lastOutage"})) : null,
+      service.recentEventKinds.map(kind => h("div", {class: "recent-event"},
+        h("h3", {}, `Last ${kind}`), h("p", {"data-field": `last-${kind}`}))),
       renderControls(service))));
 }
 

@@ -278,12 +278,12 @@ class NotificationPlannerTest {
     assertEquals(
         List.of(
             "b: db.example.com accepts writes again: b took over from a; 0.2 s without"
-                + " writes (measured by b), data loss is unknown until the old server is"
-                + " checked (none expected)",
+                + " writes (measured by b), no data loss is expected, but the old server has"
+                + " not been checked yet",
             "b: db.example.com has no site to fail over to: a has been unreachable for 2"
                 + " min; writable at b (10.0.0.2); no site to fail over to; failed over 2 min"
-                + " ago after 0.2 s without writes (measured by b), data loss is unknown until"
-                + " the old server is checked (none expected) -> start MPP at a, or restore"
+                + " ago after 0.2 s without writes (measured by b), no data loss is expected, but"
+                + " the old server has not been checked yet -> start MPP at a, or restore"
                 + " the network connection to that site"),
         headlines());
   }
@@ -619,6 +619,33 @@ class NotificationPlannerTest {
     partitionedPairs.add(Set.of(A, B));
     advanceSeconds(200);
     assertTrue(headlines().getLast().contains("5 transactions may be lost"), deliveries::toString);
+  }
+
+  @Test
+  void notifiesEachRevertButNoDataLossIfNoneIsExpected() {
+    advanceSeconds(5);
+    failover(B);
+    advanceSeconds(5);
+    deliveries.clear();
+    var server = new ServerAddress("10.0.0.1", 3306);
+    var errant = new Transactions("0-1-5..9", 5);
+    for (var verdict : List.of(LossReport.Verdict.UNCHECKED, LossReport.Verdict.UNVERIFIED)) {
+      losses =
+          LossEvidence.NONE.withReports(
+              List.of(new LossReport(server, GtidSet.parse("0-1-9"), errant, verdict)));
+      advanceSeconds(20);
+    }
+    assertEquals(List.of(), events());
+
+    losses =
+        LossEvidence.NONE.withReverts(
+            List.of(
+                new LossEvidence.Revert(server, errant, "/errant/first.sql", 1),
+                new LossEvidence.Revert(server, errant, "/errant/second.sql", 2)));
+    advanceSeconds(200);
+    assertEquals(2, headlines().size(), deliveries::toString);
+    assertTrue(headlines().getFirst().contains("/errant/first.sql"), deliveries::toString);
+    assertTrue(headlines().getLast().contains("/errant/second.sql"), deliveries::toString);
   }
 
   @Test

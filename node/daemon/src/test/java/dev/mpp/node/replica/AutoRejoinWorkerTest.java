@@ -63,25 +63,26 @@ final class AutoRejoinWorkerTest {
   }
 
   @Test
-  void waitsForOperatorWithoutProof() {
-    assertEquals(List.of(), selected(snapshot(ERRANT)));
-    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNKNOWN)));
-    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNPROTECTED)));
-    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
+  void rejoinsServerIfNoLossIsExpected() {
+    assertEquals(List.of(ERRANT.address()), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
+    assertEquals(List.of(ERRANT.address()), selected(snapshot(ERRANT, Verdict.STRAY_WRITES)));
   }
 
   @Test
-  void policyForUnknownLossDoesNotCoverSuspectedLoss() {
-    config =
-        with(
-            config,
-            "autoRejoin",
-            config
-                .autoRejoin()
-                .map(rejoin -> with(rejoin, "onUnknownLoss", ServiceConfig.OnUnknownLoss.REVERT)));
-    assertEquals(List.of(ERRANT.address()), selected(snapshot(ERRANT, Verdict.UNVERIFIED)));
-    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNKNOWN)));
-    assertEquals(List.of(), selected(snapshot(ERRANT, Verdict.UNPROTECTED)));
+  void waitsForOperatorOnEvidenceOfLoss() {
+    assertEquals(List.of(), selected(snapshot(ERRANT)));
+    for (Verdict verdict :
+        List.of(Verdict.UNKNOWN, Verdict.SHUTDOWN, Verdict.SURVIVED_CRASH, Verdict.UNPROTECTED)) {
+      assertEquals(List.of(), selected(snapshot(ERRANT, verdict)), verdict::name);
+    }
+  }
+
+  @Test
+  void answersRequestForInspectionDuringPauseAndWithoutAccount() {
+    config = with(config, "autoRejoin", Optional.empty());
+    assertEquals(
+        List.of(ERRANT.address()),
+        selected(SnapshotFixtures.paused(snapshot(ERRANT, Verdict.UNCHECKED))));
   }
 
   @Test

@@ -225,8 +225,8 @@ class OutageHistoryTest {
     advanceMillis(1_000);
     NodeSnapshot s = snapshot();
     return ServiceVerdict.of(s, s.services().getFirst(), history, nowNanos)
-        .recentOutage()
-        .orElseThrow();
+        .recentOutages()
+        .getLast();
   }
 
   private static ServerView healthyServer(ServerAddress address, ServerState state) {
@@ -247,7 +247,24 @@ class OutageHistoryTest {
   }
 
   @Test
-  void lossStaysUnknownAfterErrantTransactionsWithoutVerdictAreRemoved() {
+  void interruptionDoesNotHideFailover() {
+    var failover = changeWriterWithinSite(ServerState.FAILED_OFFLINE);
+    List<ServerView> healthy = site2OtherServers;
+    site2OtherServers = List.of(with(healthy.getFirst(), "state", ServerState.FAILED_OFFLINE));
+    advanceMillis(5_000);
+    site2OtherServers = healthy;
+    advanceMillis(1_000);
+
+    NodeSnapshot s = snapshot();
+    List<RecentOutage> shown =
+        ServiceVerdict.of(s, s.services().getFirst(), history, nowNanos).recentOutages();
+    assertEquals(
+        List.of("failover", "interruption"), shown.stream().map(RecentOutage::kind).toList());
+    assertEquals(failover.facts().getLast(), shown.getFirst().facts().getLast());
+  }
+
+  @Test
+  void lossStaysUncheckedAfterErrantTransactionsWithoutVerdictAreRemoved() {
     advanceMillis(2_000);
     site2ServerDown = true;
     active = SITE1;

@@ -78,7 +78,6 @@ public final class ErrantTransactionReverter {
   private boolean alreadyReverted;
   private boolean binlogsPurged;
   private Optional<Transaction> firstTransaction = Optional.empty();
-  private boolean endsWithShutdown;
   private boolean hasLaterChanges;
   private Optional<String> revertBlocker = Optional.empty();
 
@@ -148,9 +147,6 @@ public final class ErrantTransactionReverter {
       return this;
     }
     firstTransaction = Optional.of(transactions.getFirst());
-    endsWithShutdown =
-        !server.isMariaDb()
-            && isOwnCommitBeforeShutdown(server.connection(), transactions.getLast());
     BinlogRowChanges rows =
         BinlogRowChanges.read(sessions.open(), comparison.errant(), transactions.getFirst(), null);
     Set<String> previouslyReverted = readRevertedGtids(server.connection());
@@ -179,22 +175,6 @@ public final class ErrantTransactionReverter {
           Optional.of("it may have applied replicated changes since then without logging them");
     }
     return this;
-  }
-
-  /** MySQL ends a binary log with a Stop event only when it shuts down normally. */
-  private static boolean isOwnCommitBeforeShutdown(Connection server, Transaction last)
-      throws SQLException {
-    return last.gtid().startsWith(Rows.queryValue(server, "SELECT @@server_uuid"))
-        && BinlogReader.readEvents(server, last.file(), last.endPosition(), 1).stream()
-            .anyMatch(event -> Rows.text(event, "Event_type").equals("Stop"));
-  }
-
-  /**
-   * Returns whether MySQL shut down after the transactions, which acknowledges commits that wait
-   * for an ACK.
-   */
-  boolean mayBeAcknowledgedByShutdown() {
-    return endsWithShutdown;
   }
 
   /**
@@ -282,6 +262,11 @@ public final class ErrantTransactionReverter {
     return !changes.isEmpty();
   }
 
+  /** Returns whether there are row changes to revert outside MPP's own schema. */
+  public boolean changesApplicationRows() {
+    return changes.stream().anyMatch(change -> !change.schema().equals("mpp"));
+  }
+
   /** Returns whether the server records all errant GTID ranges as already reverted. */
   private boolean isRecordedAsReverted(Connection server) throws SQLException {
     return readRevertedGtids(server).containsAll(comparison.errant().rangeStrings());
@@ -291,7 +276,7 @@ public final class ErrantTransactionReverter {
    * Returns the reverted GTIDs, both individually and as the ranges originally listed. GTIDs are
    * never reused.
    */
-  private static Set<String> readRevertedGtids(Connection server) throws SQLException {
+  static Set<String> readRevertedGtids(Connection server) throws SQLException {
     String sql = "SELECT gtid FROM mpp.taken_back";
     return ServerError.NO_TABLE.defaultOnError(
         Set.of(), () -> Set.copyOf(Rows.queryColumn(server, sql)));

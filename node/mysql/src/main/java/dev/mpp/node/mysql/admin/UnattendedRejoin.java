@@ -51,7 +51,7 @@ public final class UnattendedRejoin {
     /**
      * Called immediately before the first change, to check that the rejoin is still allowed.
      *
-     * @param saved whether this attempt saved transactions and will revert their rows
+     * @param saved whether this attempt saved transactions and will revert application rows
      */
     void beforeChange(boolean saved) throws IOException;
   }
@@ -76,7 +76,7 @@ public final class UnattendedRejoin {
    */
   public Reverted revert(Collection<ServerAddress> servers, Path file, Safeguards safeguards)
       throws IOException {
-    require(!report.isLossSuspected(), "its errant transactions may have been acknowledged");
+    require(report.isRevertible(), "its errant transactions may have been acknowledged");
     ErrantTransactionReverter.AdminSessionFactory sessions = administrator.apply(report.server());
     try (ServerSession source = administrator.apply(active).open()) {
       ErrantTransactionCheck comparison =
@@ -96,9 +96,6 @@ public final class UnattendedRejoin {
       require(
           plan.revertBlocker().isEmpty(),
           "it has to be reseeded, because " + plan.revertBlocker().orElse(""));
-      require(
-          !report.isPossibleLoss() || !plan.mayBeAcknowledgedByShutdown(),
-          "MySQL was shut down, which may have acknowledged its errant transactions to clients");
       if (plan.deletesBinaryLogs()) {
         safeguards.releaseBinaryLogs(
             ErrantTransactionReverter.runWithRetry(sessions, UnattendedRejoin::closeBinaryLogs));
@@ -109,7 +106,7 @@ public final class UnattendedRejoin {
       require(
           plan.isAlreadyReverted() || export.export(sessions, plan.firstTransaction(), file),
           "its errant transactions could not be saved completely");
-      safeguards.beforeChange(!plan.isAlreadyReverted());
+      safeguards.beforeChange(plan.changesApplicationRows());
       return new Reverted(plan, plan.revert(source, others));
     }
   }

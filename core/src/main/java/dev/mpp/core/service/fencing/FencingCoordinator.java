@@ -237,10 +237,12 @@ public final class FencingCoordinator {
     remoteHooks.removeIf(hook -> hook.isAwaiting(result.commandId()));
     LocalServerState server = localPool.localServerOrNull(result.server());
     boolean refused = result.outcome() == FenceOutcome.DOWN;
+    // For another site's server, this site has no replica left that could reveal a firewall.
     boolean mayBeFirewall =
         refused
-            && server != null
-            && (server.writability.isFirewalled() || hasConnectedReplica(server, step));
+            && (server == null
+                || server.writability.isFirewalled()
+                || hasConnectedReplica(server, step));
     boolean verified = result.outcome().isSafe() && !mayBeFirewall;
     String detail =
         (server == null ? "another site's server: " : "")

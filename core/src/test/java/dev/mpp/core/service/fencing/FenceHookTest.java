@@ -227,6 +227,16 @@ final class FenceHookTest extends ControllerFixture {
         journalReasons().lines().anyMatch(l -> l.startsWith("another site's server: power-off")));
   }
 
+  @Test
+  void refusedConnectionDoesNotVerifyHookForServerOfAnotherSite() {
+    becomeStandby(replica());
+    makeActive(nextOriginOfB());
+    complete(takeOverFromB(), false, "no answer");
+    long id = takeFirst(RunFenceHooks.class).commandId();
+    dispatch(new SiteEvent.HookDone(SERVICE, REMOTE_SERVER, id, FenceOutcome.DOWN, "stop"));
+    assertTrue(journalReasons().contains("stop; this is no proof"), this::journalReasons);
+  }
+
   /** Otherwise B could promote its server just before the hook cuts its power. */
   @Test
   void keepsLeaseWhileHookRunsForFormerActive() {

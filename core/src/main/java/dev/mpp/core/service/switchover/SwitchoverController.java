@@ -1,5 +1,6 @@
 package dev.mpp.core.service.switchover;
 
+import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.event.StepContext;
@@ -18,6 +19,7 @@ import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.pool.PoolState;
@@ -150,6 +152,13 @@ public final class SwitchoverController {
   private long nextAutomaticAtNanos = LeaseClock.NEVER;
 
   private long failbackReadySinceNanos = LeaseClock.NEVER;
+
+  /** The failback target's last process; empty if none has reported, null while not tracked. */
+  private @Nullable String failbackTargetIncarnation;
+
+  /** A restarted target has forgotten its own hold-down, so this site waits that long instead. */
+  private long failbackTargetRecoversAtNanos = LeaseClock.NEVER;
+
   private long stableSinceNanos = LeaseClock.NEVER;
   private int automaticCount;
 
@@ -673,6 +682,7 @@ public final class SwitchoverController {
     }
     if (!servingStably || entry.switchover().isPresent() || entry.paused().isPresent()) {
       failbackReadySinceNanos = LeaseClock.NEVER;
+      failbackTargetIncarnation = null;
       stableSinceNanos = servingStably ? stableSinceNanos : LeaseClock.NEVER;
       return;
     }
@@ -766,17 +776,16 @@ public final class SwitchoverController {
             .otherSites()
             .filter(site -> topology.config().priority(site) > localPriority)
             .max(Comparator.comparingInt(topology.config()::priority));
+    Optional<SiteId> preferred =
+        entry.settings().preferredSite().or(() -> highest).filter(site -> !site.equals(localSite));
+    preferred.ifPresent(site -> trackFailbackTargetRestart(site, step));
     Optional<SiteId> failbackTarget =
-        entry
-            .settings()
-            .preferredSite()
-            .or(() -> highest)
-            .filter(
-                site ->
-                    !site.equals(localSite)
-                        && isReadyTarget(site, step)
-                        && isolation.address().canFailBackTo(site, step.nowNanos())
-                        && !switchoverHazards.containsKey(site));
+        preferred.filter(
+            site ->
+                step.nowNanos() >= failbackTargetRecoversAtNanos
+                    && isReadyTarget(site, step)
+                    && isolation.address().canFailBackTo(site, step.nowNanos())
+                    && !switchoverHazards.containsKey(site));
     failbackReadySinceNanos =
         LeaseClock.trackTrueSince(
             failbackTarget.isPresent(), failbackReadySinceNanos, step.nowNanos());
@@ -785,6 +794,17 @@ public final class SwitchoverController {
             >= topology.service().holdDownNanos()) {
       proposeRateLimited(
           failbackTarget.get(), "site-failback: it was ready for the whole hold-down", step);
+    }
+  }
+
+  private void trackFailbackTargetRestart(SiteId site, StepContext step) {
+    Optional<String> incarnation =
+        step.reachablePeer(site).flatMap(PeerState::view).map(SiteView::incarnation);
+    if (failbackTargetIncarnation == null) {
+      failbackTargetIncarnation = incarnation.orElse("");
+    } else if (incarnation.isPresent() && !incarnation.get().equals(failbackTargetIncarnation)) {
+      failbackTargetIncarnation = incarnation.get();
+      failbackTargetRecoversAtNanos = step.nowNanos() + topology.service().holdDownNanos();
     }
   }
 

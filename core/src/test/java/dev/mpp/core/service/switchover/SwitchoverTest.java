@@ -688,6 +688,16 @@ final class SwitchoverTest extends ControllerFixture {
     assertEquals(B, awaitSwitchover(60).orElseThrow().target());
   }
 
+  @Test
+  void waitsForBothHoldDownsAfterFailbackTargetRestarts() {
+    startSteadyState();
+    apply(new LeaseCommand.SetPreferredSite(nextOriginOfB(), SERVICE, Optional.of(B), "ann", ""));
+    assertEquals(Optional.empty(), awaitSwitchover(4));
+    incarnationOfB++;
+    assertEquals(Optional.empty(), awaitSwitchover(9));
+    assertEquals(B, awaitSwitchover(5).orElseThrow().target());
+  }
+
   private Optional<SwitchoverEntry> awaitSwitchover(int seconds) {
     for (int i = 0; i < 2 * seconds && leaseEntry().switchover().isEmpty(); i++) {
       tick(500);

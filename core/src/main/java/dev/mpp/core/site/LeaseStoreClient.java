@@ -502,6 +502,7 @@ final class LeaseStoreClient {
           connectedPeers()
               .filter(peer -> reportsStaleness(peer, /* behind= */ false, nowNanos))
               .map(peer -> peer.site)
+              .filter(member -> reachesMajority(member, nowNanos))
               .findFirst();
       cooldownUntilNanos =
           next.isPresent() ? nowNanos + LEADERSHIP_COOLDOWN_NANOS : cooldownUntilNanos;
@@ -519,6 +520,7 @@ final class LeaseStoreClient {
               .filter(peer -> peer.view().filter(view -> view.instance().isEmpty()).isPresent())
               .map(peer -> peer.site)
               .filter(member -> reachesAllOf(member, dataSitePeers(), nowNanos))
+              .filter(member -> reachesMajority(member, nowNanos))
               .findFirst();
     }
     return next.map(SiteCommand.YieldLeadership::new);
@@ -581,6 +583,21 @@ final class LeaseStoreClient {
             other ->
                 reportedContactAtNanos(peer, other.site)
                     > other.lastContactAtNanos() - CONTACT_MARGIN_NANOS);
+  }
+
+  /**
+   * Returns whether a connected member reports enough other links to be elected. A transfer to any
+   * other member would only interrupt commits.
+   */
+  private boolean reachesMajority(SiteId member, long nowNanos) {
+    PeerState peer = Objects.requireNonNull(services.peers.get(member));
+    long otherLinks =
+        services.peers.keySet().stream()
+            .filter(site -> !site.equals(member))
+            .filter(site -> reportedContactAtNanos(peer, site) > nowNanos - UNREACHABLE_AFTER_NANOS)
+            .count();
+    // The member also has its own vote and this node's.
+    return otherLinks + 2 > services.config.members().size() / 2;
   }
 
   /**

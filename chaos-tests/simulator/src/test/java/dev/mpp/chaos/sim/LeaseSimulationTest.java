@@ -38,6 +38,13 @@ final class LeaseSimulationTest {
         sites, LocalDate.now(ZoneOffset.UTC).toEpochDay() * NIGHTLY_SEEDS, NIGHTLY_SEEDS);
   }
 
+  /** A site with two instances yielded leadership every 5 s to a witness without a quorum. */
+  @Test
+  @Tag("nightly")
+  void keepsLeadershipWhenNoOtherMemberHasQuorum() {
+    assertSeedsPass(5, 7_100_039, 1);
+  }
+
   private static void assertSeedsPass(int sites, long firstSeed, int count) {
     LeaseSimulation.Plan plan = LeaseSimulation.Plan.of(sites, 1);
     List<String> failures = new ArrayList<>();

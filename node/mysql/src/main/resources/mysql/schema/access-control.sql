@@ -35,6 +35,8 @@ BEGIN
       JOIN administrator AS a ON r.FROM_USER = a.User AND r.FROM_HOST = a.Host*/),
   account AS (
     SELECT u.User = '' AS is_anonymous, CAST(u.Host AS BINARY) AS pattern,
+      CONVERT(SUBSTRING_INDEX(u.Host, '/', 1) USING latin1) AS network,
+      CONVERT(SUBSTRING_INDEX(u.Host, '/', -1) USING latin1) AS mask,
       EXISTS (SELECT 1 FROM administrator AS a WHERE a.User = u.User AND a.Host = u.Host)
       OR EXISTS (SELECT 1 FROM mysql.procs_priv AS p WHERE p.User = u.User AND p.Host = u.Host AND p.Db = 'mpp'
         AND CAST(p.Routine_name AS BINARY) = p_procedure AND FIND_IN_SET('Execute', p.Proc_priv)) AS qualifies
@@ -42,9 +44,15 @@ BEGIN
     WHERE CAST(u.User AS BINARY) IN (p_user, '') /*M! AND u.Host <> ''*/),
   best_match AS (
     SELECT MIN(qualifies) AS qualifies FROM (
-      -- A netmask is not evaluated. It counts as a match only against the caller.
+      -- If the caller has a host name, a netmask cannot be evaluated, and counts only against the caller.
       SELECT qualifies, is_anonymous, CASE WHEN pattern = p_host THEN 0 WHEN pattern = '%' THEN 2
-        WHEN p_host LIKE pattern OR (pattern LIKE '%/%' AND NOT qualifies) THEN 1 ELSE 3 END AS distance
+        WHEN p_host LIKE pattern THEN 1
+        WHEN pattern NOT LIKE '%/%' THEN 3
+        WHEN NOT (IS_IPV4(CONVERT(p_host USING latin1)) AND IS_IPV4(network)) THEN IF(qualifies, 3, 1)
+        WHEN IS_IPV4(mask) THEN IF((INET_ATON(CONVERT(p_host USING latin1)) & INET_ATON(mask)) = INET_ATON(network), 1, 3)
+        /*!80000 WHEN mask REGEXP '^([12]?[0-9]|3[0-2])$' THEN IF((INET_ATON(CONVERT(p_host USING latin1))
+          ^ INET_ATON(network)) >> (32 - CAST(mask AS UNSIGNED)) = 0, 1, 3) */
+        ELSE IF(qualifies, 3, 1) END AS distance
       FROM account) AS ranked
     GROUP BY distance, is_anonymous ORDER BY distance, is_anonymous LIMIT 1)
   SELECT COALESCE(MAX(qualifies), 0) INTO authorized FROM best_match;

@@ -278,6 +278,21 @@ abstract class HostileAccountContract extends RealServerTestBase {
   }
 
   @Test
+  void matchesNetmasksAgainstCallersAddress() throws Exception {
+    db.executeLocally(
+        """
+        CREATE USER eve@'%1$s' IDENTIFIED BY 'x', eve@'192.0.2.0/255.255.255.0', eve@'%%';
+        GRANT ALL ON *.* TO eve@'%1$s';
+        CREATE USER joe@'%1$s' IDENTIFIED BY 'x', joe@'192.0.2.0/255.255.255.0', joe@'%%';
+        GRANT EXECUTE ON *.* TO joe@'%1$s'; GRANT ALL ON *.* TO joe@'192.0.2.0/255.255.255.0', joe@'%%'\
+        """
+            .formatted(byFlavor("127.0.0.0/255.0.0.0", "127.0.0.0/8")));
+
+    Rows.query(closeLater(db.connect("eve", "x")), "CALL mpp.disarm()");
+    assertRefused(closeLater(db.connect("joe", "x")), "CALL mpp.disarm()");
+  }
+
+  @Test
   void refusesCallFromApplicationEvent() throws Exception {
     server.promote(++epoch);
     db.executeUnlogged(

@@ -24,13 +24,19 @@ public final class CliText {
     return text.length() >= width ? text : text + " ".repeat(width - text.length());
   }
 
-  /** Wraps at spaces, splitting only words that are longer than the width. */
+  /**
+   * Wraps at spaces, splitting only words that are longer than the width. An absolute path is never
+   * split, so that it can be copied.
+   */
   public static List<String> wrap(String text, int width) {
     List<String> lines = new ArrayList<>();
     String rest = text.stripTrailing();
     while (rest.length() > width) {
       int space = rest.lastIndexOf(' ', width);
-      int end = space > 0 ? space : width;
+      int end = space > 0 ? space : rest.startsWith("/") ? rest.indexOf(' ') : width;
+      if (end < 0) {
+        break;
+      }
       lines.add(rest.substring(0, end).stripTrailing());
       rest = rest.substring(end).stripLeading();
     }

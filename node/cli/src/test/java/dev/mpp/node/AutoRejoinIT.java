@@ -24,7 +24,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -35,8 +34,8 @@ import org.junit.jupiter.api.Test;
 final class AutoRejoinIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
-  /** Polls hold the read lock, so the test suspends them by taking the write lock. */
-  private final ReadWriteLock pollLock = new ReentrantReadWriteLock(true);
+  /** The test takes the write lock to suspend polls and renewals of the dead-man lock. */
+  private final ReentrantReadWriteLock pollLock = new ReentrantReadWriteLock(true);
 
   @Test
   void rejoinsMariaDbAndNamesSavedFile() throws Exception {
@@ -111,6 +110,13 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
           .pollInterval(Duration.ofMillis(10))
           .atMost(TIMEOUT)
           .until(() -> active.countSessions("USER = 'app' AND STATE LIKE '%ACK%'") == 1);
+      if (active instanceof MariaDbProcess) {
+        // Without a fence record, a commit that survives MariaDB's recovery waits for an operator.
+        awaitCondition(
+            TIMEOUT,
+            "the fence",
+            () -> active.evaluatesTrue("EXISTS (SELECT 1 FROM mpp.fence_record)"));
+      }
       active.kill();
     } finally {
       pollLock.writeLock().unlock();
@@ -122,6 +128,9 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     MySqlServer server = MySqlServers.open(options, limiter);
     InvocationHandler handler =
         (_, method, arguments) -> {
+          if (method.getName().equals("holdDeadManUntil") && pollLock.isWriteLocked()) {
+            return null;
+          }
           if (!method.getName().equals("poll")) {
             return method.invoke(server, arguments);
           }

@@ -305,14 +305,17 @@ final class ReloadIT {
       String lastMember = "secondary:" + SECONDARY;
       editConfig(lastMember, lastMember + ";secondary:" + ADDED_SERVER);
       mpp("reload").assertExit(1).assertOutContains("the stored state of the new servers");
-      mpp("status --all").assertOutOmits(ADDED_SERVER.toString());
+      assertFalse(isAddedServerListed());
 
       statement.execute("DELETE FROM setting WHERE key = '%s'".formatted(key));
       mpp("reload").assertExit(0);
-      awaitCondition(
-          "the server is listed",
-          () -> mpp("status --all").out().contains(ADDED_SERVER.toString()));
+      awaitCondition("the server is listed", this::isAddedServerListed);
     }
+  }
+
+  /** Looks at the table, because the warning about a rejected reload also names the server. */
+  private boolean isAddedServerListed() throws Exception {
+    return mpp("status --all").out().matches("(?s).*secondary +" + ADDED_SERVER + ".*");
   }
 
   @Test

@@ -173,8 +173,8 @@ abstract class ExternalReplicaContract extends RealServerTestBase {
     assertEquals(0, warehouse.countRows("information_schema.EVENTS"));
     assertEquals(
         byFlavor(
-            "change_source,control_replication,set_semi_sync_replica,show_status",
-            "abort_partial_transaction,change_source,control_replication,execute_sql,set_semi_sync_replica,show_status"),
+            "change_source,check_caller,control_replication,is_authorized,set_semi_sync_replica,show_status",
+            "abort_partial_transaction,change_source,check_caller,control_replication,execute_sql,is_authorized,set_semi_sync_replica,show_status"),
         warehouse.queryValue(
             "SELECT GROUP_CONCAT(ROUTINE_NAME ORDER BY ROUTINE_NAME) FROM"
                 + " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'"));

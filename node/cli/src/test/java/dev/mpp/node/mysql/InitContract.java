@@ -374,7 +374,8 @@ abstract class InitContract extends RealServerTestBase {
       String sql = Rows.text(row, "sql_text").replaceFirst("^/\\*.*?\\*/\\s*", "");
       assertTrue(
           sql.matches(
-              "(?is)(SELECT|SHOW|WITH RECURSIVE holder)\\b.*|SET (NAMES |SESSION |STATEMENT |[a-z_]+ ?=).*"),
+              "(?is)(SELECT|SHOW|WITH RECURSIVE holder)\\b.*|SET (NAMES |SESSION |STATEMENT |[a-z_]+ ?=).*"
+                  + "|CALL mpp\\.describe_schema_writers\\(\\)"),
           sql);
       assertFalse(
           sql.matches("(?is).*(GLOBAL [a-z_]+ *=|PERSIST(_ONLY)?\\b|GET_LOCK|INTO |SLEEP).*"), sql);

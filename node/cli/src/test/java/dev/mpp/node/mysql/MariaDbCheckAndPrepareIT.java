@@ -13,7 +13,7 @@ class MariaDbCheckAndPrepareIT extends CheckAndPrepareContract {
   void assertOnlyUsualFindings(ServerProcess db, CliResult checked) throws SQLException {
     checked.assertOutContains(
         """
-        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 9 not checked, 21 passed
+        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 9 not checked, 22 passed
           WARNING      INNODB_FLUSH_LOG_AT_TRX_COMMIT  is 1: a crash loses the latest acknowledged commits once my.cnf has init-rpl-role=SLAVE
                        -> SET GLOBAL innodb_flush_log_at_trx_commit = 3, and innodb_flush_log_at_trx_commit=3 in my.cnf
         """

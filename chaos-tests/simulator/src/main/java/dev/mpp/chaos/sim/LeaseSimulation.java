@@ -699,7 +699,8 @@ public final class LeaseSimulation {
   private void forceTakeover(@Nullable SimSite lost, Predicate<SimService> filter) {
     for (SimService s : servicesWithoutWriter().stream().filter(filter).toList()) {
       for (SimSite site : world.sitesWith(s)) {
-        if ((lost == null || site.index != lost.index) && site.requestTakeover(s.name, "the other site was destroyed")) {
+        if ((lost == null || site.index != lost.index)
+            && site.requestTakeover(s.name, "the other site was destroyed")) {
           world.checker.recordLossAccepted(s.index, site.index);
           break;
         }

@@ -506,10 +506,11 @@ final class SimChecker {
 
   /**
    * Records that a site's other instance took over the lease in a new epoch. The replaced instance
-   * may complete a promotion until its own lease expires, unless its successor has promoted a server
-   * or released the role by then (R32).
+   * may complete a promotion until its own lease expires, unless its successor has promoted a
+   * server or released the role by then (R32).
    */
-  void recordInstanceTakeover(int service, long epoch, int site, long leaseEndNanos, long nowNanos) {
+  void recordInstanceTakeover(
+      int service, long epoch, int site, long leaseEndNanos, long nowNanos) {
     ServiceHistory history = services.get(service);
     Map<Long, Long> replaced = new HashMap<>(history.replacedLeaseEndNanos);
     replaced.put(history.grantedEpoch, history.leaseEndNanos);

@@ -78,7 +78,11 @@ final class SimFenceHooks {
     world.log(
         "HOOK of %s for %s: %s, %s%s"
             .formatted(
-                node.name(), server.address, run, effect, trusted ? ", unreachable-is-fenced" : ""));
+                node.name(),
+                server.address,
+                run,
+                effect,
+                trusted ? ", unreachable-is-fenced" : ""));
     long durationNanos =
         switch (run) {
           case SUCCEEDS_SLOWLY -> (long) (random.nextDouble() * deadlineNanos);

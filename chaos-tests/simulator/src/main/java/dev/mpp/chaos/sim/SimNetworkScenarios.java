@@ -240,7 +240,8 @@ final class SimNetworkScenarios {
     operator.recoverAll();
     world.advance(3 * SECOND_NANOS);
     for (SimSite site : world.sitesWith(service)) {
-      if (site.index != formerActive.index && site.requestTakeover(service.name, "the private link is down")) {
+      if (site.index != formerActive.index
+          && site.requestTakeover(service.name, "the private link is down")) {
         world.checker.recordLossAccepted(service.index, site.index);
         return;
       }

@@ -164,7 +164,9 @@ final class SimNodeOutages {
   private void restore(List<SimSite> stopped) {
     for (SimSite site : stopped) {
       world.time.after(
-          stopped.getFirst().index == stopped.getLast().index && stopped.size() <= 2 ? 0 : random.nanosBetweenMillis(0, 30_000),
+          stopped.getFirst().index == stopped.getLast().index && stopped.size() <= 2
+              ? 0
+              : random.nanosBetweenMillis(0, 30_000),
           () -> {
             world.faults.logFault("restore node", site.name());
             site.thaw();

@@ -865,7 +865,9 @@ final class SimServer {
 
   /** Breaks the lock sessions of the site's nodes without telling the server. */
   void breakLockSessions() {
-    world.nodesAt(world.sites[site]).forEach(node -> node.executor.lock(address).onFirewallReject());
+    world
+        .nodesAt(world.sites[site])
+        .forEach(node -> node.executor.lock(address).onFirewallReject());
   }
 
   /** Sets whether the server rejects the logins of its site's pollers. */

@@ -158,7 +158,11 @@ final class SimServerFaults {
             .serving()
         && world.sitesWith(active.service).stream()
             .flatMap(site -> world.nodesAt(site).stream())
-            .allMatch(site -> site.isAlive() && !(site.hasStandby() && site.requireInstance().isPartitioned()) && world.net.canConnect(site.index, active.site));
+            .allMatch(
+                site ->
+                    site.isAlive()
+                        && !(site.hasStandby() && site.requireInstance().isPartitioned())
+                        && world.net.canConnect(site.index, active.site));
   }
 
   private void setReplicationFilter(SimServer server) {
@@ -299,7 +303,8 @@ final class SimServerFaults {
         others.forEach(this::setReplicationFilter);
         advanceMillis(5_000);
         // Also restart the ACTIVE site's node, which would otherwise remind its peers.
-        List<SimSite> nodes = world.nodes.stream().filter(n -> n.hasPoolFor(active.service)).toList();
+        List<SimSite> nodes =
+            world.nodes.stream().filter(n -> n.hasPoolFor(active.service)).toList();
         nodes.forEach(node -> node.kill(false));
         nodes.forEach(world.faults::restart);
         advanceMillis(20_000);

@@ -226,7 +226,9 @@ final class SimSite {
 
   /** Returns the identifier of the current process. */
   String incarnation() {
-    return world.bugs.isEnabled(InjectedBug.NO_INCARNATION) ? "one" : "run" + processGeneration + instanceSuffix();
+    return world.bugs.isEnabled(InjectedBug.NO_INCARNATION)
+        ? "one"
+        : "run" + processGeneration + instanceSuffix();
   }
 
   boolean isAlive() {
@@ -361,7 +363,9 @@ final class SimSite {
     lastCommandAccepted = false;
     if (isAlive()) {
       List<SiteSettings.Service> next =
-          services.stream().map(s -> s.name().equals(service) ? edit.apply(newestSettings(service)) : s).toList();
+          services.stream()
+              .map(s -> s.name().equals(service) ? edit.apply(newestSettings(service)) : s)
+              .toList();
       updatePollers(next);
       handle(new SiteEvent.SettingsChanged(settings(next), List.of(SimUplinks.EXTERNAL), false));
       relaxedAtNanos = serviceSettings(service).rpoZero() ? relaxedAtNanos : world.time.now();
@@ -374,7 +378,8 @@ final class SimSite {
       }
     } else {
       newestSettings.put(service, serviceSettings(service));
-      if (instance != null && !instance.other().serviceSettings(service).equals(newestSettings(service))) {
+      if (instance != null
+          && !instance.other().serviceSettings(service).equals(newestSettings(service))) {
         instance.other().reload(service, UnaryOperator.identity(), true, () -> {});
       }
       onApplied.run();

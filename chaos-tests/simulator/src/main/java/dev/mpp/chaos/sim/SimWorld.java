@@ -467,7 +467,8 @@ final class SimWorld {
         for (ServiceName name : accepted.services()) {
           LeaseEntry lease = e.after().entry(name);
           int service = service(name).index;
-          checker.recordInstanceTakeover(service, lease.epoch(), proposer.index, leaseEndNanos, now);
+          checker.recordInstanceTakeover(
+              service, lease.epoch(), proposer.index, leaseEndNanos, now);
           if (lease.serving()) {
             checker.recordActiveConfirmed(service, lease.epoch(), proposer.index);
           }

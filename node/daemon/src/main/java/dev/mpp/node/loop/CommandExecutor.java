@@ -104,7 +104,11 @@ public final class CommandExecutor implements AutoCloseable {
               () -> runHooks(request),
               reason ->
                   new SiteEvent.HookDone(
-                      request.service(), request.server(), request.commandId(), FenceOutcome.FAILED, reason));
+                      request.service(),
+                      request.server(),
+                      request.commandId(),
+                      FenceOutcome.FAILED,
+                      reason));
       case SiteCommand.PreparePromotion request ->
           executeAndPost(
               sequenceCommand(

@@ -75,10 +75,12 @@ record FenceHookRunner(SiteId self) {
     if (process.exitCode().isEmpty()) {
       String deadline = Durations.format(hook.deadline());
       return new HookResult(
-          FenceOutcome.FAILED, "ran longer than " + deadline + " and was killed with its children" + output);
+          FenceOutcome.FAILED,
+          "ran longer than " + deadline + " and was killed with its children" + output);
     }
     if (process.exitCode().getAsInt() != 0) {
-      return new HookResult(FenceOutcome.FAILED, "exited with status " + process.exitCode().getAsInt() + output);
+      return new HookResult(
+          FenceOutcome.FAILED, "exited with status " + process.exitCode().getAsInt() + output);
     }
     String exitText =
         String.format(
@@ -88,11 +90,13 @@ record FenceHookRunner(SiteId self) {
         server.execute(new ServerCommand.Fence(reason, false), VERIFY_TIMEOUT);
     if (verification.outcome() == CommandResult.Outcome.FENCED
         || verification.outcome() == CommandResult.Outcome.DOWN) {
-      return new HookResult(verification.fenceOutcome(), exitText + "verified: " + verification.detail() + output);
+      return new HookResult(
+          verification.fenceOutcome(), exitText + "verified: " + verification.detail() + output);
     }
     if (hook.unreachableIsFenced()
         && IntStream.range(0, 2).allMatch(_ -> isUnreachable(request.server()))) {
-      return new HookResult(FenceOutcome.FENCED, exitText + "and the server does not answer" + output);
+      return new HookResult(
+          FenceOutcome.FENCED, exitText + "and the server does not answer" + output);
     }
     String detail = verification.outcome() + ": " + verification.detail();
     return new HookResult(

@@ -34,7 +34,10 @@ public enum Feature {
       4,
       "nodes evaluate only the services that an event affects"),
   STANDBY_INSTANCES(
-      "standby-instances", Kind.DEPLOYMENT, 5, "sites run two instances, which also fail separately"),
+      "standby-instances",
+      Kind.DEPLOYMENT,
+      5,
+      "sites run two instances, which also fail separately"),
   FENCE_HOOKS(
       "fence-hooks", Kind.DEPLOYMENT, 5, "fence hooks cut servers off, fail, hang or act late"),
   ROUTERS("routers", Kind.DEPLOYMENT, 6, "routers drain traffic during frequent switchovers"),

@@ -42,6 +42,7 @@ import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.core.text.PlainText;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -153,11 +154,10 @@ public final class SwitchoverController {
 
   private long failbackReadySinceNanos = LeaseClock.NEVER;
 
-  /** The failback target's last process; empty if none has reported, null while not tracked. */
-  private @Nullable String failbackTargetIncarnation;
+  private final Map<SiteId, String> peerIncarnations = new HashMap<>();
 
-  /** A restarted target has forgotten its own hold-down, so this site waits that long instead. */
-  private long failbackTargetRecoversAtNanos = LeaseClock.NEVER;
+  /** A restarted node has forgotten its own hold-down, so a failback waits that long instead. */
+  private final Map<SiteId, Long> peerHoldDownEndsAtNanos = new HashMap<>();
 
   private long stableSinceNanos = LeaseClock.NEVER;
   private int automaticCount;
@@ -672,6 +672,7 @@ public final class SwitchoverController {
    */
   public void startAutomaticSwitchoverIfDue(boolean servingStably, StepContext step) {
     LeaseEntry entry = lease.entry();
+    topology.otherSites().forEach(site -> trackRestart(site, step));
     whyStillActive = servingStably && entry.paused().isPresent() ? "the service is paused" : "";
     if (ownership.isHeldByOtherSite() && entry.serving()) {
       // The role has moved, so there is no failed attempt to back off from.
@@ -682,7 +683,6 @@ public final class SwitchoverController {
     }
     if (!servingStably || entry.switchover().isPresent() || entry.paused().isPresent()) {
       failbackReadySinceNanos = LeaseClock.NEVER;
-      failbackTargetIncarnation = null;
       stableSinceNanos = servingStably ? stableSinceNanos : LeaseClock.NEVER;
       return;
     }
@@ -778,11 +778,10 @@ public final class SwitchoverController {
             .max(Comparator.comparingInt(topology.config()::priority));
     Optional<SiteId> preferred =
         entry.settings().preferredSite().or(() -> highest).filter(site -> !site.equals(localSite));
-    preferred.ifPresent(site -> trackFailbackTargetRestart(site, step));
     Optional<SiteId> failbackTarget =
         preferred.filter(
             site ->
-                step.nowNanos() >= failbackTargetRecoversAtNanos
+                step.nowNanos() >= peerHoldDownEndsAtNanos.getOrDefault(site, LeaseClock.NEVER)
                     && isReadyTarget(site, step)
                     && isolation.address().canFailBackTo(site, step.nowNanos())
                     && !switchoverHazards.containsKey(site));
@@ -797,14 +796,11 @@ public final class SwitchoverController {
     }
   }
 
-  private void trackFailbackTargetRestart(SiteId site, StepContext step) {
-    Optional<String> incarnation =
-        step.reachablePeer(site).flatMap(PeerState::view).map(SiteView::incarnation);
-    if (failbackTargetIncarnation == null) {
-      failbackTargetIncarnation = incarnation.orElse("");
-    } else if (incarnation.isPresent() && !incarnation.get().equals(failbackTargetIncarnation)) {
-      failbackTargetIncarnation = incarnation.get();
-      failbackTargetRecoversAtNanos = step.nowNanos() + topology.service().holdDownNanos();
+  private void trackRestart(SiteId site, StepContext step) {
+    SiteView view = step.reachablePeer(site).flatMap(PeerState::view).orElse(null);
+    String previous = view == null ? null : peerIncarnations.put(site, view.incarnation());
+    if (view != null && previous != null && !previous.equals(view.incarnation())) {
+      peerHoldDownEndsAtNanos.put(site, step.nowNanos() + topology.service().holdDownNanos());
     }
   }
 

@@ -692,7 +692,7 @@ final class SwitchoverTest extends ControllerFixture {
   void waitsForBothHoldDownsAfterFailbackTargetRestarts() {
     startSteadyState();
     apply(new LeaseCommand.SetPreferredSite(nextOriginOfB(), SERVICE, Optional.of(B), "ann", ""));
-    assertEquals(Optional.empty(), awaitSwitchover(4));
+    assertEquals(Optional.empty(), awaitSwitchover(7));
     incarnationOfB++;
     assertEquals(Optional.empty(), awaitSwitchover(9));
     assertEquals(B, awaitSwitchover(5).orElseThrow().target());

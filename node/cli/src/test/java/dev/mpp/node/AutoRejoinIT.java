@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -34,23 +35,33 @@ import org.junit.jupiter.api.Test;
 final class AutoRejoinIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
-  /** The test takes the write lock to suspend polls and renewals of the dead-man lock. */
-  private final ReentrantReadWriteLock pollLock = new ReentrantReadWriteLock(true);
+  /** Polls hold the read lock, so the test suspends them by taking the write lock. */
+  private final ReadWriteLock pollLock = new ReentrantReadWriteLock(true);
 
-  @Test
-  void rejoinsMariaDbAndNamesSavedFile() throws Exception {
-    rejoinAfterCrash(
-        register(MariaDbProcess.start(63, "--ssl")), register(MariaDbProcess.start(64, "--ssl")));
-  }
+  private Path config;
+  private NodeProcess node;
 
+  /** Without {@code init-rpl-role}, recovery keeps a commit that may have been acknowledged. */
   @Test
   @Tag("nightly")
-  void rejoinsMySqlAndNamesSavedFile() throws Exception {
-    rejoinAfterCrash(register(MySqlProcess.start(63)), register(MySqlProcess.start(64)));
+  void waitsForOperatorWhenCommitSurvivesCrashOfMariaDb() throws Exception {
+    ServerProcess old =
+        crashAndRestartActive(
+            register(MariaDbProcess.start(63, "--ssl")),
+            register(MariaDbProcess.start(64, "--ssl")));
+
+    awaitCondition(
+        TIMEOUT,
+        "the loss is reported as unknown",
+        () -> cliAt("a").run("journal --kind data-loss").out().contains("no record of a fence"));
+    assertEquals(1, old.countRows("app.t WHERE v = 4711"));
+    assertFalse(cliAt("a").run("journal --kind rejoin").out().contains(old.address().toString()));
   }
 
-  private void rejoinAfterCrash(ServerProcess first, ServerProcess second) throws Exception {
-    Path config = configure(first, second);
+  /** Returns the former ACTIVE server, which has one errant transaction. */
+  private ServerProcess crashAndRestartActive(ServerProcess first, ServerProcess second)
+      throws Exception {
+    config = configure(first, second);
     CliRunner.of()
         .run(
             "mysql prepare --all --admin root --admin-password-file %s --config %s",
@@ -60,7 +71,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     try (ServerSession admin = first.openAdminSession()) {
       admin.runMaintenance(List.of("CREATE USER mpp_rejoin@'192.0.2.1'"));
     }
-    NodeProcess node = startNode(config);
+    node = startNode();
     awaitOk();
     ServerProcess old = isWritable(first) ? first : second;
     ServerProcess successor = old == first ? second : first;
@@ -68,6 +79,13 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     crashDuringCommit(old, successor);
     awaitCondition(TIMEOUT, "the failover", () -> isWritable(successor));
     old.restart();
+    return old;
+  }
+
+  @Test
+  void rejoinsMySqlAndNamesSavedFile() throws Exception {
+    ServerProcess old =
+        crashAndRestartActive(register(MySqlProcess.start(63)), register(MySqlProcess.start(64)));
     awaitCondition(
         TIMEOUT, "the failed hook is reported", () -> status().contains("auto-rejoin-failed"));
     assertEquals(1, old.countRows("app.t WHERE v = 4711"), "nothing changes without an archive");
@@ -77,7 +95,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     Files.createDirectory(dir.resolve("archive"));
     resources.remove(node);
     node.close();
-    startNode(config);
+    startNode();
     awaitCondition(TIMEOUT, "the revert is reported", () -> status().contains("Last rejoin:"));
     awaitOk();
     assertEquals(0, old.countRows("app.t WHERE v = 4711"));
@@ -110,13 +128,6 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
           .pollInterval(Duration.ofMillis(10))
           .atMost(TIMEOUT)
           .until(() -> active.countSessions("USER = 'app' AND STATE LIKE '%ACK%'") == 1);
-      if (active instanceof MariaDbProcess) {
-        // Without a fence record, a commit that survives MariaDB's recovery waits for an operator.
-        awaitCondition(
-            TIMEOUT,
-            "the fence",
-            () -> active.evaluatesTrue("EXISTS (SELECT 1 FROM mpp.fence_record)"));
-      }
       active.kill();
     } finally {
       pollLock.writeLock().unlock();
@@ -128,9 +139,6 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     MySqlServer server = MySqlServers.open(options, limiter);
     InvocationHandler handler =
         (_, method, arguments) -> {
-          if (method.getName().equals("holdDeadManUntil") && pollLock.isWriteLocked()) {
-            return null;
-          }
           if (!method.getName().equals("poll")) {
             return method.invoke(server, arguments);
           }
@@ -160,11 +168,11 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     awaitCondition(TIMEOUT, "the status is OK", () -> status().startsWith("OK"));
   }
 
-  private NodeProcess startNode(Path config) throws Exception {
-    NodeProcess node =
+  private NodeProcess startNode() throws Exception {
+    NodeProcess started =
         startInProcess(config, Optional.of("a"), this::openWithSuspendablePolls, violations::add);
-    resources.addFirst(node);
-    return node;
+    resources.addFirst(started);
+    return started;
   }
 
   private Path configure(ServerProcess first, ServerProcess second) throws Exception {

@@ -108,7 +108,8 @@ DO BEGIN
   DECLARE CONTINUE HANDLER FOR NOT FOUND, SQLSTATE '24000' SET more = 0;
   DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
   -- Override global defaults that would break this event. For example, read_only cannot be set inside a
-  -- transaction.
+  -- transaction. min_examined_row_limit keeps the event out of the slow query log.
+  SET SESSION min_examined_row_limit = 4294967295;
   SET SESSION autocommit = 1, sql_select_limit = 18446744073709551615, sql_big_selects = 1,
     sql_safe_updates = 0 /*M! , tmp_disk_table_size = 18446744073709551615*/;
   SET SESSION TRANSACTION READ WRITE;

@@ -1,8 +1,9 @@
 -- Failsafe mode: acknowledged heartbeats suspend the dead-man switch (rule R28 in docs/safety.md).
 --
--- Each server numbers its heartbeats in a GTID stream of its own, which HeartbeatGtids.java recognizes:
--- on MariaDB the domain 1900000000 + server_id % 200000000, and on MySQL the server's UUID with the last
--- group replaced by 6d7070686274.
+-- Each server numbers its heartbeats in two GTID streams of its own, which HeartbeatGtids.java recognizes:
+--                         MariaDB domain                       last group of MySQL's server_uuid
+--   failsafe heartbeats   1900000000 + server_id % 200000000   6d7070686274
+--   the node's heartbeats 1700000000 + server_id % 200000000   6d707068626e
 
 DELIMITER ;;
 
@@ -74,7 +75,7 @@ END;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.commit_heartbeat(IN p_gtid VARCHAR(80))
 MODIFIES SQL DATA
 SQL SECURITY INVOKER
-COMMENT 'MPP: commits a failsafe heartbeat'
+COMMENT 'MPP: commits a heartbeat'
 BEGIN
   DECLARE row_key VARCHAR(64) DEFAULT CONCAT('#', p_gtid);
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
@@ -116,6 +117,23 @@ BEGIN
     CAST(CONCAT('0', REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_slave_pos), pattern)) AS UNSIGNED));
 END */;;
 
+-- Internal: commits the next heartbeat of one of this server's streams. p_kind is the first domain on MariaDB,
+-- and the last group of the UUID on MySQL.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.commit_next_heartbeat*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.commit_next_heartbeat(IN p_kind VARCHAR(12))
+MODIFIES SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: commits the next heartbeat of a GTID stream'
+BEGIN
+  /*M! DECLARE stream BIGINT UNSIGNED DEFAULT CAST(p_kind AS UNSIGNED) + @@GLOBAL.server_id MOD 200000000;
+  DECLARE seq_no BIGINT UNSIGNED;
+  CALL mpp.read_last_seq_no(stream, seq_no);
+  CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1)); */
+  /*!80000 DECLARE stream VARCHAR(80) DEFAULT CONCAT(LEFT(@@GLOBAL.server_uuid, 24), p_kind);
+  CALL mpp.commit_heartbeat(CONCAT(stream, ':', REGEXP_SUBSTR(
+    GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), @@GLOBAL.gtid_executed), '[0-9]+', 38))); */
+END;;
+
 -- Internal: commits a heartbeat and, if the right replica acknowledged it, renews the permit from the time
 -- before the commit. The dead-man event calls this procedure last, so that a waiting heartbeat delays no
 -- fence.
@@ -134,8 +152,7 @@ COMMENT 'MPP: renews the failsafe permit'
 BEGIN
   DECLARE began_at, enabled_since DATETIME(6);
   DECLARE candidates, known, threads, counters_before, counters TEXT;
-  DECLARE acked_before, acked, seq_no BIGINT UNSIGNED;
-  DECLARE stream VARCHAR(80);
+  DECLARE acked_before, acked BIGINT UNSIGNED;
   DECLARE checks, same_connection, attempts INT DEFAULT 0;
   DECLARE other_runs INT DEFAULT 1;
   DECLARE run_command VARBINARY(16);
@@ -176,12 +193,7 @@ BEGIN
         DELETE FROM mpp.failsafe WHERE enabled_at = enabled_since;
         LEAVE renewal;
       ELSEIF checks = 1 THEN
-        /*M! SET stream = 1900000000 + @@GLOBAL.server_id MOD 200000000;
-        CALL mpp.read_last_seq_no(stream, seq_no);
-        CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1)); */
-        /*!80000 SET stream = CONCAT(LEFT(@@GLOBAL.server_uuid, 24), '6d7070686274');
-        CALL mpp.commit_heartbeat(CONCAT(stream, ':', REGEXP_SUBSTR(
-          GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), @@GLOBAL.gtid_executed), '[0-9]+', 38))); */
+        CALL mpp.commit_next_heartbeat(/*M! 1900000000*//*!80000 '6d7070686274'*/);
       END IF;
     END WHILE;
     SET SESSION sql_log_bin = 0;
@@ -198,13 +210,13 @@ END;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.repeat_heartbeat(IN p_gtid VARCHAR(80))
 MODIFIES SQL DATA
 SQL SECURITY DEFINER
-COMMENT 'MPP: repeats a failsafe heartbeat of another server'
+COMMENT 'MPP: repeats a heartbeat of another server'
 BEGIN
   DECLARE problem TEXT DEFAULT '';
   /*M! DECLARE seq_no BIGINT UNSIGNED; */
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('repeat_heartbeat'); END IF;
-  /*M! IF p_gtid NOT REGEXP '^[0-9]+-[0-9]+-[0-9]+$' OR SUBSTRING_INDEX(p_gtid, '-', 1) <>
-      1900000000 + SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) MOD 200000000 THEN
+  /*M! IF p_gtid NOT REGEXP '^[0-9]+-[0-9]+-[0-9]+$' OR SUBSTRING_INDEX(p_gtid, '-', 1)
+      - SUBSTRING_INDEX(SUBSTRING_INDEX(p_gtid, '-', 2), '-', -1) MOD 200000000 NOT IN (1700000000, 1900000000) THEN
     SET problem = 'the GTID is not that of a heartbeat';
   ELSE
     CALL mpp.read_last_seq_no(SUBSTRING_INDEX(p_gtid, '-', 1), seq_no);
@@ -212,7 +224,7 @@ BEGIN
       CALL mpp.commit_heartbeat(p_gtid);
     END IF;
   END IF; */
-  /*!80000 IF p_gtid NOT REGEXP '^[0-9a-f-]{24}6d7070686274:[0-9]+$' THEN
+  /*!80000 IF p_gtid NOT REGEXP '^[0-9a-f-]{24}6d70706862(6e|74):[0-9]+$' THEN
     SET problem = 'the GTID is not that of a heartbeat';
   ELSEIF NOT GTID_SUBSET(p_gtid, @@GLOBAL.gtid_executed) AND NOT LOCATE(CONCAT(p_gtid, '#'), @@GLOBAL.gtid_owned) THEN
     CALL mpp.commit_heartbeat(p_gtid);

@@ -2,6 +2,31 @@
 
 DELIMITER ;;
 
+-- Commits one of the node's heartbeats (see failsafe.sql) if the server is writable, the given session holds
+-- mpp_lease, and the service has a row in mpp.canary. The row shows that the table exists on all replicas.
+-- On MariaDB, logged is 0 if the commit got no GTID although log_bin is on.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.probe_commit*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.probe_commit(
+  IN p_service VARCHAR(64), IN p_lock_session BIGINT UNSIGNED)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: tests whether the ACTIVE server can commit'
+BEGIN
+  DECLARE is_due, is_logged INT DEFAULT 1;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('probe_commit'); END IF;
+  SELECT COUNT(*) > 0 INTO is_due FROM mpp.canary
+  WHERE service = CONVERT(p_service USING utf8mb4) COLLATE utf8mb4_bin;
+  SET is_due = is_due AND IS_USED_LOCK('mpp_lease') <=> p_lock_session AND ${read-only} = 0
+    /*!80000 AND NOT @@GLOBAL.super_read_only*/;
+  IF is_due THEN
+    BEGIN
+      /*M! DECLARE EXIT HANDLER FOR 1644 SET is_logged = NOT @@GLOBAL.log_bin; */
+      CALL mpp.commit_next_heartbeat(/*M! 1700000000*//*!80000 '6d707068626e'*/);
+    END;
+  END IF;
+  SELECT is_due AS done, is_logged AS logged;
+END;;
+
 -- MariaDB: runs a replication SHOW statement for which the manager account lacks the privilege. The
 -- results contain no application data.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.show_status(IN p_topic VARCHAR(16))
@@ -23,6 +48,7 @@ END */;;
 --      evidence if an operator skips a transaction between two polls.
 --   'disk': the age in seconds of each disk-full error.
 --   'binlog bytes': the bytes written to the binary log, which also increase during a large commit.
+--   'largest write': the most rows that an open transaction has changed.
 --   'text': the definition and schedule of the dead-man event.
 --   'events': the application events that have not expired and are not marked mpp:leave.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.show_status*/;;
@@ -33,6 +59,8 @@ COMMENT 'MPP: returns status information'
 BEGIN
   DECLARE stopped TEXT DEFAULT '';
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('show_status'); END IF;
+  -- Keeps the caller's later polls out of the slow query log. MPP's account may not set this variable itself.
+  SET SESSION min_examined_row_limit = 4294967295;
   CASE p_topic
     WHEN 'dead man' THEN
       BEGIN
@@ -50,6 +78,8 @@ BEGIN
     WHEN 'binlog bytes' THEN
       SELECT SUM_NUMBER_OF_BYTES_WRITE AS written FROM performance_schema.file_summary_by_event_name
         WHERE EVENT_NAME = 'wait/io/file/sql/binlog';
+    WHEN 'largest write' THEN
+      SELECT COALESCE(MAX(trx_rows_modified), 0) AS modified FROM information_schema.INNODB_TRX;
     WHEN 'text' THEN
       SELECT DEFINER AS definer, STATUS AS status, EVENT_DEFINITION AS body, TIME_ZONE AS zone,
         LAST_EXECUTED IS NOT NULL AS executed,

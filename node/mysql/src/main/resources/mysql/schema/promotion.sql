@@ -35,7 +35,8 @@ BEGIN
     SELECT GROUP_CONCAT(domain ORDER BY domain LIMIT 16) INTO other_domains
     FROM JSON_TABLE(CONCAT('[[', REPLACE(REPLACE(@@GLOBAL.gtid_binlog_pos, ',', '],['), '-', ','), ']]'),
       '$[*]' COLUMNS (domain BIGINT PATH '$[0]', server BIGINT PATH '$[1]')) AS heads
-    WHERE domain NOT IN (own_domain, 1900000000 + server MOD 200000000) AND CAST(NULLIF(REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_binlog_state),
+    WHERE domain <> own_domain AND domain - server MOD 200000000 NOT IN (1700000000, 1900000000)
+      AND CAST(NULLIF(REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_binlog_state),
       CONCAT('(?<=,', own_domain, '-', server, '-)[0-9]+')), '') AS UNSIGNED) >= first_promotion_seq_no;
   END IF;
   SELECT MAX(CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED)) + 1000000 + p_epoch INTO target_seq_no

@@ -89,11 +89,11 @@ BEGIN
           CONCAT(',', @@GLOBAL.gtid_binlog_pos))) DO
       SET pos = CONCAT(COALESCE(pos, @@GLOBAL.gtid_slave_pos), ',', other.gtid);
     END FOR;
-    -- Also add the failsafe heartbeats that this server repeated for others (mpp.repeat_heartbeat).
+    -- Also add the heartbeats that this server repeated for others (mpp.repeat_heartbeat).
     FOR repeated IN (SELECT domain, CONCAT_WS('-', domain, server, seq_no) AS gtid, seq_no
       FROM JSON_TABLE(CONCAT('[[', REPLACE(REPLACE(@@GLOBAL.gtid_binlog_pos, ',', '],['), '-', ','), ']]'),
         '$[*]' COLUMNS (domain BIGINT PATH '$[0]', server BIGINT PATH '$[1]', seq_no BIGINT PATH '$[2]')) AS heads
-      WHERE domain = 1900000000 + server MOD 200000000) DO
+      WHERE domain - server MOD 200000000 IN (1700000000, 1900000000)) DO
       SET applied = REGEXP_SUBSTR(CONCAT(',', COALESCE(pos, @@GLOBAL.gtid_slave_pos)),
         CONCAT(',', repeated.domain, '-[0-9]+-[0-9]+'));
       IF CAST(CONCAT('0', SUBSTRING_INDEX(applied, '-', -1)) AS UNSIGNED) < repeated.seq_no THEN

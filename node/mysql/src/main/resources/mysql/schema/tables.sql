@@ -8,7 +8,7 @@ CREATE TABLE IF NOT EXISTS mpp.version (
 ) ENGINE = InnoDB;
 
 -- The only replicated table, with one row per service. epoch is the lease epoch of the last promotion, and
--- at is the timestamp that identifies the latest heartbeat. On MariaDB, gaps lists the GTID ranges that
+-- at is its time. A heartbeat inserts and deletes a row of its own. On MariaDB, gaps lists the GTID ranges that
 -- recent promotions skipped, each as domain-next>server-last,server-last. A server that has a GTID in such
 -- a range has diverged.
 CREATE TABLE IF NOT EXISTS mpp.canary (
@@ -68,6 +68,13 @@ CREATE TABLE IF NOT EXISTS mpp.failsafe (
   id TINYINT NOT NULL PRIMARY KEY,
   commits_without_ack BIGINT UNSIGNED NOT NULL,
   gtid_position TEXT NOT NULL
+) ENGINE = InnoDB*/;
+
+-- MariaDB: a time that MPP advances on the donor of a physical copy, and that dates the copied data. Not
+-- replicated.
+/*M! CREATE TABLE IF NOT EXISTS mpp.copy_stamp (
+  id TINYINT NOT NULL PRIMARY KEY,
+  at DATETIME(6) NOT NULL COMMENT 'UTC'
 ) ENGINE = InnoDB*/;
 
 -- The allowed replication sources: a comma-separated list of 'HOST PORT', or * for any server.

@@ -6,33 +6,78 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Identifies failsafe heartbeats by their GTIDs. Each server numbers its heartbeats in a GTID
- * stream of their own, and a heartbeat leaves all data unchanged. A heartbeat that never reached
- * the replica can therefore be repeated on the next ACTIVE server without reading a binary log.
+ * Identifies MPP's heartbeats by their GTIDs. Each server has one GTID stream for the heartbeats
+ * that its node commits, and one for its failsafe heartbeats. A heartbeat leaves all data
+ * unchanged, so one that never reached the replica can be repeated on the next ACTIVE server
+ * without reading a binary log. See ADR 68.
  *
- * <p>{@code failsafe.sql} derives the streams in the same way.
+ * <p>The SQL scripts derive the streams in the same way.
  */
 public final class HeartbeatGtids {
-  /** All domains are below 2^31, because Debezium parses a domain as a signed 32-bit integer. */
-  private static final long FIRST_DOMAIN = 1_900_000_000L;
+  /** A regular expression for the domains of all MariaDB heartbeats. */
+  public static final String DOMAIN_PATTERN = "(?:1[7-9]|20)[0-9]{8}";
 
+  // All domains are below 2^31, because Debezium parses a domain as a signed 32-bit integer.
+  private static final long FIRST_NODE_DOMAIN = 1_700_000_000L;
+  private static final long FIRST_FAILSAFE_DOMAIN = 1_900_000_000L;
   private static final long DOMAINS = 200_000_000L;
 
-  /** Replaces the last group of the server's UUID; "mpphbt" in ASCII. */
-  private static final String UUID_SUFFIX = "6d7070686274";
+  // These replace the last group of the server's UUID; "mpphbn" and "mpphbt" in ASCII.
+  private static final String NODE_UUID_SUFFIX = "6d707068626e";
+  private static final String FAILSAFE_UUID_SUFFIX = "6d7070686274";
 
-  /** Only a few heartbeats can be unacknowledged. More indicate a different problem. */
-  private static final int MAX_MISSING = 64;
+  /** Limits the duration of one repair, because each heartbeat is a commit. */
+  private static final int MAX_LISTED = 64;
 
   private HeartbeatGtids() {}
 
-  /** Returns the heartbeat stream of the MariaDB server with this {@code server_id}. */
+  /** Returns the failsafe heartbeat stream of the MariaDB server with this {@code server_id}. */
   public static MariaDbGtidSet.Stream mariaDbStream(long serverId) {
-    return new MariaDbGtidSet.Stream(FIRST_DOMAIN + serverId % DOMAINS, serverId);
+    return new MariaDbGtidSet.Stream(FIRST_FAILSAFE_DOMAIN + serverId % DOMAINS, serverId);
+  }
+
+  /** Returns whether a MariaDB stream holds heartbeats of either kind. */
+  public static boolean isHeartbeat(MariaDbGtidSet.Stream stream) {
+    return isNodeHeartbeat(stream) || stream.equals(mariaDbStream(stream.serverId()));
+  }
+
+  private static boolean isHeartbeat(String uuid) {
+    return uuid.endsWith(NODE_UUID_SUFFIX) || uuid.endsWith(FAILSAFE_UUID_SUFFIX);
+  }
+
+  private static boolean isNodeHeartbeat(MariaDbGtidSet.Stream stream) {
+    return stream.domain() == FIRST_NODE_DOMAIN + stream.serverId() % DOMAINS;
   }
 
   /**
-   * Returns the number of a server's latest heartbeat in a set, or 0 if the set has none.
+   * Returns the number of the latest heartbeat that a node has committed, by MariaDB domain or
+   * MySQL UUID. Failsafe heartbeats are left out.
+   */
+  public static Map<String, Long> latestOfNodes(GtidSet gtids) {
+    Map<String, Long> latest = new TreeMap<>();
+    switch (gtids) {
+      case MariaDbGtidSet set ->
+          set.lastSequences()
+              .forEach(
+                  (stream, number) -> {
+                    if (isNodeHeartbeat(stream)) {
+                      latest.merge(Long.toString(stream.domain()), number, Math::max);
+                    }
+                  });
+      case MySqlGtidSet set ->
+          set.intervals()
+              .forEach(
+                  (uuid, intervals) -> {
+                    if (uuid.endsWith(NODE_UUID_SUFFIX) && !intervals.isEmpty()) {
+                      latest.put(uuid, intervals.getLast().to());
+                    }
+                  });
+    }
+    return latest;
+  }
+
+  /**
+   * Returns the number of a server's latest failsafe heartbeat in a set, or 0 if the set has none.
    *
    * @param serverUuid ignored for MariaDB
    */
@@ -40,7 +85,8 @@ public final class HeartbeatGtids {
     return switch (gtids) {
       case MariaDbGtidSet set -> set.lastSequences().getOrDefault(mariaDbStream(serverId), 0L);
       case MySqlGtidSet set -> {
-        String uuid = serverUuid.substring(0, serverUuid.lastIndexOf('-') + 1) + UUID_SUFFIX;
+        String uuid =
+            serverUuid.substring(0, serverUuid.lastIndexOf('-') + 1) + FAILSAFE_UUID_SUFFIX;
         List<MySqlGtidSet.Interval> intervals = set.intervals().getOrDefault(uuid, List.of());
         yield intervals.isEmpty() ? 0 : intervals.getLast().to();
       }
@@ -49,7 +95,8 @@ public final class HeartbeatGtids {
 
   /**
    * Returns the single GTIDs that {@code gtids} has and {@code other} lacks, in ascending order per
-   * stream, if all of them are heartbeats. Otherwise returns an empty list.
+   * stream, if all of them are heartbeats. Otherwise returns an empty list. Only the first 64 are
+   * listed.
    */
   public static List<String> findIfOnlyMissing(GtidSet gtids, GtidSet other) {
     if (other.contains(gtids) || !gtids.isComparableTo(other)) {
@@ -61,19 +108,19 @@ public final class HeartbeatGtids {
         for (MariaDbGtidSet.Range range : set.rangesMissingFrom(other)) {
           MariaDbGtidSet.Stream stream = range.stream();
           String prefix = stream.domain() + "-" + stream.serverId() + "-";
-          if (!stream.equals(mariaDbStream(stream.serverId()))
-              || !addRange(prefix, range.from(), range.to(), missing)) {
+          if (!isHeartbeat(stream)) {
             return List.of();
           }
+          addRange(prefix, range.from(), range.to(), missing);
         }
       }
       case MySqlGtidSet set -> {
         for (var source : set.without(other).intervals().entrySet()) {
+          if (!isHeartbeat(source.getKey())) {
+            return List.of();
+          }
           for (MySqlGtidSet.Interval interval : source.getValue()) {
-            if (!source.getKey().endsWith(UUID_SUFFIX)
-                || !addRange(source.getKey() + ":", interval.from(), interval.to(), missing)) {
-              return List.of();
-            }
+            addRange(source.getKey() + ":", interval.from(), interval.to(), missing);
           }
         }
       }
@@ -84,18 +131,14 @@ public final class HeartbeatGtids {
   /** Returns the set without any server's heartbeats. */
   public static MySqlGtidSet without(MySqlGtidSet gtids) {
     Map<String, List<MySqlGtidSet.Interval>> others = new TreeMap<>(gtids.intervals());
-    others.keySet().removeIf(uuid -> uuid.endsWith(UUID_SUFFIX));
+    others.keySet().removeIf(HeartbeatGtids::isHeartbeat);
     return new MySqlGtidSet(others);
   }
 
-  /** Adds each GTID of the inclusive range, or returns false if there would be too many. */
-  private static boolean addRange(String prefix, long from, long to, List<String> gtids) {
-    if (to - from >= MAX_MISSING - gtids.size()) {
-      return false;
+  /** Adds the GTIDs of the inclusive range until the list is full. */
+  private static void addRange(String prefix, long from, long to, List<String> gtids) {
+    for (long offset = 0; offset <= to - from && gtids.size() < MAX_LISTED; offset++) {
+      gtids.add(prefix + (from + offset));
     }
-    for (long number = from; number <= to; number++) {
-      gtids.add(prefix + number);
-    }
-    return true;
   }
 }

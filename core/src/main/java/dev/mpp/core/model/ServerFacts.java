@@ -736,8 +736,6 @@ public record ServerFacts(
    *
    * @param connections the number of open connections; -1 if unknown
    * @param connectionLimit {@code max_connections}; -1 if unknown
-   * @param heartbeat the newest heartbeat number in the server's data, which increases with every
-   *     heartbeat; 0 if none
    * @param commitProbe the result of this node's last heartbeat commit
    * @param login whether this node could open a new session
    * @param unwritableReason why checks on the standby show that it could not accept writes, for
@@ -750,44 +748,27 @@ public record ServerFacts(
   public record Vitals(
       int connections,
       int connectionLimit,
-      long heartbeat,
       CommitProbe commitProbe,
       LoginProbeResult login,
       String unwritableReason,
       boolean offlineMode,
       String largeWrite) {
-    public static final Vitals NONE = new Vitals(-1, -1, 0, CommitProbe.NONE);
+    public static final Vitals NONE = new Vitals(-1, -1, CommitProbe.NONE);
 
     /** Creates vitals with no known login or write problem. */
-    public Vitals(int connections, int connectionLimit, long heartbeat, CommitProbe commitProbe) {
-      this(
-          connections,
-          connectionLimit,
-          heartbeat,
-          commitProbe,
-          LoginProbeResult.WORKS,
-          "",
-          false,
-          "");
+    public Vitals(int connections, int connectionLimit, CommitProbe commitProbe) {
+      this(connections, connectionLimit, commitProbe, LoginProbeResult.WORKS, "", false, "");
     }
 
     public Vitals withCommitProbe(CommitProbe other) {
       return new Vitals(
-          connections,
-          connectionLimit,
-          heartbeat,
-          other,
-          login,
-          unwritableReason,
-          offlineMode,
-          largeWrite);
+          connections, connectionLimit, other, login, unwritableReason, offlineMode, largeWrite);
     }
 
     public Vitals withLogin(LoginProbeResult other) {
       return new Vitals(
           connections,
           connectionLimit,
-          heartbeat,
           commitProbe,
           other,
           unwritableReason,
@@ -797,21 +778,13 @@ public record ServerFacts(
 
     public Vitals withUnwritableReason(String reason) {
       return new Vitals(
-          connections,
-          connectionLimit,
-          heartbeat,
-          commitProbe,
-          login,
-          reason,
-          offlineMode,
-          largeWrite);
+          connections, connectionLimit, commitProbe, login, reason, offlineMode, largeWrite);
     }
 
     public Vitals withLargeWrite(String description) {
       return new Vitals(
           connections,
           connectionLimit,
-          heartbeat,
           commitProbe,
           login,
           unwritableReason,
@@ -827,8 +800,7 @@ public record ServerFacts(
       String reason = PollFailure.OFFLINE_MODE.description();
       CommitProbe probe =
           writable ? new CommitProbe(CommitProbe.Outcome.FAILED, 0, reason) : commitProbe;
-      return new Vitals(
-          connections, connectionLimit, heartbeat, probe, login, reason, true, largeWrite);
+      return new Vitals(connections, connectionLimit, probe, login, reason, true, largeWrite);
     }
 
     /**

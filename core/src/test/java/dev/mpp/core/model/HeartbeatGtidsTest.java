@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that only failsafe heartbeats, and never an application's transactions, are repeated. */
+/** Tests that only heartbeats, and never an application's transactions, are repeated. */
 final class HeartbeatGtidsTest {
   private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
   private static final String HEARTBEATS = "3e11fa47-71ca-11e1-9e33-6d7070686274";
@@ -25,7 +25,8 @@ final class HeartbeatGtidsTest {
           0-1-9,1900000001-1-7   | 0-1-9,1900000001-1-7 | ''
           0-1-10,1900000001-1-7  | 0-1-9,1900000001-1-6 | ''
           1900000001-2-7         | 1900000001-2-6       | ''
-          1900000001-1-70        | 1900000001-1-5       | ''
+          1700000001-1-7         | 1700000001-1-6       | 1700000001-1-7
+          1700000001-2-7         | 1700000001-2-6       | ''
           """)
   void findsMariaDbHeartbeatsOnlyIfNothingElseIsMissing(
       String server, String active, String gtids) {
@@ -45,7 +46,17 @@ final class HeartbeatGtidsTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 199_999_999, 200_000_000, 4_294_967_295L})
   void mariaDbDomainFitsSigned32BitInteger(long serverId) {
-    assertTrue(HeartbeatGtids.mariaDbStream(serverId).domain() <= Integer.MAX_VALUE);
+    long domain = HeartbeatGtids.mariaDbStream(serverId).domain();
+    assertTrue(domain <= Integer.MAX_VALUE);
+    assertTrue(Long.toString(domain).matches(HeartbeatGtids.DOMAIN_PATTERN));
+  }
+
+  @Test
+  void listsLongRangeInBatches() {
+    List<String> batch = findMissing("1700000001-1-900", "1700000001-1-5");
+    assertEquals("1700000001-1-6", batch.getFirst());
+    assertEquals("1700000001-1-69", batch.getLast());
+    assertEquals(List.of(), findMissing("1700000001-1-900,2100000000-1-1", "1700000001-1-5"));
   }
 
   @Test

@@ -79,7 +79,7 @@ class CrashDetectionIT {
 
   /** Waits until MPP has reconnected and committed again. */
   private static void awaitNextHeartbeat(DatabaseServer server) {
-    String query = "SELECT MAX(at) FROM mpp.canary";
+    String query = "SELECT REGEXP_SUBSTR(@@gtid_binlog_pos, '17[0-9]{8}-[0-9-]+')";
     Optional<String> before = server.queryValue(query);
     Awaitility.await("a heartbeat")
         .atMost(TIMEOUT)

@@ -70,7 +70,7 @@ final class FailsafeSimulationTest {
     world.sites[active.site].boot(false, false);
     world.faults.changeLinks(() -> world.net.isolate(active.site, false));
     runUntil(() -> active.isConnectedToSource() && service.writer().isPresent());
-    assertTrue(trace().contains("repeated the failsafe heartbeat"), this::trace);
+    assertTrue(trace().contains("repeated the heartbeat"), this::trace);
   }
 
   /** The checker reports a DNS answer that rests on the old heartbeats. */

@@ -211,15 +211,18 @@ public final class LossReporter {
       evaluateReplica(server, activeExecuted, step);
       return;
     }
+    ErrantTransactionDetector detector =
+        formerActives.computeIfAbsent(
+            server.address(), _ -> new ErrantTransactionDetector(topology::settleTimeNanos));
     WriteLoss comparison =
-        formerActives
-            .computeIfAbsent(
-                server.address(), _ -> new ErrantTransactionDetector(topology::settleTimeNanos))
-            .compare(
-                server.requireFacts(),
-                ServerObservation.ofActive(
-                    topology.localSite(), active.address, active.polls.requireFacts()),
-                step.nowNanos());
+        detector.compare(
+            server.requireFacts(),
+            ServerObservation.ofActive(
+                topology.localSite(), active.address, active.polls.requireFacts()),
+            step.nowNanos());
+    if (!detector.errantHeartbeats().isEmpty()) {
+      return; // Heartbeats hold no data, and HeartbeatRepair removes the difference.
+    }
     if (comparison instanceof WriteLoss.Known errant) {
       atRiskSummary = "";
       GtidSet position = server.requireFacts().executed();

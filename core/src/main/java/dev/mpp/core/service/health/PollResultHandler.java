@@ -91,7 +91,7 @@ public final class PollResultHandler {
   private final FencingCoordinator fencing;
   private final StallFailoverController stallFailover;
 
-  private final HeartbeatLagEstimator lagEstimator = new HeartbeatLagEstimator();
+  private final Map<ServerAddress, HeartbeatLagEstimator> lagEstimators = new HashMap<>();
 
   /** Each replica's progress in receiving from an ACTIVE server that this process cannot poll. */
   private final Map<ServerAddress, ReplicaProgress> replicaProgress = new HashMap<>();
@@ -152,7 +152,9 @@ public final class PollResultHandler {
     Optional<ServerObservation> activeServer =
         mayBeWritable ? Optional.empty() : directory.findActiveOtherThan(event.server(), step);
     ServerFacts polledFacts =
-        lagEstimator.withMeasuredLag(event.facts(), activeServer, step.nowNanos());
+        lagEstimators
+            .computeIfAbsent(event.server(), _ -> new HeartbeatLagEstimator())
+            .withMeasuredLag(event.facts(), activeServer, step.nowNanos());
     ServerFacts facts =
         persistentStates.mergeWithPoll(
             event.server(),

@@ -62,8 +62,22 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
               .formatted(
                   facts.version(), active.get().address(), active.get().requireFacts().version()));
     }
+    boolean awaitedHeartbeats = !server.errantDetector.errantHeartbeats().isEmpty();
     WriteLoss errant = server.errantDetector.compare(facts, active.get(), nowNanos);
-    server.divergence.recordComparison(errant);
+    boolean awaitsHeartbeats = !server.errantDetector.errantHeartbeats().isEmpty();
+    server.divergence.recordComparison(awaitsHeartbeats ? new WriteLoss.None() : errant);
+    if (awaitsHeartbeats && !facts.isReplicating()) {
+      return startOrCheckGrace(server, nowNanos)
+          ? PollResult.HEALTHY
+          : new PollResult.ReplicationFailure(
+              "it will replicate when MPP has repeated its last heartbeats on ACTIVE "
+                  + active.get().address()
+                  + "; see the journal of that site",
+              HealthCause.NONE);
+    }
+    if (awaitedHeartbeats) {
+      server.health.resetReplicationGrace(); // Replication could not start until now.
+    }
     if (server.divergence.isErrant()) {
       String gtidReuseCause = facts.integrity().causeOf(ConsistencyRisk.GTID_REUSE);
       if (!gtidReuseCause.isEmpty()) {

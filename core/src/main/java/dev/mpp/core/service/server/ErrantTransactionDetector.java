@@ -2,9 +2,11 @@ package dev.mpp.core.service.server;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.WriteLoss;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,8 @@ public final class ErrantTransactionDetector {
   /** Whether the writer is known to lack part of {@link #baseline}. */
   private boolean errantConfirmed;
 
+  private List<String> errantHeartbeats = List.of();
+
   /**
    * Creates a detector.
    *
@@ -53,6 +57,7 @@ public final class ErrantTransactionDetector {
    * while the comparison is still settling.
    */
   public WriteLoss compare(ServerFacts facts, ServerObservation writer, long nowNanos) {
+    errantHeartbeats = List.of();
     GtidSet writerExecuted = writer.requireFacts().executed();
     GtidSet serverExecuted = facts.significantExecuted();
     if (!writer.address().equals(comparedWriter)) {
@@ -77,6 +82,7 @@ public final class ErrantTransactionDetector {
       baselineAtNanos = nowNanos - settleTimeNanos.getAsLong();
       clean = false;
       errantConfirmed = true;
+      errantHeartbeats = HeartbeatGtids.findIfOnlyMissing(serverExecuted, writerExecuted);
       return new WriteLoss.Known(serverExecuted.transactionsMissingFrom(writerExecuted));
     }
     // Discard a baseline that the server no longer has, because its data was replaced.
@@ -91,6 +97,7 @@ public final class ErrantTransactionDetector {
     } else if (nowNanos - baselineAtNanos >= settleTimeNanos.getAsLong()) {
       clean = false;
       errantConfirmed = true;
+      errantHeartbeats = HeartbeatGtids.findIfOnlyMissing(validBaseline, writerExecuted);
       return new WriteLoss.Known(validBaseline.transactionsMissingFrom(writerExecuted));
     }
     return clean ? new WriteLoss.None() : COMPARING;
@@ -104,9 +111,18 @@ public final class ErrantTransactionDetector {
     return clean;
   }
 
+  /**
+   * Returns the first errant transactions of the last comparison if all of them are MPP's
+   * heartbeats, which the ACTIVE site repeats. Otherwise returns an empty list.
+   */
+  public List<String> errantHeartbeats() {
+    return errantHeartbeats;
+  }
+
   /** Discards all findings, for example because the server may return with different data. */
   public void reset() {
     comparedWriter = null;
+    errantHeartbeats = List.of();
     baseline = null;
     ioThreadStoppedSinceNanos = LeaseClock.NEVER;
     clean = false;

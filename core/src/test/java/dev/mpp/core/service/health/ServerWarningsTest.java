@@ -20,7 +20,7 @@ final class ServerWarningsTest {
   private static ServerFacts facts(SemiSyncStatus semiSync, int connections, CommitProbe commits) {
     return new ServerFacts(
             "11.4-MariaDB", false, GtidSet.parse("0-1-1"), Optional.empty(), semiSync, true)
-        .withVitals(new Vitals(connections, 151, 1, commits));
+        .withVitals(new Vitals(connections, 151, commits));
   }
 
   private static ServerFacts commits(Outcome outcome, String detail) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.ExternalReplica;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -104,6 +105,37 @@ abstract class ExternalReplicaContract extends RealServerTestBase {
       assertTrue(journal.getLast().startsWith("DIVERGED"), journal.toString());
       assertEquals("", warehouse.runningSource());
     }
+  }
+
+  @Test
+  void repointsReplicaThatIsAheadOnlyByHeartbeats() throws Exception {
+    ServerProcess first = startPrepared(1);
+    ServerProcess second = startPrepared(2);
+    ServerProcess warehouse = startPrepared(3);
+    for (ServerProcess replica : List.of(second, warehouse)) {
+      replica.configureSource(first);
+      replica.executeInDialect("START SLAVE");
+    }
+    String heartbeat =
+        "CALL mpp.commit_next_heartbeat('%s')".formatted(byFlavor("1700000000", "6d707068626e"));
+    first.execute("SET GLOBAL read_only = 0");
+    first.execute(heartbeat);
+    first.execute("CREATE DATABASE shop; CREATE TABLE shop.t (id INT KEY)");
+    insertAndAwaitReplication(first, 1, second, warehouse);
+    second.executeInDialect("STOP SLAVE; SET GLOBAL read_only = 0");
+    first.execute(heartbeat);
+    String applied = "SELECT @@global." + byFlavor("gtid_current_pos", "gtid_executed");
+    await(
+        "the warehouse has the heartbeat",
+        () ->
+            GtidSet.parse(warehouse.queryValue(applied))
+                .contains(GtidSet.parse(first.queryValue(applied))));
+
+    try (var externalReplica =
+        new ExternalReplica(warehouse.address(), MANAGER, Optional.empty(), (_, _) -> {})) {
+      awaitReplicatingWithoutAcks(externalReplica, warehouse, second);
+    }
+    insertAndAwaitReplication(second, 2, warehouse);
   }
 
   /**

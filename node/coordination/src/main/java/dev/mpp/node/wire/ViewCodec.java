@@ -642,7 +642,6 @@ public final class ViewCodec {
           .getVitalsBuilder()
           .setConnections(vitals.connections())
           .setConnectionLimit(vitals.connectionLimit())
-          .setHeartbeat(vitals.heartbeat())
           .setCommitOutcome(COMMITS.encode(vitals.commitProbe().outcome()))
           .setCommitMillis(vitals.commitProbe().millis())
           .setCommitDetail(vitals.commitProbe().detail())
@@ -781,7 +780,6 @@ public final class ViewCodec {
     return new Vitals(
         vitals.getConnections(),
         vitals.getConnectionLimit(),
-        vitals.getHeartbeat(),
         commits,
         login,
         vitals.getWriteBlocker(),

@@ -1,10 +1,13 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.CommitDelay;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.CommitProbe.Outcome;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
@@ -16,6 +19,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
@@ -126,31 +130,78 @@ abstract class HeartbeatContract extends RealServerTestBase {
     server.awaitCommits(Outcome.DONE);
   }
 
-  @Test
-  void heartbeatsMeasureReplicationLag() throws Exception {
-    ServerProcess second = startPrepared(72);
-    second.configureSource(db);
-    ManagedServerFixture replica = wrap(second.manage(seconds(1), HEARTBEAT_INTERVAL));
-    replica.awaitReachable().startReplication();
-    await("it has one", () -> replica.vitals().heartbeat() > 0);
-    second.executeInDialect("STOP SLAVE SQL_THREAD");
-    long heartbeatAtStop = replica.vitals().heartbeat();
-    await("the source goes on", () -> server.vitals().heartbeat() > heartbeatAtStop + 2_000_000);
-    long laggingHeartbeat = replica.vitals().heartbeat();
-    assertTrue(laggingHeartbeat <= heartbeatAtStop + 1_000_000, "what is not applied is not there");
-    second.executeInDialect("START SLAVE SQL_THREAD");
-    await("it catches up", () -> replica.vitals().heartbeat() > laggingHeartbeat);
-    assertEquals(Outcome.UNKNOWN, replica.vitals().commitProbe().outcome());
+  private static long countHeartbeats(ManagedServerFixture manager) throws Exception {
+    return HeartbeatGtids.latestOfNodes(manager.executedGtids()).values().stream()
+        .mapToLong(Long::longValue)
+        .sum();
+  }
+
+  private void awaitHeartbeats(int count) throws Exception {
+    long before = countHeartbeats(server);
+    await("heartbeats commit", () -> countHeartbeats(server) >= before + count);
   }
 
   @Test
-  void heartbeatValuesIncreaseWhenClockGoesBack() throws Exception {
-    db.execute("UPDATE mpp.canary SET at = at + INTERVAL 1 DAY");
-    long futureMicros = System.currentTimeMillis() * 1000 + 80_000_000_000L;
-    await("seen", () -> server.vitals().heartbeat() > futureMicros);
-    long first = server.vitals().heartbeat();
-    await("grows", () -> server.vitals().heartbeat() > first);
-    assertEquals(1, db.countRows("mpp.canary"));
+  void heartbeatsChangeNeitherDataNorApplicationGtids() throws Exception {
+    GtidSet before = server.executedGtids();
+    var rows = db.queryRows("SELECT * FROM mpp.canary");
+
+    awaitHeartbeats(2);
+
+    assertFalse(HeartbeatGtids.findIfOnlyMissing(server.executedGtids(), before).isEmpty());
+    assertEquals(rows, db.queryRows("SELECT * FROM mpp.canary"));
+  }
+
+  /** Without failsafe mode, and with a replica that missed the last heartbeats. */
+  @Test
+  void formerActiveServerReplicatesAfterItsHeartbeatsAreRepeated() throws Exception {
+    ServerProcess second = startPrepared(72);
+    second.configureSource(db);
+    ManagedServerFixture successor = wrap(second.manage(seconds(1), HEARTBEAT_INTERVAL));
+    successor.awaitReachable().startReplication();
+    successor.awaitCaughtUpWith(server);
+    successor.preparePromotion();
+    awaitHeartbeats(2);
+    server.fence(seconds(10));
+    successor.promote(++epoch);
+    try (var successorRenewals = new DeadManLockRenewer(successor)) {
+      List<String> errant =
+          HeartbeatGtids.findIfOnlyMissing(server.executedGtids(), successor.executedGtids());
+      assertFalse(errant.isEmpty(), server.executedGtids().toString());
+
+      successor.assertSucceeds(new ServerCommand.RepeatHeartbeats(errant));
+
+      successor.awaitCommits(Outcome.DONE);
+      db.configureSource(second);
+      server.startReplication();
+      server.awaitCaughtUpWith(successor);
+      assertTrue(successor.executedGtids().contains(server.executedGtids()));
+    } finally {
+      db.executeInDialect("STOP SLAVE");
+      db.executeInDialect("RESET SLAVE ALL");
+    }
+  }
+
+  @Test
+  void writesNothingToSlowLogThatRecordsQueriesWithoutIndex() throws Exception {
+    Path log = Path.of(db.queryValue("SELECT @@datadir"), "no-index.log");
+    db.execute(
+        "SET GLOBAL slow_query_log_file = '%s', GLOBAL log_queries_not_using_indexes = ON"
+            .formatted(log));
+    db.execute("SET GLOBAL slow_query_log = ON");
+    int loginEntries;
+    try {
+      db.killManagerSessions(); // New sessions inherit the settings.
+      awaitHeartbeats(3);
+      loginEntries = Files.readString(log).length();
+      awaitHeartbeats(4);
+      db.execute("SELECT 'control' FROM information_schema.PROCESSLIST");
+    } finally {
+      db.execute("SET GLOBAL slow_query_log = OFF, GLOBAL log_queries_not_using_indexes = OFF");
+    }
+    String entries = Files.readString(log).substring(loginEntries);
+    assertContains(entries, "control");
+    assertFalse(entries.contains("User@Host: mpp"), entries);
   }
 
   @Test
@@ -281,8 +332,9 @@ abstract class HeartbeatContract extends RealServerTestBase {
   @Test
   void suggestsPrepareWhenPrivilegeOrTableIsMissing() throws Exception {
     assertReportsMissingPrerequisite(
-        "REVOKE UPDATE ON mpp.canary FROM mpp@'%'",
-        "UPDATE command denied", "GRANT UPDATE ON mpp.canary TO mpp@'%'");
+        "REVOKE DELETE ON mpp.canary FROM mppfence@localhost",
+        "DELETE command denied",
+        "GRANT DELETE ON mpp.canary TO mppfence@localhost");
     assertReportsMissingPrerequisite(
         "RENAME TABLE mpp.canary TO mpp.elsewhere",
         "Table 'mpp.canary' doesn't exist",

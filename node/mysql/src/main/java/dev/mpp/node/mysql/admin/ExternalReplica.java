@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.admin;
 
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.ServerAddress;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * no GTID source, or SQL thread stopped       warn only; an operator may be working on it
  * source is not the ACTIVE server             stop, compare GTID sets, repoint
  * needs transactions purged on ACTIVE         warn, and wait until it has applied them
+ * applied only heartbeats that ACTIVE lacks   repeat them on the ACTIVE server, repoint
  * applied transactions that ACTIVE lacks      leave replication stopped and warn
  * login with the service's account rejected   set the current password, once
  * </pre>
@@ -290,7 +292,21 @@ public final class ExternalReplica implements AutoCloseable {
       }
       restartPending = true;
       StoredProcedures.controlReplication(connection, "stop");
-      String errant = findErrantTransactions(replica, channel, source);
+      Comparison comparison = compare(replica, channel, source);
+      List<String> heartbeats =
+          HeartbeatGtids.findIfOnlyMissing(comparison.replica(), comparison.source());
+      if (!heartbeats.isEmpty()) {
+        String problem = StoredProcedures.repeatHeartbeats(source.connection(), heartbeats);
+        if (!problem.isEmpty()) {
+          throw new IOException(problem);
+        }
+        comparison = compare(replica, channel, source);
+        if (!HeartbeatGtids.findIfOnlyMissing(comparison.replica(), comparison.source())
+            .isEmpty()) {
+          return; // The next call repeats the next batch.
+        }
+      }
+      String errant = comparison.errant();
       if (!errant.isEmpty()) {
         restartPending = false;
         state = State.STOPPED; // Forces a journal entry each time.
@@ -383,12 +399,22 @@ public final class ExternalReplica implements AutoCloseable {
   }
 
   /**
-   * Returns the service's transactions that the replica applied and the ACTIVE server lacks, or an
-   * empty string. Replication must be stopped, and the source is read last. Without this check
-   * MySQL would silently merge the two histories, as would MariaDB without {@code
-   * gtid_strict_mode}.
+   * @param replica the service's transactions that the replica has applied
+   * @param source the transactions of the ACTIVE server
    */
-  private static String findErrantTransactions(
+  private record Comparison(GtidSet replica, GtidSet source) {
+    /** Returns the transactions that only the replica has, or an empty string. */
+    String errant() {
+      return replica.transactionsMissingFrom(source).gtids();
+    }
+  }
+
+  /**
+   * Reads the transactions of both servers. Replication must be stopped, and the source is read
+   * last. Without this check MySQL would silently merge the two histories, as would MariaDB without
+   * {@code gtid_strict_mode}.
+   */
+  private static Comparison compare(
       ServerSession replica, ReplicationChannel channel, ServerSession source) throws SQLException {
     GtidSet replicaGtids = readAppliedGtids(replica);
     GtidSet sourceGtids = source.dialect().readExecutedGtids(source.connection());
@@ -402,7 +428,7 @@ public final class ExternalReplica implements AutoCloseable {
               stream ->
                   known.lastSequences().keySet().stream()
                       .noneMatch(knownStream -> knownStream.domain() == stream.domain()));
-      return new MariaDbGtidSet(serviceGtids).transactionsMissingFrom(known).gtids();
+      return new Comparison(new MariaDbGtidSet(serviceGtids), known);
     }
     if (replicaGtids instanceof MySqlGtidSet replicaSet
         && sourceGtids instanceof MySqlGtidSet sourceSet) {
@@ -414,9 +440,9 @@ public final class ExternalReplica implements AutoCloseable {
                   !sourceSet.intervals().containsKey(id)
                       && !id.equals(channel.sourceField("UUID")));
       serviceGtids.remove(Rows.queryValue(replica.connection(), "SELECT @@global.server_uuid"));
-      return new MySqlGtidSet(serviceGtids).formatMissingFrom(sourceSet);
+      return new Comparison(new MySqlGtidSet(serviceGtids), sourceSet);
     }
-    return "";
+    return new Comparison(sourceGtids, sourceGtids);
   }
 
   /** Sets the warning and writes a journal entry if the state changes. */

@@ -180,7 +180,7 @@ public record OutsideTransactions(
     private boolean isOwn(MariaDbGtidSet.Stream stream, long trustedDomain) {
       return identities.contains(Long.toString(stream.serverId()))
           || stream.domain() == trustedDomain
-          || stream.equals(HeartbeatGtids.mariaDbStream(stream.serverId()));
+          || HeartbeatGtids.isHeartbeat(stream);
     }
   }
 }

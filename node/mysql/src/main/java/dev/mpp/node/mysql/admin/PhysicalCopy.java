@@ -6,10 +6,13 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -35,7 +38,17 @@ public final class PhysicalCopy {
       "SELECT @@server_id AS SERVER_ID, @@datadir AS DATADIR, @@socket AS SOCKET";
   private static final String SERVICES_QUERY =
       "SELECT service FROM mpp.canary WHERE epoch > 0 ORDER BY 1";
-  private static final String HEARTBEAT_QUERY = "SELECT MAX(at) FROM mpp.canary";
+  private static final String STAMP_QUERY = "SELECT COALESCE(MAX(at), '') FROM mpp.copy_stamp";
+
+  /** Not logged, because the donor may be a replica. Never waits for the backup's locks. */
+  private static final String STAMP_SQL =
+      """
+      SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 0, innodb_lock_wait_timeout = 0 FOR
+      INSERT INTO mpp.copy_stamp (id, at) VALUES (1, UTC_TIMESTAMP(6))
+      ON DUPLICATE KEY UPDATE at = GREATEST(UTC_TIMESTAMP(6), at + INTERVAL 1 MICROSECOND)\
+      """;
+
+  private static final long STAMP_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** Statements that a starting server or its start script may log without changing rows. */
   private static final Pattern STARTUP_STATEMENT =
@@ -286,9 +299,9 @@ public final class PhysicalCopy {
           "the seed command did not write a GTID position to $MPP_SEED_POSITION_FILE");
     }
     GtidSet reported = GtidSet.parse(position);
-    String heartbeat = copy.query(connection -> Rows.queryValue(connection, HEARTBEAT_QUERY));
+    String stamp = copy.query(connection -> Rows.queryValue(connection, STAMP_QUERY));
     if (!donor.query(donor.dialect()::readExecutedGtids).contains(reported)
-        || !history.isConsistentWith(heartbeat, reported)) {
+        || !history.isConsistentWith(stamp, reported)) {
       throw new IOException(
           "the data and the reported GTID position %s do not match a state that the donor had during the copy"
               .formatted(position));
@@ -296,35 +309,51 @@ public final class PhysicalCopy {
   }
 
   /**
-   * Samples the donor's heartbeat and position. The heartbeat is part of the data, so it dates a
-   * copy to within a few heartbeats, independently of the position that the command reports.
+   * Stamps the donor's data every second, and samples its position. The stamp dates a copy to
+   * within a few seconds, independently of the position that the command reports.
    */
   private static final class DonorHistory implements DonorMonitor.Rules {
-    /** The first position read after each heartbeat. The keys are UTC timestamps. */
+    /** The first position read after each stamp. The keys are UTC timestamps. */
     private final NavigableMap<String, String> positions = new TreeMap<>();
+
+    private long stampedAtNanos;
 
     @Override
     public void check(ServerSession donor) throws IOException {
-      String heartbeat = donor.query(connection -> Rows.queryValue(connection, HEARTBEAT_QUERY));
-      if (!positions.containsKey(heartbeat)) {
-        positions.put(
-            heartbeat,
-            donor.query(connection -> Rows.queryValue(connection, "SELECT @@gtid_current_pos")));
+      long nowNanos = System.nanoTime();
+      if (!positions.isEmpty() && nowNanos - stampedAtNanos < STAMP_INTERVAL_NANOS) {
+        return;
       }
+      stampedAtNanos = nowNanos;
+      donor.execute(this::stamp);
     }
 
-    boolean isConsistentWith(String heartbeat, GtidSet position) {
-      if (heartbeat.compareTo(positions.firstKey()) < 0) {
+    private void stamp(Connection connection) throws SQLException {
+      try {
+        Rows.query(connection, STAMP_SQL);
+      } catch (SQLException e) {
+        if (positions.isEmpty() || !ServerError.LOCK_WAIT_TIMEOUT.matches(e.getErrorCode())) {
+          throw e;
+        }
+        return;
+      }
+      positions.put(
+          Rows.queryValue(connection, STAMP_QUERY),
+          Rows.queryValue(connection, "SELECT @@gtid_current_pos"));
+    }
+
+    boolean isConsistentWith(String stamp, GtidSet position) {
+      if (stamp.compareTo(positions.firstKey()) < 0) {
         return false;
       }
-      // The position of the preceding sample may have been read after this heartbeat.
+      // Allow for stamps of another copy from the same donor.
       String earlier =
-          positions.headMap(heartbeat, false).descendingMap().values().stream()
+          positions.headMap(stamp, false).descendingMap().values().stream()
               .skip(2)
               .findFirst()
               .orElse(positions.firstEntry().getValue());
       Optional<String> later =
-          positions.tailMap(heartbeat, false).values().stream().skip(1).findFirst();
+          positions.tailMap(stamp, false).values().stream().skip(1).findFirst();
       return hasReached(position, GtidSet.parse(earlier))
           && later.stream().allMatch(bound -> hasReached(GtidSet.parse(bound), position));
     }

@@ -140,8 +140,8 @@ public record ServerUninstaller(ServerSession server, List<String> statements) {
   }
 
   /**
-   * Waits until the replica has applied its source's position. MPP's last heartbeats update a table
-   * that is about to be dropped and would otherwise break replication.
+   * Waits until the replica has applied its source's position. MPP's last heartbeats write to a
+   * table that is about to be dropped and would otherwise break replication.
    *
    * @return whether the position was reached in time
    */

@@ -120,7 +120,7 @@ record ParallelApplyPlan(
             "SELECT CONCAT(@@global.gtid_binlog_pos, ',', @@global.gtid_slave_pos)");
     return GtidSet.parse(positions) instanceof MariaDbGtidSet gtids
         ? gtids.lastSequences().keySet().stream()
-            .filter(stream -> !stream.equals(HeartbeatGtids.mariaDbStream(stream.serverId())))
+            .filter(stream -> !HeartbeatGtids.isHeartbeat(stream))
             .map(MariaDbGtidSet.Stream::domain)
             .distinct()
             .count()

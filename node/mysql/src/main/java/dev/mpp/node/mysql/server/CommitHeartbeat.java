@@ -14,7 +14,6 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -29,13 +28,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits a heartbeat every few seconds while this process holds the dead-man lock, because a
- * server that answers queries may still be unable to commit. The service's row in {@code
- * mpp.canary} gets the current time, or its old value plus a microsecond, so the value increases
- * regardless of the clock and can measure replication lag. No row is ever inserted.
+ * server that answers queries may still be unable to commit. A heartbeat changes no data, and its
+ * GTID belongs to a stream of its own ({@link dev.mpp.core.model.HeartbeatGtids}). It is therefore
+ * harmless if it never reaches the replica, or commits during a fence.
  *
- * <p>The statement has no effect if the server is read-only or another session holds the lock.
- * Fences recognize it by its table name and kill it. It is sent right after a lease renewal, so
- * that a site that is becoming isolated is unlikely to write an errant transaction.
+ * <p>{@code mpp.probe_commit} has no effect if the server is read-only or another session holds the
+ * lock. It is called right after a lease renewal, so a site without a quorum commits no heartbeat.
  *
  * <p>On MySQL, KILL does not end a commit that waits for an ACK. No heartbeat is sent there while
  * no replica would acknowledge it, because it would keep the dead-man switch from making an idle
@@ -45,9 +43,10 @@ import org.jspecify.annotations.Nullable;
  * ends, the lock is lost or a fence kills it. Its stall is then reported until a poll shows that
  * the server commits again or is read-only.
  *
- * <p>On every server a second thread reads the latest heartbeat at the same interval, occasionally
- * the connection count and, if the server is writable, large transactions. This is separate from
- * the poll so that a locked table cannot fail the server. Results may be read from any thread.
+ * <p>On every server a second thread checks the access to {@code mpp.canary} at the same interval,
+ * and reads occasionally the connection count and, if the server is writable, large transactions.
+ * This is separate from the poll so that a locked table cannot fail the server. Results may be read
+ * from any thread.
  */
 final class CommitHeartbeat {
   private static final long STALL_THRESHOLD_MILLIS = 1500;
@@ -63,17 +62,10 @@ final class CommitHeartbeat {
    */
   private static final long CHECK_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
 
-  private static final String HEARTBEAT_SQL =
-      """
-      UPDATE mpp.canary SET at = GREATEST(CURRENT_TIMESTAMP(6), at + INTERVAL 1 MICROSECOND) \
-      WHERE service = ? AND %s \
-      AND IS_USED_LOCK('mpp_lease') = ?\
-      """;
-
   /** Counting is infrequent because the server iterates over all its sessions. */
   private static final long CONNECTION_COUNT_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** The number of heartbeat intervals after which a sampled heartbeat is disregarded. */
+  /** The number of heartbeat intervals after which a sample is disregarded. */
   private static final int STALE_AFTER_INTERVALS = 5;
 
   private static final String CONNECTION_COUNT_QUERY =
@@ -86,21 +78,25 @@ final class CommitHeartbeat {
   private static final String MYSQL_SHORT_WAIT_SELECT =
       "SELECT /*+ SET_VAR(lock_wait_timeout = 1) */";
 
-  private static final String LATEST_HEARTBEAT_SQL =
-      " CAST(UNIX_TIMESTAMP(at) * 1000000 AS UNSIGNED) AS beat\nFROM mpp.canary WHERE service = ?";
+  private static final String CANARY_ROW_SQL = " 1 FROM mpp.canary WHERE service = ?";
 
   /**
    * A killed statement delays a fence until it is rolled back, at about 30,000 rows per second on a
    * small machine. Earlier statements of its transaction do not.
    */
-  private static final String LARGE_TRANSACTIONS_SQL =
-      " FROM information_schema.INNODB_TRX%s WHERE trx_rows_modified >= 50000";
+  private static final int LARGE_WRITE_ROWS = 50_000;
+
+  private static final String MARIADB_LARGEST_WRITE_QUERY =
+      "SELECT COALESCE(MAX(trx_rows_modified), 0) AS modified FROM information_schema.INNODB_TRX";
+
+  /** The procedure also keeps the session out of the slow query log. */
+  private static final String MYSQL_LARGEST_WRITE_QUERY = "CALL mpp.show_status('largest write')";
 
   private static final String LARGE_WRITER_QUERY =
       "SELECT CONCAT('session ', ID, ' of ', USER, ' has changed ', trx_rows_modified,"
           + " ' rows, and writes may pause until they are put back: wait for it, or KILL it')"
-          + LARGE_TRANSACTIONS_SQL.formatted(
-              " JOIN information_schema.PROCESSLIST ON ID = trx_mysql_thread_id")
+          + " FROM information_schema.INNODB_TRX JOIN information_schema.PROCESSLIST"
+          + (" ON ID = trx_mysql_thread_id WHERE trx_rows_modified >= " + LARGE_WRITE_ROWS)
           + " AND TIME >= 1 AND INFO NOT LIKE 'SELECT%' ORDER BY trx_rows_modified DESC";
 
   private final ManagedServerContext context;
@@ -131,7 +127,6 @@ final class CommitHeartbeat {
    */
   private volatile boolean unlogged;
 
-  private volatile String lastGtid = "";
   private long noAckingReplicaSinceNanos = NEVER;
   private volatile VitalsSample lastSample;
   private long countedAtNanos;
@@ -300,8 +295,8 @@ final class CommitHeartbeat {
     if (lockSessionId == 0) {
       return;
     }
-    FutureTask<Integer> commit =
-        new FutureTask<>(() -> updateCanary(heartbeatSession.connection(), lockSessionId));
+    FutureTask<Boolean> commit =
+        new FutureTask<>(() -> commit(heartbeatSession.connection(), lockSessionId));
     long startNanos = context.clock.getAsLong();
     var inspector =
         new StallInspector(
@@ -311,9 +306,9 @@ final class CommitHeartbeat {
     Thread.startVirtualThread(commit);
     while (true) {
       try {
-        boolean changed = commit.get(CHECK_INTERVAL_NANOS, TimeUnit.NANOSECONDS) == 1;
+        boolean done = commit.get(CHECK_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
         long elapsedMillis = (context.clock.getAsLong() - startNanos) / 1_000_000;
-        recordResult(changed ? latency.recordCommit(elapsedMillis) : CommitProbe.NONE);
+        recordResult(done ? latency.recordCommit(elapsedMillis) : CommitProbe.NONE);
         return;
       } catch (ExecutionException e) {
         throw ServerCallException.of(e);
@@ -335,29 +330,22 @@ final class CommitHeartbeat {
   }
 
   /**
-   * Commits one heartbeat and returns the number of updated rows. On MariaDB, also checks that it
-   * received a GTID. On MySQL, also reads the binary log counter.
+   * Commits one heartbeat, and returns false if the server declined. On MariaDB, also checks that
+   * it received a GTID. On MySQL, also reads the binary log counter.
    */
-  private int updateCanary(Connection connection, long lockSessionId) throws SQLException {
-    try (PreparedStatement statement =
-        connection.prepareStatement(
-            HEARTBEAT_SQL.formatted(context.dialect().writableCondition()))) {
-      statement.setString(1, context.options.service());
-      statement.setLong(2, lockSessionId);
-      int changed = statement.executeUpdate();
-      if (changed == 1 && context.dialect().mariaDb()) {
-        String previous = lastGtid;
-        Map<String, String> row =
-            Rows.queryRow(connection, "SELECT @@last_gtid AS gtid, @@log_bin AS logs");
-        lastGtid = Rows.text(row, "gtid");
-        unlogged = Rows.isOn(row, "logs") && (lastGtid.isEmpty() || lastGtid.equals(previous));
-      } else if (changed == 1) {
-        long previous = binlogBytes;
-        binlogBytes = StallInspector.readBinlogBytes(connection);
-        binlogBytesCounted = previous > 0 && binlogBytes > previous;
-      }
-      return changed;
+  private boolean commit(Connection connection, long lockSessionId) throws SQLException {
+    Map<String, String> row =
+        Rows.queryRow(
+            connection, "CALL mpp.probe_commit(?, ?)", context.options.service(), lockSessionId);
+    boolean done = Rows.isOn(row, "done");
+    if (done && context.dialect().mariaDb()) {
+      unlogged = !Rows.isOn(row, "logged");
+    } else if (done) {
+      long previous = binlogBytes;
+      binlogBytes = StallInspector.readBinlogBytes(connection);
+      binlogBytesCounted = previous > 0 && binlogBytes > previous;
     }
+    return done;
   }
 
   /**
@@ -404,8 +392,7 @@ final class CommitHeartbeat {
     boolean stale =
         context.clock.getAsLong() - sample.atNanos()
             > STALE_AFTER_INTERVALS * context.options.heartbeatInterval().toNanos();
-    // An old sample must not be mistaken for replication lag.
-    Vitals vitals = stale ? withoutHeartbeat(sample.vitals()) : sample.vitals();
+    Vitals vitals = stale ? onlyConnectionCounts(sample.vitals()) : sample.vitals();
     CommitProbe result = lastResult();
     return result.equals(CommitProbe.NONE) ? vitals : vitals.withCommitProbe(result);
   }
@@ -427,17 +414,17 @@ final class CommitHeartbeat {
               nowNanos);
       countedAtNanos = countConnections ? nowNanos : countedAtNanos;
     } catch (ServerCallException e) {
-      lastSample = new VitalsSample(withoutHeartbeat(lastSample.vitals()), nowNanos);
+      lastSample = new VitalsSample(onlyConnectionCounts(lastSample.vitals()), nowNanos);
     }
   }
 
   /** Returns a copy with only the connection counts. */
-  private static Vitals withoutHeartbeat(Vitals vitals) {
-    return new Vitals(vitals.connections(), vitals.connectionLimit(), 0, CommitProbe.NONE);
+  private static Vitals onlyConnectionCounts(Vitals vitals) {
+    return new Vitals(vitals.connections(), vitals.connectionLimit(), CommitProbe.NONE);
   }
 
   /**
-   * Reads the latest heartbeat and any large write in progress.
+   * Checks the access to {@code mpp.canary}, and reads any large write in progress.
    *
    * @param countConnections whether to also refresh the connection count and limit instead of
    *     reusing the last values
@@ -451,16 +438,18 @@ final class CommitHeartbeat {
       maxConnections = (int) Rows.number(Rows.firstRowOfResults(results), "most");
     }
     try {
-      String heartbeatQuery =
+      String canaryQuery =
           context.dialect().choose(MARIADB_NO_WAIT_SELECT, MYSQL_SHORT_WAIT_SELECT)
-              + LATEST_HEARTBEAT_SQL;
-      long heartbeatMicros =
-          Rows.number(Rows.queryRow(connection, heartbeatQuery, context.options.service()), "beat");
+              + CANARY_ROW_SQL;
+      Rows.query(connection, canaryQuery, context.options.service());
+      String largestWriteQuery =
+          context.dialect().choose(MARIADB_LARGEST_WRITE_QUERY, MYSQL_LARGEST_WRITE_QUERY);
       boolean large =
           !context.readOnly
               && !diskFull
-              && Rows.exists(connection, "SELECT 1" + LARGE_TRANSACTIONS_SQL.formatted(""));
-      return new Vitals(connections, maxConnections, heartbeatMicros, CommitProbe.NONE)
+              && Rows.number(Rows.queryRow(connection, largestWriteQuery), "modified")
+                  >= LARGE_WRITE_ROWS;
+      return new Vitals(connections, maxConnections, CommitProbe.NONE)
           .withLargeWrite(large ? Rows.queryValue(connection, LARGE_WRITER_QUERY) : "");
     } catch (SQLException e) {
       ServerCallException failure = ServerCallException.of(e);
@@ -469,7 +458,7 @@ final class CommitHeartbeat {
       }
       String setupProblem = CommitDiagnostics.describeMissingSetup(failure);
       return new Vitals(
-          connections, maxConnections, 0, new CommitProbe(Outcome.UNKNOWN, 0, setupProblem));
+          connections, maxConnections, new CommitProbe(Outcome.UNKNOWN, 0, setupProblem));
     }
   }
 }

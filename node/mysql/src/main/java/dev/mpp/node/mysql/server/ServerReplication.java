@@ -372,15 +372,7 @@ final class ServerReplication {
   /** Executes {@link ServerCommand.RepeatHeartbeats}, and stops at the first refusal. */
   static CommandResult repeatHeartbeats(Connection connection, List<String> gtids)
       throws SQLException {
-    for (String gtid : gtids) {
-      String problem =
-          Rows.text(
-              StoredProcedures.callForRow(connection, "CALL mpp.repeat_heartbeat(?)", gtid),
-              "verdict");
-      if (!problem.isEmpty()) {
-        return CommandResult.of(false, problem);
-      }
-    }
-    return CommandResult.of(true, "repeated");
+    String problem = StoredProcedures.repeatHeartbeats(connection, gtids);
+    return CommandResult.of(problem.isEmpty(), problem.isEmpty() ? "repeated" : problem);
   }
 }

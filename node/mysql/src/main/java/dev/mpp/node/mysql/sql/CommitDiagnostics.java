@@ -74,6 +74,7 @@ public final class CommitDiagnostics {
    */
   public static String describeMissingSetup(ServerCallException e) {
     return ServerError.UNPREPARED.matches(e.errorCode())
+            || ServerError.NO_PROCEDURE.matches(e.errorCode())
         ? "heartbeats are unavailable, so MPP relies on the lag that the server"
             + " reports: run mpp mysql prepare for this server ("
             + e.getMessage()

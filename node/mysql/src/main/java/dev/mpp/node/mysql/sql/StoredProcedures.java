@@ -113,4 +113,21 @@ public final class StoredProcedures {
     return ServerError.UNPREPARED.defaultOnError(
         false, () -> Rows.exists(connection, "SELECT 1 FROM mpp.canary WHERE epoch > 0 LIMIT 1"));
   }
+
+  /**
+   * Commits those of the heartbeats that the server lacks, in the given order.
+   *
+   * @return the reason why the server refused a GTID, or an empty string
+   */
+  public static String repeatHeartbeats(Connection connection, List<String> gtids)
+      throws SQLException {
+    for (String gtid : gtids) {
+      String problem =
+          Rows.text(callForRow(connection, "CALL mpp.repeat_heartbeat(?)", gtid), "verdict");
+      if (!problem.isEmpty()) {
+        return problem;
+      }
+    }
+    return "";
+  }
 }

@@ -58,6 +58,9 @@ public record Dialect(String name, boolean mariaDb) {
   /**
    * Returns the statement that sets the session variables on which MPP relies, overriding the
    * server's global defaults. The dead-man switch sets its own variables in dead-man-event.sql.
+   * {@code min_examined_row_limit} keeps the session out of the slow query log, which every poll
+   * would enter under {@code log_queries_not_using_indexes}. MySQL requires a privilege for that
+   * variable, so {@code mpp.show_status} sets it there.
    */
   public String sessionSetupSql() {
     return "SET SESSION wait_timeout = 31536000, lock_wait_timeout = 31536000,"
@@ -65,7 +68,8 @@ public record Dialect(String name, boolean mariaDb) {
         + " sql_select_limit = 18446744073709551615, sql_big_selects = 1,"
         + " sql_safe_updates = 0, group_concat_max_len = 1048576"
         + choose(
-            ", max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ'",
+            ", max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ',"
+                + " min_examined_row_limit = 4294967295",
             ", max_execution_time = 0, transaction_read_only = 0, transaction_isolation ="
                 + " 'REPEATABLE-READ'")
         + ", sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.node.mysql.sql.CommitDiagnostics;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
@@ -322,8 +323,10 @@ public record FenceStatements(Dialect dialect) {
   private String stateQuery() {
     return "SELECT "
         + dialect.choose(
-            // Skips the domain of the failsafe heartbeats.
-            "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state, CONCAT('(?<![0-9])(?!(?:19|20)[0-9]{8}-)[0-9]+-',"
+            // Skips the domains of the heartbeats.
+            "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state, CONCAT('(?<![0-9])(?!"
+                + HeartbeatGtids.DOMAIN_PATTERN
+                + "-)[0-9]+-',"
                 + " @@global.server_id, '-[0-9]+')), '')",
             "COALESCE(REGEXP_SUBSTR(@@global.gtid_executed, CONCAT(@@global.server_uuid, '[^,]*')),"
                 + " '')")

@@ -60,7 +60,6 @@ public final class GaleraStatusReader {
             new ServerFacts.Vitals(
                 (int) Rows.number(values, "Threads_connected"),
                 (int) Rows.number(values, "max_connections"),
-                0,
                 ServerFacts.CommitProbe.NONE))
         .withGalera(isEnabled(values) ? parseStatus(values) : GaleraStatus.DISABLED);
   }

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.node.mysql.sql.Rows;
 import java.util.Map;
 import java.util.Optional;
@@ -14,9 +15,11 @@ import org.jspecify.annotations.Nullable;
 public final class LocalWriteDetector {
   /** The poll columns with the last GTID under the server's own ID, and the replicated position. */
   static final String POLL_COLUMNS =
-      // Skips the domain of the failsafe heartbeats.
+      // Skips the domains of the heartbeats.
       "COALESCE(REGEXP_SUBSTR(@@global.gtid_binlog_state,"
-          + " CONCAT('(?<![0-9-])(?!(?:19|20)[0-9]{8}-)[0-9]+-', @@global.server_id, '-[0-9]+')), '') AS own,"
+          + " CONCAT('(?<![0-9-])(?!"
+          + HeartbeatGtids.DOMAIN_PATTERN
+          + "-)[0-9]+-', @@global.server_id, '-[0-9]+')), '') AS own,"
           + " @@global.gtid_slave_pos AS replicated";
 
   /**

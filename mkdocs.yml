@@ -70,6 +70,7 @@ nav:
           - how-to/java-client.md
           - how-to/java-srv.md
           - how-to/test-applications.md
+          - how-to/other-tools.md
           - how-to/haproxy.md
           - how-to/galera.md
           - how-to/lvs.md
@@ -228,4 +229,5 @@ nav:
           - decisions/0065-untrusted-database-accounts.md
           - decisions/0066-untrusted-hosts.md
           - decisions/0067-rollback-detection.md
+          - decisions/0068-harmless-heartbeats.md
           - decisions/0076-evidence-of-loss.md

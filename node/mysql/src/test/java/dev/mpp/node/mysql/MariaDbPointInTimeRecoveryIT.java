@@ -1,0 +1,4 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link PointInTimeRecoveryContract} against MariaDB. */
+class MariaDbPointInTimeRecoveryIT extends PointInTimeRecoveryContract {}

@@ -3,13 +3,14 @@
 --
 -- Lock check. Any account can take a named lock, so only these holders count, and others are killed:
 --   manager: a session of MPP's account.
---   event: an earlier run, which is fencing.
+--   event: an earlier run that shows one of the statements of a fence.
 --   procedure: a session in one of MPP's procedures. The process list shows the definer's name even for a
 --      caller that is about to be refused, so on a writable server the session must be writing to one of
 --      MPP's tables. Otherwise it is unproven, and MPP's own session will have left by the second check.
 -- A second check after 250 ms lets MPP recover from a dropped connection. The event holds the lock while it
 -- fences, which excludes a concurrent promotion. If another account has the lock, the event fences without
--- it. No other named lock can suspend the switch. If mpp.armed cannot be read, the run does nothing.
+-- it. No other named lock can suspend the switch. If mpp.armed cannot be read for any reason but a lock,
+-- the run does nothing.
 -- Replication threads, system threads and MPP sessions that are not writing are never killed.
 --
 -- Failsafe mode. A valid permit also suspends the switch (see failsafe.sql). A run renews the permit only
@@ -37,7 +38,8 @@
 -- MySQL's scheduler starts no events during LOCK INSTANCE FOR BACKUP, which allows writes and can last
 -- hours. MariaDB's starts none while a query reads mysql.event. On a writable server, each run therefore
 -- waits a second and repeats if the scheduler is blocked. A repeated run kills idle clients at once, because
--- the blocked scheduler also blocks super_read_only.
+-- the blocked scheduler also blocks super_read_only. A run also repeats while later runs wait for a table:
+-- without mpp.armed they may not know that the switch is armed, and without mysql.proc they never finish.
 DELIMITER ;;
 /*!80000 CREATE DEFINER = 'mppfence'@'localhost' EVENT IF NOT EXISTS mpp.dead_man
 ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE DO SET @mpp = 1*/;;
@@ -45,7 +47,7 @@ ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE DO SET @mpp = 1*/;;
 ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE ENABLE
 COMMENT 'MPP: read-only unless a manager holds mpp_lease'
 DO BEGIN
-  DECLARE is_repeat INT DEFAULT 0;
+  DECLARE is_repeat, was_armed INT DEFAULT 0;
   /*!80000 DECLARE last_run_at DATETIME; */
   REPEAT BEGIN
   DECLARE target_id BIGINT UNSIGNED;
@@ -56,7 +58,7 @@ DO BEGIN
   DECLARE owner VARCHAR(16);
   DECLARE held_by_mpp INT DEFAULT 0;
   DECLARE foreign_holder, may_fence, is_recent INT DEFAULT 0;
-  DECLARE armed INT DEFAULT 0;
+  DECLARE armed, is_table_locked INT DEFAULT 0;
   DECLARE exempt INT DEFAULT 0;
   DECLARE failsafe, permitted INT DEFAULT 0;
   DECLARE listed_replicas VARCHAR(4000) DEFAULT '';
@@ -71,7 +73,10 @@ DO BEGIN
     SELECT CASE
       WHEN MAX(ID <=> holder AND CAST(USER AS BINARY) <=> '${manager.user}') THEN 'manager'
       WHEN NOT MAX(ID <=> holder AND CAST(USER AS BINARY) <=> 'mppfence') THEN 'foreign'
-      WHEN MAX(IF(ID = holder, COMMAND, NULL)) = MAX(IF(ID = CONNECTION_ID(), COMMAND, NULL)) THEN 'event'
+      WHEN MAX(IF(ID = holder, COMMAND, NULL)) = MAX(IF(ID = CONNECTION_ID(), COMMAND, NULL))
+        -- An application's event looks the same while a procedure refuses it.
+        AND MAX(ID = holder AND (INFO LIKE 'SET GLOBAL %' OR INFO LIKE 'KILL %'
+          OR INFO LIKE 'SELECT COUNT(*) INTO armed %')) THEN 'event'
       WHEN MAX(ID = holder AND (INFO LIKE 'INSERT INTO mpp.%' OR INFO LIKE 'REPLACE INTO mpp.%'
         OR INFO LIKE 'DELETE FROM mpp.%' OR INFO LIKE 'UPDATE mpp.armed SET %')) THEN 'procedure'
       ELSE 'unproven' END
@@ -86,7 +91,8 @@ DO BEGIN
     SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
       AND USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence')
-      AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
+      -- MariaDB also shows Killed after KILL QUERY, until the client sends its next statement.
+      AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon' /*!80000 , 'Killed'*/)
       /*!80000 AND (rounds > 1 OR is_repeat OR COMMAND <> 'Sleep') */
       AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%')
       /*M! AND NOT (semi_sync_on AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))
@@ -108,10 +114,11 @@ DO BEGIN
   DECLARE CONTINUE HANDLER FOR NOT FOUND, SQLSTATE '24000' SET more = 0;
   DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
   -- Override global defaults that would break this event. For example, read_only cannot be set inside a
-  -- transaction. min_examined_row_limit keeps the event out of the slow query log.
+  -- transaction. min_examined_row_limit keeps the event out of the slow query log. On MariaDB, a reader can
+  -- reference MPP's tables in a foreign key.
   SET SESSION min_examined_row_limit = 4294967295;
   SET SESSION autocommit = 1, sql_select_limit = 18446744073709551615, sql_big_selects = 1,
-    sql_safe_updates = 0 /*M! , tmp_disk_table_size = 18446744073709551615*/;
+    sql_safe_updates = 0 /*M! , foreign_key_checks = 0, tmp_disk_table_size = 18446744073709551615*/;
   SET SESSION TRANSACTION READ WRITE;
   SET SESSION lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
   /*!80000 -- A client that stalls in COM_CHANGE_USER blocks every reader of the process list, and so the earlier
@@ -124,8 +131,18 @@ DO BEGIN
     FETCH stalled_logins INTO target_id;
   END WHILE;
   CLOSE stalled_logins; */
-  -- Read no column here, so that an altered table disables only the grace period and not the fence.
-  SELECT COUNT(*), 1 INTO armed, more FROM mpp.armed;
+  BEGIN
+    DECLARE CONTINUE HANDLER FOR 1205 SET armed = was_armed, is_table_locked = 1;
+    -- Read no column here, so that an altered table disables only the grace period and not the fence.
+    SELECT COUNT(*), 1 INTO armed, more FROM mpp.armed;
+  END;
+  IF is_table_locked AND armed = 0 THEN
+    -- The table may have been locked since the promotion. MPP's lock then shows that the server is managed.
+    -- Only the oldest run draws this conclusion, because it will keep repeating.
+    SELECT MAX(ID <=> IS_USED_LOCK('mpp_lease') AND CAST(USER AS BINARY) <=> '${manager.user}')
+        AND NOT MAX(USER <=> 'mppfence' AND ID < CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute'))
+      INTO armed FROM information_schema.PROCESSLIST WHERE COMMAND <> 'Change user';
+  END IF;
   BEGIN
     -- Test the privilege to fence. NULL is always rejected, but the privilege check (error 1227) comes
     -- first.
@@ -143,7 +160,7 @@ DO BEGIN
     FETCH listeners INTO target_id;
   END WHILE;
   CLOSE listeners;
-  IF armed = 1 THEN
+  IF armed = 1 AND NOT is_table_locked THEN
     SELECT COUNT(*), COALESCE(MAX(grace_of), 0), COALESCE(MAX(
         grace_from <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < grace_until
         AND UTC_TIMESTAMP(6) < grace_seen + INTERVAL 5 SECOND AND grace_of < CONNECTION_ID()), 0)
@@ -260,7 +277,12 @@ DO BEGIN
     SET checks = IF(held_by_mpp, 10, 1), more = 0;
     WHILE semi_sync_on AND checks > 0 AND more = 0 AND ${read-only} <> 1 DO
       SET checks = checks - 1 + IF(held_by_mpp, SLEEP(0.02), 0);
-      CALL mpp.kill_waiting_commits(more);
+      -- Loading a procedure waits without a timeout while a client locks mysql.proc. A run that is already
+      -- fencing kills that client, so call nothing before there is such a run.
+      IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+          WHERE INFO LIKE 'SET GLOBAL read_only%' AND STATE = 'Waiting for backup lock') THEN
+        CALL mpp.kill_waiting_commits(more);
+      END IF;
     END WHILE;
   END IF; */
   IF armed = 1 AND exempt = 0 /*!80000 AND is_preparing = 0*/ AND NOT held_by_mpp
@@ -277,7 +299,9 @@ DO BEGIN
     IF may_fence THEN fence: BEGIN
       /*M! SET SESSION lock_wait_timeout = 0; */
       -- The server may have been disarmed since this run began. If this read fails, armed stays 1.
-      SELECT COUNT(*) INTO armed FROM mpp.armed;
+      IF NOT is_table_locked THEN
+        SELECT COUNT(*) INTO armed FROM mpp.armed;
+      END IF;
       IF armed = 0 THEN
         LEAVE fence;
       END IF;
@@ -334,8 +358,15 @@ DO BEGIN
     /*!80000 SELECT COUNT(*) INTO more FROM information_schema.EVENTS
     WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man' AND STATUS = 'ENABLED'
       AND LAST_EXECUTED = last_run_at AND @@GLOBAL.event_scheduler = 'ON'; */
+    IF armed = 1 AND more = 0 THEN
+      -- Stay until a later run has come this far, if that run is blocked or may yet block in a procedure.
+      SELECT is_table_locked OR COALESCE(NOT MAX(COALESCE(INFO, '') LIKE 'DO SLEEP(IF(%is_repeat%')
+          AND (MAX(STATE LIKE 'Waiting for table%') /*M! OR failsafe = 1*/), 0)
+        INTO more FROM information_schema.PROCESSLIST
+      WHERE USER = 'mppfence' AND ID > CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute');
+    END IF;
   END IF;
-  SET is_repeat = more;
+  SET is_repeat = more, was_armed = armed;
   END; UNTIL is_repeat = 0 END REPEAT;
 END;;
 DELIMITER ;

@@ -43,7 +43,7 @@ BEGIN
   FOR client IN (
     SELECT ID, STATE LIKE '%semi-sync ACK%' AS awaits_ack FROM information_schema.PROCESSLIST
     WHERE fence_query_id IS NOT NULL AND ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler')
-      AND COMMAND NOT IN ('Binlog Dump', 'Daemon', 'Killed')
+      AND COMMAND NOT IN ('Binlog Dump', 'Daemon')
       AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
     ORDER BY awaits_ack, STATE = 'Commit', TIME_MS) DO
     IF client.awaits_ack THEN

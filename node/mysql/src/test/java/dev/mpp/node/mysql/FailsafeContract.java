@@ -190,6 +190,40 @@ abstract class FailsafeContract extends RealServerTestBase {
     awaitPermit();
   }
 
+  /** MariaDB waits without a timeout to load a procedure, and SELECT is enough for these locks. */
+  @Test
+  void fencesWhileProcedureAndEventTablesAreLocked() throws Exception {
+    assumeTrue(mariaDb, "MySQL's data dictionary cannot be locked by a query");
+    source.executeUnlogged(
+        "CREATE USER reader@'%' IDENTIFIED BY 'x'; GRANT SELECT ON *.* TO reader@'%'");
+    awaitPermit();
+
+    lockUntilKilled("mysql.proc");
+    await(
+        "heartbeats wait for their procedure",
+        () -> source.countSessions("INFO = 'CALL mpp.renew_permit()'") >= 2);
+    lockUntilKilled("mysql.event");
+    stopManager();
+
+    awaitFence();
+  }
+
+  private void lockUntilKilled(String table) throws Exception {
+    String sql = "SELECT SLEEP(300) FROM %s FOR UPDATE".formatted(table);
+    Connection reader = source.connect("reader", "x");
+    Thread.startVirtualThread(
+        () -> {
+          try (reader) {
+            Rows.query(reader, sql);
+          } catch (SQLException e) {
+            // Killed.
+          }
+        });
+    await(
+        table + " is locked",
+        () -> source.countSessions("STATE = 'User sleep' AND INFO = '%s'".formatted(sql)) == 1);
+  }
+
   @Test
   void survivesAsynchronousReplicasComingAndGoing() throws Exception {
     connect(other, false);

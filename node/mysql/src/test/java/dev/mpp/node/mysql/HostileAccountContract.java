@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -180,6 +181,105 @@ abstract class HostileAccountContract extends RealServerTestBase {
   }
 
   @Test
+  void managerFencesWhileApplicationImitatesReplica() throws Exception {
+    server.promote(++epoch);
+    connectHostileClient("LOCK TABLES app.locks WRITE").imitateReplica();
+    awaitSessions(1, BLOCKED_IMITATOR);
+
+    server.fence();
+  }
+
+  /** MariaDB shows such a session as killed until its next statement. */
+  private void runAndCancel(String sql) throws Exception {
+    Connection session = closeLater(db.connectAsApp());
+    String id = Rows.queryValue(session, "SELECT CONNECTION_ID()");
+    Rows.query(session, sql);
+    Rows.query(closeLater(db.connectAsApp()), "KILL QUERY " + id);
+    awaitSessions(1, "COMMAND = 'Killed' AND ID = " + id);
+  }
+
+  @Test
+  void killsSessionThatKeptItsLocksAfterKillQuery() throws Exception {
+    assumeTrue(mariaDb, "MySQL shows only disconnected sessions as killed");
+    server.promote(++epoch);
+    runAndCancel("LOCK TABLES app.locks WRITE");
+    server.fence();
+
+    server.promote(++epoch);
+    runAndCancel("LOCK TABLES app.locks WRITE");
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  void promotesWhileSessionKeepsItsLocksAfterKillQuery() throws Exception {
+    assumeTrue(mariaDb, "MySQL shows only disconnected sessions as killed");
+    Connection monitor = closeLater(db.connect("monitor", "monitor"));
+    String id = Rows.queryValue(monitor, "SELECT CONNECTION_ID()");
+    Rows.query(monitor, "BEGIN; SELECT * FROM mpp.canary LOCK IN SHARE MODE");
+    db.execute("KILL QUERY " + id);
+
+    server.promote(++epoch);
+  }
+
+  /**
+   * On MySQL, {@code LOCK TABLES} also locks the tables of triggers, without checking privileges.
+   * MariaDB's triggers do not block readers, so an administrator holds the lock there.
+   */
+  private void lockArmedTable() throws Exception {
+    db.executeUnlogged(
+        """
+        CREATE TABLE IF NOT EXISTS app.bait (id INT PRIMARY KEY);
+        CREATE DEFINER = nobody@'%' TRIGGER IF NOT EXISTS app.bait BEFORE DELETE ON app.bait
+          FOR EACH ROW DELETE FROM mpp.armed\
+        """);
+    Rows.query(
+        closeLater(mariaDb ? db.connectAsRoot() : db.connectAsApp()),
+        "LOCK TABLES %s WRITE".formatted(byFlavor("mpp.armed", "app.bait")));
+  }
+
+  @Test
+  void fencesWhileArmedTableIsLocked() throws Exception {
+    server.promote(++epoch);
+    awaitSessions(1, "USER = 'mppfence' AND INFO LIKE 'DO SLEEP(IF(%is_repeat%'");
+    lockArmedTable();
+    awaitSessions(1, "USER = 'mppfence' AND STATE = 'Waiting for table metadata lock'");
+
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  @Tag("nightly")
+  void fencesWhenArmedTableWasLockedBeforeFirstRun() throws Exception {
+    server.promote(++epoch);
+    db.execute("SET GLOBAL event_scheduler = OFF");
+    await("no run is left", () -> db.countSessions("USER = 'mppfence'") == 0);
+    lockArmedTable();
+    db.execute("SET GLOBAL event_scheduler = ON");
+    for (int i = 0; i < 6; i++) {
+      String previousRun = db.lastDeadManRun();
+      await("another run starts", () -> !db.lastDeadManRun().equals(previousRun));
+    }
+    assertFalse(db.isFenced());
+    assertTrue(db.countSessions("USER = 'mppfence'") < 5, "runs accumulate");
+
+    assertFencesWithoutManager();
+  }
+
+  @Test
+  void promotesWhileForeignKeyReferencesFailsafeTable() throws Exception {
+    assumeTrue(mariaDb, "MySQL requires the REFERENCES privilege, and MariaDB accepts SELECT");
+    db.executeUnlogged(
+        """
+        REPLACE INTO mpp.failsafe VALUES (1, NOW(), 1, NULL, '[]', '[]');
+        CREATE TABLE app.child (id TINYINT PRIMARY KEY REFERENCES mpp.failsafe (id));
+        INSERT INTO app.child VALUES (1)\
+        """);
+    closeLater(() -> db.retryCleanup(() -> db.executeUnlogged("DROP TABLE app.child")));
+
+    server.promote(++epoch);
+  }
+
+  @Test
   void promotesWhileLockHolderImitatesReplica() throws Exception {
     db.resetPromotionState(db.setReadOnlySql()); // An armed dead-man switch kills the holder first.
     connectHostileClient("DO GET_LOCK('mpp_lease', 10)").imitateReplica();
@@ -217,6 +317,34 @@ abstract class HostileAccountContract extends RealServerTestBase {
     attackRepeatedly(
         "monitor", 3, "DO GET_LOCK('mpp_lease', 100);" + "CALL mpp.describe_server();".repeat(50));
     awaitSessions(3, "STATE = 'User lock'");
+
+    assertFencesWithoutManager();
+  }
+
+  /** An application's event looks like a run of the dead-man event while it is in a procedure. */
+  @Test
+  @Tag("nightly")
+  void fencesWhileApplicationEventHoldsLockInProcedure() throws Exception {
+    assumeTrue(mariaDb, "MySQL's grant tables cannot be locked without blocking the test");
+    server.promote(++epoch);
+    db.executeUnlogged(
+        """
+        CREATE USER job@'%' IDENTIFIED BY 'x'; GRANT EXECUTE ON *.* TO job@'%';
+        GRANT ALL ON app.* TO job@'%'\
+        """);
+    // Keeps the event in the check of the caller.
+    attackRepeatedly(
+        "monitor", 1, "SELECT (SELECT COUNT(*) FROM mysql.procs_priv FOR UPDATE), SLEEP(100)");
+    awaitSessions(1, "USER = 'monitor' AND STATE = 'User sleep'");
+    Rows.query(
+        closeLater(db.connect("job", "x")),
+        """
+        CREATE EVENT app.disguise ON SCHEDULE AT NOW() COMMENT 'mpp:leave' DO BEGIN
+          DO GET_LOCK('mpp_lease', 100);
+          CALL mpp.fence_server(0);
+        END\
+        """);
+    awaitSessions(1, "USER = 'job' AND STATE = 'User lock'");
 
     assertFencesWithoutManager();
   }

@@ -118,7 +118,7 @@ final class BlockingSessionKiller implements AutoCloseable {
         "SELECT ID, USER, HOST, COMMAND, INFO%s ORDER BY ID"
             .formatted(
                 new FenceStatements.ManagerSessions(0, 0, List.of(), context.managerUser())
-                    .liveClientsClause());
+                    .killTargetsClause(context.dialect()));
     for (Map<String, String> client : Rows.queryRows(connection, clients)) {
       long id = Rows.number(client, "ID");
       boolean busy =

@@ -68,8 +68,9 @@ public record Dialect(String name, boolean mariaDb) {
         + " sql_select_limit = 18446744073709551615, sql_big_selects = 1,"
         + " sql_safe_updates = 0, group_concat_max_len = 1048576"
         + choose(
-            ", max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ',"
-                + " min_examined_row_limit = 4294967295",
+            // An account that can read MPP's tables can also reference them in a foreign key.
+            ", foreign_key_checks = 0, max_statement_time = 0, tx_read_only = 0,"
+                + " tx_isolation = 'REPEATABLE-READ', min_examined_row_limit = 4294967295",
             ", max_execution_time = 0, transaction_read_only = 0, transaction_isolation ="
                 + " 'REPEATABLE-READ'")
         + ", sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";

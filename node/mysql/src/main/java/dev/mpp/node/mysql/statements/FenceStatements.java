@@ -212,17 +212,20 @@ public record FenceStatements(Dialect dialect) {
   public FenceStatus inspect(Connection connection, ManagerSessions sessions, boolean kill)
       throws SQLException {
     if (!kill) {
-      return readStatus(connection, sessions, 0);
+      return readStatus(connection, sessions, 0, false);
     }
     if (dialect.mariaDb()) {
       String killSql =
-          "CALL mpp.kill_sessions((SELECT GROUP_CONCAT(ID)" + sessions.liveClientsClause() + "));";
+          "CALL mpp.kill_sessions((SELECT GROUP_CONCAT(ID)"
+              + sessions.killTargetsClause(dialect)
+              + "));";
       List<List<Map<String, String>>> rows =
           StoredProcedures.call(
               connection,
               "SET @mpp_is_fencing = 1, @mpp_commits_without_ack = NULL;"
                   + killSql
                   + statusQuery(sessions, ", @mpp_commits_without_ack AS released"));
+      killFalseReplicas(connection, rows.getLast().getFirst());
       return toStatus(
           rows.getLast().getFirst(),
           rows.stream().flatMap(List::stream).mapToLong(row -> Rows.number(row, "killed")).sum());
@@ -235,7 +238,21 @@ public record FenceStatements(Dialect dialect) {
       rethrowUnlessMySqlDiskFull(e);
       victims = listLiveClientIds(connection, sessions);
     }
-    return readStatus(connection, sessions, StoredProcedures.killSessions(connection, victims));
+    long killedCount = StoredProcedures.killSessions(connection, victims);
+    return readStatus(connection, sessions, killedCount, true);
+  }
+
+  /**
+   * Kills clients that imitate a replica, if any could be blocking the fence. Such a client can
+   * write under {@code LOCK TABLES} while the SET is pending.
+   *
+   * @param status the row of {@link #statusQuery}
+   */
+  private static void killFalseReplicas(Connection connection, Map<String, String> status)
+      throws SQLException {
+    if (Rows.isOn(status, "suspects") && ReadOnlyFlag.of(status, "read_only") != ReadOnlyFlag.ON) {
+      StoredProcedures.call(connection, "CALL mpp.kill_false_replicas()");
+    }
   }
 
   /** Like {@link #inspect}, but avoids MySQL's temporary tables, which need the data volume. */
@@ -280,12 +297,17 @@ public record FenceStatements(Dialect dialect) {
    * MySQL's disk is full.
    *
    * @param killedCount the number of sessions just killed, copied into the result
+   * @param kill whether to kill clients that imitate a replica
    */
-  private FenceStatus readStatus(Connection connection, ManagerSessions sessions, long killedCount)
+  private FenceStatus readStatus(
+      Connection connection, ManagerSessions sessions, long killedCount, boolean kill)
       throws SQLException {
     try {
-      return addXProtocolClients(
-          connection, toStatus(Rows.queryRow(connection, statusQuery(sessions, "")), killedCount));
+      Map<String, String> row = Rows.queryRow(connection, statusQuery(sessions, ""));
+      if (kill) {
+        killFalseReplicas(connection, row);
+      }
+      return addXProtocolClients(connection, toStatus(row, killedCount));
     } catch (SQLException e) {
       rethrowUnlessMySqlDiskFull(e);
       return addXProtocolClients(
@@ -357,6 +379,8 @@ public record FenceStatements(Dialect dialect) {
           COUNT(IF(ID = %5$d AND INFO LIKE 'SET GLOBAL %6$s%%', 1, NULL)) > 0 AS pending,
           COUNT(IF(ID = %5$d AND STATE LIKE 'Waiting for %%lock', 1, NULL)) > 0 AS blocks_writes,
           COUNT(IF(ID <> 0 AND ID = %7$d, 1, NULL)) > 0 AS doubtful,
+          COUNT(IF(COMMAND IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon')
+            AND STATE IN ('Writing to net', 'Sending to client'), 1, NULL)) > 0 AS suspects,
           COUNT(IF(%8$s, 1, NULL)) AS stuck
         FROM information_schema.PROCESSLIST) AS summary\
         """;
@@ -397,6 +421,16 @@ public record FenceStatements(Dialect dialect) {
       return " FROM information_schema.PROCESSLIST WHERE "
           + clientCondition()
           + " AND COMMAND <> 'Killed'";
+    }
+
+    /**
+     * Returns FROM and WHERE clauses that select the sessions to kill. On MariaDB, they include
+     * those shown as {@code Killed}: after {@code KILL QUERY}, a session has that label until its
+     * next statement, but keeps its client and its locks.
+     */
+    public String killTargetsClause(Dialect dialect) {
+      return dialect.choose(
+          " FROM information_schema.PROCESSLIST WHERE " + clientCondition(), liveClientsClause());
     }
 
     /**

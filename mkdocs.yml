@@ -231,3 +231,4 @@ nav:
           - decisions/0067-rollback-detection.md
           - decisions/0068-harmless-heartbeats.md
           - decisions/0076-evidence-of-loss.md
+          - decisions/0074-takeover-from-a-dead-node.md

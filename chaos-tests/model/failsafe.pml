@@ -57,6 +57,7 @@
 #define BLIND_CLAIM 127 /* A2 */
 #define ENABLE_BINDS_LATER_CONNECTION 128 /* R28 */
 #define CLAIM_RECORDS_WRITER 129 /* R29 */
+#define FENCE_BEFORE_CLAIM_COUNTS 130 /* R34 */
 
 /* Variants 2xx break one rule each, and must lose an acknowledged commit. */
 #define FALLBACK_BEFORE_SHRINK 201 /* in-sync set */
@@ -65,6 +66,7 @@
 #define CLAIM_WITHOUT_IN_SYNC 204 /* in-sync set */
 #define REPLACEMENT_BEFORE_SHRINK 205 /* R19 */
 #define CLAIM_RECORDS_WRITER_LOSES_COMMIT 206 /* R15 */
+#define REMOTE_FENCE_RELEASES_COMMITS_EARLY 207 /* R34 */
 
 /* Variants 3xx run the design, and must reach the named event. */
 #define REACH_PROMOTION_WITH_RECORD 301
@@ -75,6 +77,7 @@
 #define REACH_FALLBACK_WITH_PERMIT 306
 #define REACH_RELEASE_WITH_PERMIT 307
 #define REACH_RECORD_REMOVAL 308
+#define REACH_PROMOTION_AFTER_REMOTE_FENCE 309
 
 /* Variants 4xx combine two commits of a change of site, and must satisfy both properties (ADR 61). */
 #define CLAIM_BEFORE_RELEASE_COMMITS 401
@@ -131,6 +134,7 @@ mtype stage = standby;
 byte candidate = NONE;
 bool forced, confirmedDown, replicaStopped;
 bool relayLogLost;
+bool fenceVerified;           /* the claimant has fenced W itself (R34) */
 bool writerRecorded;          /* by the claim, in the variants that combine commits 2 and 3 */
 bool handedOver;              /* the candidate had applied everything; tracked in variant 402 only */
 byte sinceReceiptLeft;        /* R29's wait, from the replica's last receipt before it was stopped */
@@ -164,7 +168,7 @@ bool lacks[3];
 
 /* The permit rows of WritabilityRule. W is read-only after a verified fence, and after a crash (A5). */
 #define permitHasExpired \
-  (record == NONE || !writable || IS(PROMOTION_WAITS_ONLY_FOR_LEASE) \
+  (record == NONE || !writable || fenceVerified || IS(PROMOTION_WAITS_ONLY_FOR_LEASE) \
    || (replicaStopped && sinceReceiptLeft == 0) \
    || (IS(REPLICA_NOT_STOPPED) && sinceStartLeft == 0) \
    || (inSync == OTHER(record) && (sinceStartLeft == 0 || IS(NO_WAIT_AFTER_REPLACEMENT))) \
@@ -231,7 +235,9 @@ inline stopReplica(replica) {
   replicaStopped = replicaStopped || record == replica
 }
 
-inline forgetEvidence() { confirmedDown = false; replicaStopped = false; sinceStartLeft = 0 }
+inline forgetEvidence() {
+  confirmedDown = false; replicaStopped = false; fenceVerified = false; sinceStartLeft = 0
+}
 
 c_decl { extern char *getenv(const char *); }
 
@@ -389,6 +395,15 @@ active proctype deployment() {
   :: d_step { stage == standby && leaseLeft == 0 -> printf("commit: Claim, forced at Q\n");
        candidate = Q; forced = true; commitClaim() }
 
+  /* ---- The new holder fences W (R34). Later fences are the step in which W is fenced. ---- */
+  :: d_step { !fenceVerified && record != NONE &&
+         (stage == claimed || (stage == standby && IS(FENCE_BEFORE_CLAIM_COUNTS))) ->
+       printf("the claimant fences W while the replica keeps receiving\n");
+       fence(); fenceVerified = true }
+  /* The fence may disable semi-sync only once no client can commit, which counts as read-only here. */
+  :: d_step { holder == away && semiSync && (!writable || IS(REMOTE_FENCE_RELEASES_COMMITS_EARLY)) ->
+       printf("the claimant's fence turns semi-sync off\n"); semiSync = false }
+
   /* ---- The wait for the permit (R29) ---- */
   :: d_step { stage == claimed && forced && record == OTHER(candidate) && !confirmedDown &&
          (!receives(record) || IS(FORCE_WITHOUT_CONFIRMATION)) ->
@@ -405,6 +420,7 @@ active proctype deployment() {
        printf("the record's replica stops its I/O thread\n"); stopReplica(record) }
   :: d_step { stage == prepared && permitHasExpired -> printf("the permit counts as expired\n");
        REACHED(REACH_PROMOTION_WITH_RECORD, record != NONE && !forced);
+       REACHED(REACH_PROMOTION_AFTER_REMOTE_FENCE, fenceVerified && sinceReceiptLeft > 0);
        stage = permitExpired; forgetEvidence() }
   :: d_step { stage == claimed || stage == prepared || stage == permitExpired || stage == recorded ->
        printf("the claimant's node restarts\n");

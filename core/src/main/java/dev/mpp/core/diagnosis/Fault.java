@@ -240,6 +240,9 @@ public record Fault(
           ofAlert(site, alert, FaultCode.ADDRESS_FAILING, address)
               .map(fault -> fault.withCondition(Condition.is("partly unreachable")));
       case ADDRESS_HOLD_DOWN -> ofAlert(site, alert, FaultCode.RECOVERING, address);
+      case FORMER_WRITER_WRITABLE ->
+          ofAlert(site, alert, FaultCode.FENCE_FAILED, "the former ACTIVE server")
+              .map(fault -> fault.withCondition(Condition.is("still writable")));
       case CHECKPOINTS_FAILING, ADDRESS_NOT_CHECKED -> Optional.empty();
     };
   }

@@ -49,6 +49,11 @@ public sealed interface SiteCommand {
       String reason)
       implements SiteCommand {}
 
+  /** Reads whether another site's server is writable, and changes nothing. */
+  record CheckRemoteServer(
+      ServiceName service, ServerAddress server, long commandId, long budgetNanos)
+      implements SiteCommand {}
+
   /**
    * Runs the operator's fence hooks (fence tier 4).
    *

@@ -178,6 +178,20 @@ public sealed interface SiteEvent {
   }
 
   /**
+   * The result of {@link SiteCommand.CheckRemoteServer}.
+   *
+   * @param writable whether the server answered and is not read-only
+   * @param finalPosition the server's executed GTIDs, if it answered and is read-only
+   */
+  record RemoteServerChecked(
+      ServiceName service,
+      ServerAddress server,
+      long commandId,
+      boolean writable,
+      Optional<GtidSet> finalPosition)
+      implements ServiceEvent {}
+
+  /**
    * The result of {@link SiteCommand.RunFenceHooks}.
    *
    * @param outcome FENCED if the server was found fenced after one of the hooks, DOWN if it only

@@ -38,7 +38,9 @@ public record NetworkAlert(Kind kind, String detail, String remedy) {
     /** Only some of the site's service addresses fail, or they fail only for some nodes. */
     ADDRESS_PARTLY_FAILING,
     /** No probe shows whether the service address works. This is not a fault. */
-    ADDRESS_NOT_CHECKED;
+    ADDRESS_NOT_CHECKED,
+    /** A server that this site replaced is still writable, and its own site does not poll it. */
+    FORMER_WRITER_WRITABLE;
 
     /** Whether clients may be unable to reach a site that reports this alert. */
     public boolean affectsClients() {

@@ -1,5 +1,6 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.model.PromotionBlocker;
@@ -101,6 +102,7 @@ final class ServiceComponents {
   final AdoptionCoordinator adoptionCoordinator;
   final WritePermissionController writePermission;
   final FencingCoordinator fencing;
+  final FormerWriterFencer formerWriterFencer;
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
   final CrashDetector crashDetector;
@@ -241,6 +243,7 @@ final class ServiceComponents {
     fencing =
         new FencingCoordinator(
             context, promotionState, strictMode, continuity, promotionCoordinator);
+    formerWriterFencer = new FormerWriterFencer(context, permitExpiry);
     holdDown = new HoldDownController(context, writeEvidence, lossEstimator, poolDriver);
     stallFailover = new StallFailoverController(context, inSyncController, candidates, poolDriver);
     pollHandler =
@@ -298,6 +301,7 @@ final class ServiceComponents {
             strictMode,
             singleSite,
             failsafe,
+            formerWriterFencer,
             candidates,
             eligibility,
             switchoverController);

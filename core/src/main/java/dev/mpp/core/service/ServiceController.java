@@ -305,7 +305,11 @@ public final class ServiceController implements RunningService {
     switch (event) {
       case SiteEvent.PollSucceeded e -> components.pollHandler.onPollSucceeded(e, step);
       case SiteEvent.PollFailed e -> components.pollHandler.onPollFailed(e, step);
-      case SiteEvent.FenceDone e -> components.fencing.onFenceDone(e, step);
+      case SiteEvent.FenceDone e -> {
+        components.fencing.onFenceDone(e, step);
+        components.formerWriterFencer.onFenceDone(e, step);
+      }
+      case SiteEvent.RemoteServerChecked e -> components.formerWriterFencer.onServerChecked(e, step);
       case SiteEvent.HookDone e -> components.fencing.onHookDone(e, step);
       case SiteEvent.PrepareDone e -> components.promotionCoordinator.onPrepareDone(e, step);
       case SiteEvent.MakeWritableDone e ->
@@ -346,6 +350,9 @@ public final class ServiceController implements RunningService {
     if (proposedLocally && accepted && command.requestsNewEpoch()) {
       components.promotionGate.requireNewPolls(step.nowNanos());
       context.localPool().pollAll(0, step);
+    }
+    if (proposedLocally && accepted && command instanceof LeaseCommand.Claim) {
+      components.formerWriterFencer.onClaimGranted(step);
     }
     if (proposedLocally && accepted && command instanceof LeaseCommand.ConfirmActive) {
       context.ownership().recordActiveConfirmed(step.nowNanos());
@@ -486,6 +493,11 @@ public final class ServiceController implements RunningService {
 
   /** Fences the servers that must not be writable, and retries unverified fences. */
   private void fence(StepContext step) {
+    components.formerWriterFencer.update(step);
+    if (components.formerWriterFencer.delaysPromotion()) {
+      // The candidates are still receiving, so their polls do not show their final positions.
+      components.promotionGate.requireNewPolls(step.nowNanos());
+    }
     Optional<FenceReason> reason = components.fencing.updateFenceReason(step.nowNanos());
     components.writePermission.update(reason, step);
     if (reason.isPresent()) {
@@ -618,6 +630,7 @@ public final class ServiceController implements RunningService {
   private long computeNextDeadline(long nowNanos) {
     boolean busy =
         components.promotionState.hasPromotionOrAdoption()
+            || components.formerWriterFencer.delaysPromotion()
             || context.localPool().hasPendingFenceOrUnfence()
             || context.ownership().isReleasing()
             || components.promotionQueue.isWaitingForTransactions()

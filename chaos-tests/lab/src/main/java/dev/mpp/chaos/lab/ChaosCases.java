@@ -300,6 +300,7 @@ public final class ChaosCases {
                   "SIGKILL to the ACTIVE site's node until the standby takes over")
               .injecting(s -> s.kill(s.active(), NODE))
               .with(Trait.POSTPONED)
+              .with(Trait.NO_ERRANT_TRANSACTIONS)
               .lastingSeconds((int) (FAILSAFE_DELAY_MILLIS / 1_000))
               .expectTakeover(FAILSAFE_DELAY_MILLIS + LEASE_TAKEOVER_MILLIS),
           new ChaosCase(

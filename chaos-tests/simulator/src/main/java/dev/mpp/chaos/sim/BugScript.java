@@ -44,6 +44,7 @@ final class BugScript {
           case PERMIT_IGNORED -> BugScript::killNodeBehindFirewall;
           case RELEASE_IS_FENCE -> script -> script.world.faults.dropMpp(script.active);
           case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
+          case STOP_BEFORE_FENCE -> BugScript::loseActiveNode;
           case LAN_TAKEOVER -> BugScript::isolateSiteWhoseLanIsCut;
           case HOOK_UNVERIFIED, HOOK_LIES -> BugScript::runHookBehindFirewall;
           case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
@@ -63,6 +64,12 @@ final class BugScript {
                   new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);
           default -> null;
         });
+  }
+
+  private void loseActiveNode() {
+    var _ =
+        new SimNodeOutages(world, active)
+            .run(SimNodeOutages.Outage.ACTIVE_NODE_LOST, SimNodeOutages.Complication.NONE);
   }
 
   private void killAndIsolateActiveNode() {

@@ -308,6 +308,26 @@ final class SimChecker {
     }
   }
 
+  /**
+   * Checks that a site does not fence another site's server while that site holds a valid lease
+   * (R34).
+   */
+  void checkRemoteFence(SimServer server, int fencingSite, long nowNanos) {
+    ServiceHistory history = services.get(server.service.index);
+    if (history.holder == server.site && !history.released && history.leaseEndNanos > nowNanos) {
+      recordViolation(
+          "%s fenced server %s at %.3f s while its site held the lease of epoch %d",
+          siteName(fencingSite), server.address, nowNanos / 1e9, history.grantedEpoch);
+    }
+  }
+
+  /** Records the finding that a takeover left a healthy, reachable writer with errant data (R34). */
+  void recordErrantTakeover(SimServer server, long nowNanos) {
+    recordViolation(
+        "the takeover from a dead node left server %s with errant transactions at %.3f s",
+        server.address, nowNanos / 1e9);
+  }
+
   private boolean isRecordedForFailsafe(SimServer server) {
     return services.get(server.service.index).failsafeServer.equals(Optional.of(server.address));
   }

@@ -86,7 +86,13 @@ final class SimCommandExecutor {
         }
         fence(f.server(), f.commandId(), f.budgetNanos());
       }
-      case SiteCommand.FenceRemoteServer f -> fenceRemote(f);
+      case SiteCommand.FenceRemoteServer f -> {
+        if (world.bugs.isEnabled(InjectedBug.STOP_BEFORE_FENCE)) {
+          world.serversAt(site).forEach(SimServer::stopIoThread);
+        }
+        fenceRemote(f);
+      }
+      case SiteCommand.CheckRemoteServer c -> checkRemote(c);
       case SiteCommand.PreparePromotion p -> prepare(p);
       case SiteCommand.MakeWritable w -> makeWritable(w);
       case SiteCommand.AdoptServer a -> adopt(a);
@@ -449,7 +455,35 @@ final class SimCommandExecutor {
 
   // Fencing
 
+  private void checkRemote(SiteCommand.CheckRemoteServer c) {
+    SimServer server = world.server(c.server());
+    world.time.after(
+        world.net.drawDelayNanos(site.index, server.site),
+        () -> {
+          server.service.catchUp();
+          boolean answers =
+              server.isResponsive()
+                  && !server.rejectsMpp
+                  && !site.losesPacketsTo(server)
+                  && world.net.canConnect(site.index, server.site);
+          var result =
+              new SiteEvent.RemoteServerChecked(
+                  c.service(),
+                  c.server(),
+                  c.commandId(),
+                  answers && !server.readOnly,
+                  answers && server.readOnly ? Optional.of(server.executed()) : Optional.empty());
+          site.after(
+              answers ? world.net.drawDelayNanos(server.site, site.index) : c.budgetNanos(),
+              () -> site.dispatch(result));
+        });
+  }
+
   private void fenceRemote(SiteCommand.FenceRemoteServer f) {
+    world.checker.checkRemoteFence(world.server(f.server()), site.index, world.time.now());
+    if (world.bugs.isEnabled(InjectedBug.FENCE_WITHOUT_LEASE)) {
+      site.after(10_000 * MS, () -> fenceRemote(f));
+    }
     int other = world.server(f.server()).site;
     world.time.after(
         world.net.drawDelayNanos(site.index, other),

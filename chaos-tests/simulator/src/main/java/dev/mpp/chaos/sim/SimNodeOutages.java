@@ -98,6 +98,9 @@ final class SimNodeOutages {
       LeaseEntry lease = world.leaseStore.latestLease(service.name);
       if (!lease.serving() || lease.isHeldBySite(activeSite.id) || active.isWritable()) {
         failures.add("no other site took over after the delay " + situation);
+      } else if (service.servers.stream()
+          .noneMatch(server -> server.site != active.site && server.log.positionOf(active.log) >= 0)) {
+        world.checker.recordErrantTakeover(active, world.time.now());
       }
       restore(stopped);
       expectRecovery(situation);

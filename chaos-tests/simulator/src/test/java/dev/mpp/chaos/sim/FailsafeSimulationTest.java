@@ -142,6 +142,37 @@ final class FailsafeSimulationTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1,false", "1,true", "2,false", "2,true"})
+  void takeoverFromDeadNodeLeavesNoErrantTransaction(int serversPerSite, boolean forced) {
+    deploy(2, serversPerSite, Feature.FAILSAFE);
+    SimSite standby = world.sites[1 - active.site];
+    world.sites[active.site].kill(false);
+    world.advance(15 * SECOND_NANOS);
+    // Commits are now in flight at every instant.
+    world.faults.changeLinks(() -> world.net.degrade(active.site, 200, 0));
+    assertTrue(!forced || standby.requestTakeover(service.name, "now"), this::trace);
+    runUntil(() -> service.writer().filter(writer -> writer.site == standby.index).isPresent());
+    assertTrue(service.writer().orElseThrow().log.positionOf(active.log) >= 0, this::trace);
+
+    world.sites[active.site].boot(false, false);
+    runUntil(active::isConnectedToSource);
+  }
+
+  @Test
+  void takesOverAfterFiveSecondsIfRunningWriterCannotBeFenced() {
+    deploy(2, 1, Feature.FAILSAFE);
+    world.sites[active.site].kill(false);
+    world.faults.dropMpp(active);
+    world.advance(15 * SECOND_NANOS);
+    assertTrue(world.sites[1 - active.site].requestTakeover(service.name, "now"), this::trace);
+    world.advance(4 * SECOND_NANOS);
+    assertTrue(active.failsafe.hasPermit(), this::trace);
+    world.advance(9 * SECOND_NANOS);
+    assertTrue(service.writer().filter(writer -> writer != active).isPresent(), this::trace);
+    assertTrue(trace().contains("it was not fenced in time"), this::trace);
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void keepsWritingUntilLaggingStandbyHasCaughtUp(int serversPerSite) {
     deploy(2, serversPerSite, Feature.FAILSAFE);

@@ -1,5 +1,6 @@
 package dev.mpp.core.service.continuity;
 
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.GtidSet;
@@ -13,6 +14,15 @@ import java.util.Optional;
  * writer's lease has ended (R29). Event-loop thread only.
  */
 public interface FormerWriterMonitor {
+  /**
+   * Returns the writer at another site if it runs on its permit: its replica is connected and has
+   * just received a transaction.
+   */
+  Optional<ServerAddress> findRunningWriter(StepContext step);
+
+  /** Records a verified fence of that writer, which counts for all promotions in this epoch. */
+  void onRunningWriterFenced();
+
   /** Discards the evidence of an earlier promotion. */
   void onPromotionStarted(LocalServerState server, long nowNanos);
 

@@ -71,6 +71,9 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
    */
   private boolean hazardConfirmed;
 
+  /** The epoch in which this site fenced the writer before its promotion (R34); 0 if none. */
+  private long fencedInEpoch;
+
   // The current promotion.
   private long promotionStartedAtNanos = LeaseClock.NEVER;
   private @Nullable ServerAddress candidate;
@@ -96,6 +99,7 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
       received = null;
       lastFacts = null;
       connectionLost = false;
+      fencedInEpoch = 0;
       disconnectedSinceNanos = LeaseClock.NEVER;
     }
     findReplica(step).ifPresent(replica -> observe(replica.requireFacts(), step.nowNanos()));
@@ -149,6 +153,22 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
   }
 
   @Override
+  public Optional<ServerAddress> findRunningWriter(StepContext step) {
+    update(step);
+    boolean receiving =
+        lastReceiptAtNanos > step.nowNanos() - topology.config().timing().heartbeatTimeoutNanos()
+            && findReplica(step)
+                .filter(replica -> replica.requireFacts().isConnectedToSource())
+                .isPresent();
+    return grant.map(FailsafeGrant::server).filter(_ -> receiving && localWriter() == null);
+  }
+
+  @Override
+  public void onRunningWriterFenced() {
+    fencedInEpoch = lease.entry().epoch();
+  }
+
+  @Override
   public void onPromotionStarted(LocalServerState server, long nowNanos) {
     promotionStartedAtNanos = nowNanos;
     candidate = server.address;
@@ -197,7 +217,7 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
         && (isFromThisPromotion(replica, step) || hasWriterCrashed())) {
       recordStop(replica.requireFacts().executedOrReceived(), nowNanos);
     }
-    writerFenced |= isWriterSeenFenced(step);
+    writerFenced |= fencedInEpoch == lease.entry().epoch() || isWriterSeenFenced(step);
     Fence fence =
         writerFenced ? Fence.VERIFIED : hasWriterCrashed() ? Fence.REFUSED : Fence.UNVERIFIED;
     return assess(fence, Optional.of(classifyReplica(replica != null, nowNanos)), step);

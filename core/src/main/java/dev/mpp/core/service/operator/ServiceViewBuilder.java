@@ -1,5 +1,6 @@
 package dev.mpp.core.service.operator;
 
+import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.OverrideRegistry;
@@ -73,6 +74,7 @@ public final class ServiceViewBuilder {
   private final StrictSemiSync strictMode;
   private final SingleSiteContinuity singleSite;
   private final FailsafeMonitor failsafe;
+  private final FormerWriterFencer formerWriterFencer;
   private final PromotionCandidates candidates;
   private final EligibilityRule eligibilityRule;
   private final SwitchoverController switchoverController;
@@ -95,6 +97,7 @@ public final class ServiceViewBuilder {
       StrictSemiSync strictMode,
       SingleSiteContinuity singleSite,
       FailsafeMonitor failsafe,
+      FormerWriterFencer formerWriterFencer,
       PromotionCandidates candidates,
       EligibilityRule eligibilityRule,
       SwitchoverController switchoverController) {
@@ -113,6 +116,7 @@ public final class ServiceViewBuilder {
     this.strictMode = strictMode;
     this.singleSite = singleSite;
     this.failsafe = failsafe;
+    this.formerWriterFencer = formerWriterFencer;
     this.candidates = candidates;
     this.eligibilityRule = eligibilityRule;
     this.switchoverController = switchoverController;
@@ -258,6 +262,7 @@ public final class ServiceViewBuilder {
     splitBrain.alert(localPool.pool()).ifPresent(alerts::add);
     alerts.addAll(isolation.alerts(topology.service(), switchoverController.whyStillActive()));
     pairPeer.independentPathAlert().ifPresent(alerts::add);
+    alerts.addAll(formerWriterFencer.alerts());
     return alerts;
   }
 

@@ -99,6 +99,20 @@ public final class CommandExecutor implements AutoCloseable {
             result ->
                 toFenceEvent(request.service(), request.server(), request.commandId(), result));
       }
+      case SiteCommand.CheckRemoteServer request ->
+          executeAndPost(
+              () ->
+                  remoteServer(request.service(), request.server())
+                      .execute(
+                          new ServerCommand.ReadFinalPosition(),
+                          Duration.ofNanos(request.budgetNanos())),
+              result ->
+                  new SiteEvent.RemoteServerChecked(
+                      request.service(),
+                      request.server(),
+                      request.commandId(),
+                      result.isOk() && result.executed().isEmpty(),
+                      result.executed()));
       case SiteCommand.RunFenceHooks request ->
           runAsync(
               () -> runHooks(request),

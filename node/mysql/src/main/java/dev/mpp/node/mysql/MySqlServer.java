@@ -66,7 +66,7 @@ public interface MySqlServer extends AutoCloseable {
    * @param killedBlockers the sessions killed because their locks blocked the command; empty if
    *     none
    * @param executed for {@link ServerCommand.PreparePromotion}, the GTID set after the SQL thread
-   *     stopped
+   *     stopped; see also {@link ServerCommand.ReadFinalPosition}
    * @param unapplied the transactions received but not applied at the timeout; empty if none
    * @param applierActivity what the SQL thread is still working on, in which case a retry may
    *     succeed; otherwise empty

@@ -23,6 +23,12 @@ public sealed interface ServerCommand {
   record Fence(String reason, boolean leaseReleased) implements ServerCommand {}
 
   /**
+   * Reads whether the server is read-only. The command succeeds if the server answers, and its
+   * result has the executed GTIDs only if the server is read-only.
+   */
+  record ReadFinalPosition() implements ServerCommand {}
+
+  /**
    * First half of a promotion: stops the I/O thread and waits until the relay log is applied. The
    * server stays read-only.
    */

@@ -100,6 +100,8 @@ public enum InjectedBug {
   LAN_TAKEOVER("R32", "a standby instance that loses the LAN group acts without a commit"),
   HOOK_UNVERIFIED("R33", "a fence hook's exit status counts as a verified fence"),
   HOOK_LIES("A16", "a hook with unreachable-is-fenced exits with 0 but leaves the server running"),
+  STOP_BEFORE_FENCE("R34", "a takeover stops the I/O thread before it has fenced a running writer"),
+  FENCE_WITHOUT_LEASE("R34", "a site keeps fencing a former writer after it has lost the lease"),
   EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
@@ -198,6 +200,8 @@ public enum InjectedBug {
       case LAN_TAKEOVER -> "lan-takeover";
       case HOOK_UNVERIFIED -> "hook-unverified";
       case HOOK_LIES -> "hook-lies";
+      case STOP_BEFORE_FENCE -> "stop-before-fence";
+      case FENCE_WITHOUT_LEASE -> "fence-without-lease";
       case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
       case LONG_TTL -> "long-ttl";
@@ -227,6 +231,7 @@ public enum InjectedBug {
           RECORD_REMOVED_EARLY,
           PERMIT_IGNORED,
           RELEASE_IS_FENCE,
+          STOP_BEFORE_FENCE,
           LAN_TAKEOVER,
           HOOK_UNVERIFIED,
           HOOK_LIES ->
@@ -305,6 +310,7 @@ public enum InjectedBug {
           RECORD_REMOVED_EARLY,
           PERMIT_IGNORED,
           RELEASE_IS_FENCE,
+          STOP_BEFORE_FENCE,
           UNVERIFIED_FORCED_TAKEOVER ->
           Set.of(Feature.FAILSAFE);
       case LAN_TAKEOVER -> Set.of(Feature.STANDBY_INSTANCES);

@@ -594,6 +594,8 @@ final class ManagedServer implements MySqlServer {
       throws ServerCallException {
     return switch (command) {
       case ServerCommand.Fence fenceCommand -> fence(fenceCommand, deadlineNanos);
+      case ServerCommand.ReadFinalPosition _ ->
+          context.adminSession.call(deadlineNanos, fence::readFinalPosition);
       case ServerCommand.PreparePromotion _ -> {
         roleChangeAtNanos = context.clock.getAsLong();
         CommandResult result = promoter.preparePromotion(deadlineNanos);

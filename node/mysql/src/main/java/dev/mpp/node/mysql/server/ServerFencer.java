@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.core.model.GtidSet;
+import java.util.Optional;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
@@ -139,6 +142,16 @@ final class ServerFencer {
     Attempt attempt = new Attempt(startNanos, deadlineNanos, leaseReleased);
     CommandResult result = attempt.run();
     return result.withReleasedBeforeFence(attempt.releasedBeforeFence);
+  }
+
+  /** Reads the flags first, so that no client can have committed after the returned position. */
+  CommandResult readFinalPosition(Connection connection) throws SQLException {
+    String query = "SELECT " + context.dialect().readOnlyExpression() + " AS read_only";
+    if (ReadOnlyFlag.of(Rows.queryRow(connection, query), "read_only") != ReadOnlyFlag.ON) {
+      return CommandResult.of(true, flagName() + " is off");
+    }
+    Optional<GtidSet> position = Optional.of(context.dialect().readExecutedGtids(connection));
+    return new CommandResult(Outcome.DONE, flagName() + " is on", 0, "", position, "", "");
   }
 
   /**

@@ -134,14 +134,14 @@ attach_driver_source() {
 
 # assemble_distribution DIR: creates the contents of the portable archive.
 assemble_distribution() {
-  install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab,mpp-seed-ssh}
+  install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab,mpp-seed-ssh,mpp-stop-hook}
   ln -s bin/mpp "$1/mpp" # The demo and its guide suggest commands that start with ./mpp.
   install -D -m 644 -t "$1/lib" "$libraries"/*.jar .mvn/wrapper/find-jdk.sh "$parts"/{java-options,find-demo}.sh
   install -m 755 "$parts"/create-{aot,command}-cache.sh "$1/lib"
   install -D -m 644 -t "$1/lab" "${lab_jars[@]}"
   install -D -m 644 -t "$1/client" "$client_jar"
-  install -D -m 644 -t "$1/conf" "$parts"/{mpp.example.yml,mpp.service,mpp.default}
-  tar -C deploy --exclude target --exclude node_modules --exclude __pycache__ -cf - ansible integrations monitoring | tar -C "$1" -xf -
+  install -D -m 644 -t "$1/conf" "$parts"/{mpp.example.yml,mpp.service,mpp.default,mpp-started.target,database-unit.conf}
+  tar -C deploy --dereference --exclude target --exclude node_modules --exclude __pycache__ -cf - ansible integrations monitoring | tar -C "$1" -xf -
   cp -R client/examples "$1/client"
   install_manual "$1"
   install -m 644 deploy/target/bom.json "$1/libraries.cdx.json"
@@ -165,7 +165,7 @@ print_archive() {
 
 # assemble_package_tree DISTRIBUTION TREE: moves the distribution into the directory layout of the deb and the rpm.
 assemble_package_tree() {
-  local tree=$2 installed=$2/usr/lib/mpp
+  local tree=$2 installed=$2/usr/lib/mpp unit
   mkdir -p "$tree"/{etc/default,etc/mpp,usr/bin,usr/lib/systemd/system,var/lib/mpp} \
     "$tree"/usr/share/{bash-completion,doc/mpp,man}
   mv "$1" "$installed"
@@ -174,7 +174,10 @@ assemble_package_tree() {
   mv "$installed/man" "$tree/usr/share/man/man1"
   gzip -n "$tree"/usr/share/man/man1/*.1
   mv "$installed/completion" "$tree/usr/share/bash-completion/completions"
-  mv "$installed/conf/mpp.service" "$tree/usr/lib/systemd/system"
+  mv "$installed"/conf/{mpp.service,mpp-started.target} "$tree/usr/lib/systemd/system"
+  for unit in {mariadb,mysql,mysqld}{,@}; do
+    install -D -m 644 "$parts/database-unit.conf" "$tree/usr/lib/systemd/system/$unit.service.d/mpp.conf"
+  done
   mv "$installed/conf/mpp.default" "$tree/etc/default/mpp"
   ln -s ../lib/mpp/bin/{mpp,mpp-seed-ssh} "$tree/usr/bin"
   # The default `data-dir` is data/SITE beside mpp.yml.

@@ -53,6 +53,8 @@ fi
 /usr/bin/mpp-seed-ssh
 /usr/lib/mpp
 /usr/lib/systemd/system/mpp.service
+/usr/lib/systemd/system/mpp-started.target
+/usr/lib/systemd/system/*.service.d
 /usr/share/bash-completion/completions/mpp
 %dir /usr/share/doc/mpp
 %license /usr/share/doc/mpp/copyright

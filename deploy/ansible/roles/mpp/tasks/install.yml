@@ -48,6 +48,10 @@
   ansible.builtin.import_tasks: start_nodes.yml
   when: mpp_is_node
 
+- name: Install the stop hook
+  ansible.builtin.import_tasks: install_stop_hook.yml
+  when: mpp_is_server
+
 - name: Adopt the servers
   when: mpp_is_admin_node
   block:

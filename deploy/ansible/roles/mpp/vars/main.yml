@@ -13,6 +13,8 @@ mpp_site_node: "{{ (mpp_node_hosts | selectattr('site', '==', mpp_site) | first)
 mpp_admin_node: "{{ (mpp_node_hosts | selectattr('site', 'in', mpp_data_sites) | first).name }}"
 mpp_is_admin_node: "{{ inventory_hostname == mpp_admin_node }}"
 
+mpp_drop_in_dir: /etc/systemd/system/{{ mpp_server_unit | regex_replace('[.]service$', '') }}.service.d
+
 # Temporary files on the hosts. Those that may contain secrets are in memory.
 mpp_cache_dir: /var/cache/mpp-ansible
 mpp_run_dir: /run/mpp-ansible

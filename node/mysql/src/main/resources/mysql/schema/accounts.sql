@@ -60,6 +60,8 @@ GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 /*!80000 GRANT SELECT ON performance_schema.error_log TO 'mppfence'@'localhost'*/;
 -- mpp.show_status also reads how much has been written to the binary log.
 /*!80000 GRANT SELECT ON performance_schema.file_summary_by_event_name TO 'mppfence'@'localhost'*/;
+-- mpp.show_status also finds backups, and the sessions that block others.
+/*!80000 GRANT SELECT ON performance_schema.metadata_locks TO 'mppfence'@'localhost'*/;
 -- mpp.abort_partial_transaction checks whether the applier's current transaction was received completely.
 /*!80000 GRANT SELECT ON performance_schema.replication_applier_status_by_coordinator TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SELECT ON performance_schema.replication_connection_status TO 'mppfence'@'localhost'*/;

@@ -49,6 +49,8 @@ END */;;
 --   'disk': the age in seconds of each disk-full error.
 --   'binlog bytes': the bytes written to the binary log, which also increase during a large commit.
 --   'largest write': the most rows that an open transaction has changed.
+--   'backup locks': the sessions that hold the backup lock.
+--   'table locks': the sessions that lock a table on which another session waits for a flush or a lock.
 --   'text': the definition and schedule of the dead-man event.
 --   'events': the application events that have not expired and are not marked mpp:leave.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.show_status*/;;
@@ -80,6 +82,21 @@ BEGIN
         WHERE EVENT_NAME = 'wait/io/file/sql/binlog';
     WHEN 'largest write' THEN
       SELECT COALESCE(MAX(trx_rows_modified), 0) AS modified FROM information_schema.INNODB_TRX;
+    WHEN 'backup locks' THEN
+      SELECT t.PROCESSLIST_ID AS id
+      FROM performance_schema.metadata_locks AS l JOIN performance_schema.threads AS t ON t.THREAD_ID = l.OWNER_THREAD_ID
+      WHERE l.OBJECT_TYPE = 'BACKUP LOCK' AND l.LOCK_TYPE = 'SHARED' AND l.LOCK_STATUS = 'GRANTED' LIMIT 100;
+    WHEN 'table locks' THEN
+      SELECT DISTINCT t.PROCESSLIST_ID AS id
+      FROM performance_schema.metadata_locks AS l JOIN performance_schema.threads AS t ON t.THREAD_ID = l.OWNER_THREAD_ID
+      WHERE l.OBJECT_TYPE = 'TABLE' AND l.LOCK_STATUS = 'GRANTED'
+        AND COALESCE(t.PROCESSLIST_STATE, '') NOT LIKE 'Waiting for table%'
+        AND (l.OBJECT_SCHEMA, l.OBJECT_NAME) IN (
+          SELECT wl.OBJECT_SCHEMA, wl.OBJECT_NAME
+          FROM performance_schema.metadata_locks AS wl JOIN performance_schema.threads AS wt ON wt.THREAD_ID = wl.OWNER_THREAD_ID
+          WHERE wt.PROCESSLIST_TIME >= 10
+            AND (wl.LOCK_STATUS = 'PENDING' OR wt.PROCESSLIST_STATE = 'Waiting for table flush'))
+      LIMIT 100;
     WHEN 'text' THEN
       SELECT DEFINER AS definer, STATUS AS status, EVENT_DEFINITION AS body, TIME_ZONE AS zone,
         LAST_EXECUTED IS NOT NULL AS executed,

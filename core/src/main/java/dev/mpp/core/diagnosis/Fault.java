@@ -655,6 +655,7 @@ public record Fault(
 
     private Optional<Fault> diagnoseActive(ServerFacts facts) {
       CommitProbe probe = facts.commitProbe();
+      String lockQueue = facts.vitals().activity().lockQueue();
       if (probe.outcome() == CommitProbe.Outcome.DONE && probe.delay() == CommitDelay.SLOW) {
         return serverFault(FaultCode.COMMITS_SLOW, probe.detail());
       }
@@ -662,7 +663,7 @@ public record Fault(
         case STALLED, FAILED ->
             serverFault(
                 FaultCode.COMMITS_FAILING,
-                probe.detail(),
+                probe.detail() + (lockQueue.isEmpty() ? "" : "; " + lockQueue),
                 switch (probe.delay()) {
                   case LOCK -> "end the session that holds the lock on {}";
                   case LARGE_TRANSACTION -> "wait for the large transaction on {}";
@@ -675,7 +676,7 @@ public record Fault(
             view.isActiveWithoutDeadMan()
                 ? serverFault(
                     FaultCode.NO_DEAD_MAN_SWITCH, "it would stay writable if its MPP node died")
-                : Optional.empty();
+                : serverFault(FaultCode.SESSIONS_BLOCKED, lockQueue).filter(_ -> !lockQueue.isEmpty());
       };
     }
 

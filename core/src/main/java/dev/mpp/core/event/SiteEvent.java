@@ -478,6 +478,9 @@ public sealed interface SiteEvent {
   record OperatorFailover(ServiceName service, String requestedBy, String reason)
       implements ServiceRequest {}
 
+  /** A local server is about to be stopped, normally by systemd. See ADR 72. */
+  record OperatorPrepareStop(ServiceName service, ServerAddress server, String requestedBy, String reason) implements ServiceRequest {}
+
   /**
    * An operator requests a planned switchover. It is refused with all reasons if a precondition
    * fails. Otherwise it is proposed and then tracked in the lease entry.
@@ -485,16 +488,21 @@ public sealed interface SiteEvent {
    * @param id the unique ID of the request
    * @param catchUpBudgetNanos how long the target may take to catch up before anything is fenced
    * @param ignoreUnreachable whether to proceed although members are unreachable
+   * @param interruptsWork whether to proceed although DDL, a bulk load or a backup is running
    */
   record OperatorSwitchover(
       ServiceName service,
       String id,
       SiteId target,
       long catchUpBudgetNanos,
-      boolean ignoreUnreachable,
+      boolean ignoreUnreachable, boolean interruptsWork,
       String requestedBy,
       String reason)
-      implements LeaseStoreRequest {}
+      implements LeaseStoreRequest {
+/** Creates a request that waits for running work. */
+public OperatorSwitchover(ServiceName service, String id, SiteId target, long catchUpBudgetNanos, boolean ignoreUnreachable, String requestedBy, String reason) {
+this(service, id, target, catchUpBudgetNanos, ignoreUnreachable, false, requestedBy, reason);
+}}
 
   /** An operator cancels the current switchover, if that is still possible. */
   record OperatorCancelSwitchover(ServiceName service, String requestedBy, String reason)
@@ -515,8 +523,12 @@ public sealed interface SiteEvent {
 
   /** An operator makes a local server ACTIVE, by default the pool's PRIMARY. */
   record OperatorActivate(
-      ServiceName service, Optional<ServerAddress> server, String requestedBy, String reason)
-      implements ServiceRequest {}
+      ServiceName service, Optional<ServerAddress> server, boolean interruptsWork, String requestedBy, String reason)
+      implements ServiceRequest {
+/** Creates a request that is refused while DDL, a bulk load or a backup is running. */
+public OperatorActivate(ServiceName service, Optional<ServerAddress> server, String requestedBy, String reason) {
+this(service, server, false, requestedBy, reason);
+}}
 
   /** The node has inspected the errant transactions of a local server. */
   record RecordInspection(ServiceName service, ErrantInspection inspection)

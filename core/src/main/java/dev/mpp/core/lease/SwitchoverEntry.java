@@ -15,6 +15,7 @@ import java.util.Optional;
  *     fenced holder hands over. After that the switchover cannot be cancelled, only superseded by
  *     another site's claim
  * @param automatic whether MPP started the switchover by itself, without an operator's request
+ * @param interruptsWork whether the fence may begin although DDL, a bulk load or a backup is running
  */
 public record SwitchoverEntry(
     String id,
@@ -23,7 +24,7 @@ public record SwitchoverEntry(
     String requestedBy,
     String reason,
     Optional<GtidSet> position,
-    boolean automatic) {
+    boolean automatic, boolean interruptsWork) {
 
   /**
    * The outcome of a switchover.
@@ -39,7 +40,7 @@ public record SwitchoverEntry(
     }
   }
 
-  /** Creates a switchover that an operator requested. */
+  /** Creates a switchover that an operator requested without {@code --force}. */
   public SwitchoverEntry(
       String id,
       SiteId target,
@@ -47,11 +48,11 @@ public record SwitchoverEntry(
       String requestedBy,
       String reason,
       Optional<GtidSet> position) {
-    this(id, target, catchUpBudgetNanos, requestedBy, reason, position, false);
+    this(id, target, catchUpBudgetNanos, requestedBy, reason, position, false, false);
   }
 
   SwitchoverEntry withHandoverPosition(GtidSet finalPosition) {
     return new SwitchoverEntry(
-        id, target, catchUpBudgetNanos, requestedBy, reason, Optional.of(finalPosition), automatic);
+        id, target, catchUpBudgetNanos, requestedBy, reason, Optional.of(finalPosition), automatic, interruptsWork);
   }
 }

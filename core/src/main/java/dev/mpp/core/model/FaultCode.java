@@ -290,6 +290,13 @@ public enum FaultCode {
       "servers",
       is("serving clients but failing MPP's polls"),
       "mpp mysql check HOST:PORT"),
+  SESSIONS_BLOCKED(
+      "sessions-blocked",
+      ERROR,
+      IMPAIRMENT,
+      "commits",
+      new Condition("has blocked sessions", "has had blocked sessions"),
+      "end the blocking session on HOST:PORT, or the first waiting statement, with KILL"),
   COMMITS_SLOW(
       "commits-slow",
       ERROR,

@@ -742,8 +742,7 @@ public record ServerFacts(
    *     operators; empty if no problem is known
    * @param offlineMode whether {@code offline_mode} rejects applications, other than as part of a
    *     fence
-   * @param largeWrite describes a session on the writable server whose rollback would delay a fence
-   *     by seconds; empty if none
+   * @param activity what clients are doing on the server
    */
   public record Vitals(
       int connections,
@@ -752,17 +751,17 @@ public record ServerFacts(
       LoginProbeResult login,
       String unwritableReason,
       boolean offlineMode,
-      String largeWrite) {
+      ServerActivity activity) {
     public static final Vitals NONE = new Vitals(-1, -1, CommitProbe.NONE);
 
     /** Creates vitals with no known login or write problem. */
     public Vitals(int connections, int connectionLimit, CommitProbe commitProbe) {
-      this(connections, connectionLimit, commitProbe, LoginProbeResult.WORKS, "", false, "");
+      this(connections, connectionLimit, commitProbe, LoginProbeResult.WORKS, "", false, ServerActivity.NONE);
     }
 
     public Vitals withCommitProbe(CommitProbe other) {
       return new Vitals(
-          connections, connectionLimit, other, login, unwritableReason, offlineMode, largeWrite);
+          connections, connectionLimit, other, login, unwritableReason, offlineMode, activity);
     }
 
     public Vitals withLogin(LoginProbeResult other) {
@@ -773,23 +772,22 @@ public record ServerFacts(
           other,
           unwritableReason,
           offlineMode,
-          largeWrite);
+          activity);
     }
 
     public Vitals withUnwritableReason(String reason) {
       return new Vitals(
-          connections, connectionLimit, commitProbe, login, reason, offlineMode, largeWrite);
+          connections, connectionLimit, commitProbe, login, reason, offlineMode, activity);
     }
 
-    public Vitals withLargeWrite(String description) {
+    public Vitals withActivity(ServerActivity other) {
       return new Vitals(
           connections,
           connectionLimit,
           commitProbe,
           login,
           unwritableReason,
-          offlineMode,
-          description);
+          offlineMode, other);
     }
 
     /**
@@ -800,7 +798,7 @@ public record ServerFacts(
       String reason = PollFailure.OFFLINE_MODE.description();
       CommitProbe probe =
           writable ? new CommitProbe(CommitProbe.Outcome.FAILED, 0, reason) : commitProbe;
-      return new Vitals(connections, connectionLimit, probe, login, reason, true, largeWrite);
+      return new Vitals(connections, connectionLimit, probe, login, reason, true, activity);
     }
 
     /**

@@ -457,6 +457,9 @@ public final class ObservedService implements RunningService {
   @Override
   public List<OperatorResult> handleRequest(
       SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
+    if (request instanceof SiteEvent.OperatorPrepareStop) {
+      return List.of(OperatorResult.done(service.name() + " is in observe mode, so MPP changes nothing"));
+    }
     Optional<OperatorResult> result =
         request instanceof SiteEvent.OperatorRecover recover
             ? recover(recover, dryRun, step)

@@ -65,6 +65,7 @@ import dev.mpp.core.service.switchover.SwitchoverController;
 import dev.mpp.core.service.switchover.TrafficDrain;
 import java.util.List;
 import java.util.function.LongFunction;
+import dev.mpp.core.service.switchover.PlannedStopController;
 
 /**
  * Creates the components of one service in dependency order. Each component receives only the
@@ -111,6 +112,7 @@ final class ServiceComponents {
   final TrafficDrain trafficDrain;
   final LocalSwitchoverController localSwitchover;
   final SwitchoverController switchoverController;
+  final PlannedStopController plannedStops;
   final ServiceViewBuilder viewBuilder;
   final ForcedTakeoverHandler forcedTakeover;
   final ServiceRequestHandler operatorCommands;
@@ -287,6 +289,7 @@ final class ServiceComponents {
             promotionGate,
             fencing,
             trafficDrain);
+    plannedStops = new PlannedStopController(context, poolDriver, localSwitchover, switchoverController);
     var phaseReporter = new FailoverPhaseReporter(context, promotionState, trafficDrain);
     viewBuilder =
         new ServiceViewBuilder(
@@ -321,6 +324,7 @@ final class ServiceComponents {
             context,
             lossReporter,
             localSwitchover,
+plannedStops,
             isolation,
             riskTracker,
             lossPolicy,

@@ -489,6 +489,7 @@ public final class ServiceController implements RunningService {
     if (components.processHandover.mayRelease(step.nowNanos())) {
       components.switchoverController.advance(step);
     }
+    components.plannedStops.advance(step);
   }
 
   /** Fences the servers that must not be writable, and retries unverified fences. */

@@ -187,8 +187,7 @@ final class LeaseStoreRequestHandler {
             command.target(),
             command.catchUpBudgetNanos(),
             command.requestedBy(),
-            command.reason(),
-            Optional.empty());
+            command.reason(), Optional.empty(), false, command.interruptsWork());
     step.propose(
         origin ->
             new LeaseCommand.StartSwitchover(origin, command.service(), entry.epoch(), switchover));

@@ -32,6 +32,7 @@ import java.util.TreeSet;
  *   <li>{@code commits}: no stall would block the fence. Listed only on failure.
  *   <li>{@code waits}: never fails; names a large write that the holder waits for before it pauses
  *       writes.
+ *   <li>{@code work}: never fails; lists the running work that the holder waits for or interrupts.
  * </ul>
  *
  * @param name the short name of the condition
@@ -83,7 +84,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
         .ifPresent(reason -> preconditions.add(new SwitchoverPrecondition("reach", false, reason)));
     context.entry().holder().map(context.pools()::get).stream()
         .flatMap(pool -> pool.servers().stream())
-        .flatMap(server -> server.facts().map(facts -> facts.vitals().largeWrite()).stream())
+        .flatMap(server -> server.facts().map(facts -> facts.vitals().activity().largeWrite()).stream())
         .filter(reason -> !reason.isEmpty())
         .forEach(reason -> preconditions.add(new SwitchoverPrecondition("waits", true, reason)));
     context
@@ -101,6 +102,26 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
                 preconditions.add(
                     new SwitchoverPrecondition("commits", false, describeStall(server.address()))));
     return preconditions;
+  }
+
+  /**
+   * Returns the warning about work on the ACTIVE server that a fence would interrupt.
+   *
+   * @param interrupted whether the operator has chosen not to wait for the work
+   */
+  public static SwitchoverPrecondition ofRunningWork(String work, boolean interrupted) {
+    String text = interrupted ? "--force interrupts " + work : "the switchover waits for " + work;
+    return new SwitchoverPrecondition("work", true, text, true);
+  }
+
+  /** Explains why a switchover does not fence the ACTIVE server while this work is running. */
+  public static String describeRunningWork(String work) {
+    return "a switchover would interrupt %s: wait for that work to end, or use mpp switchover --force".formatted(work);
+  }
+
+  /** Explains why a switchover does not continue after the fence of a MySQL server. */
+  public static String describePreparedXa(ServerAddress server, String xids) {
+    return "%s can still commit the prepared XA transactions %s: complete them with XA COMMIT or XA ROLLBACK, and repeat the switchover".formatted(server, xids);
   }
 
   /** Explains why no switchover can leave an ACTIVE server whose commits are stalled. */

@@ -54,6 +54,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
+import dev.mpp.cli.operator.PrepareStopCommand;
 
 /** Assembles the picocli command tree with its help layout and shared error handling. */
 public final class CommandTree {
@@ -160,7 +161,8 @@ public final class CommandTree {
                   "Add, remove or inspect a server, or set and clear its manual overrides.",
                   generatedOperatorCommands(name, cli))
               .addSubcommand(new CustomOperatorCommands.SetServer())
-              .addSubcommand(new ServerAddCommand())
+              .addSubcommand(new PrepareStopCommand())
+.addSubcommand(new ServerAddCommand())
               .addSubcommand(new ServerRemoveCommand())
               .addSubcommand(new ErrantCommand())
               .addSubcommand(new ShowCommands.IsActive());

@@ -187,6 +187,7 @@ public enum OperatorCommand {
       Argument.SERVICE),
   TAKEOVER(AccessRole.ADMIN, true, "Force the contacted site to take over a service."),
   SET_SERVER(null, true, "Override a server's state, status, type or weight."),
+  PREPARE_STOP(null, false, "Prepare a server for being stopped."),
   UNSET_SERVER(
       "server unset",
       null,
@@ -439,6 +440,7 @@ public enum OperatorCommand {
       case FAILOVER -> OperatorRequest.CommandCase.FAILOVER;
       case TAKEOVER -> OperatorRequest.CommandCase.TAKEOVER;
       case SET_SERVER -> OperatorRequest.CommandCase.SET_SERVER;
+      case PREPARE_STOP -> OperatorRequest.CommandCase.PREPARE_STOP;
       case UNSET_SERVER -> OperatorRequest.CommandCase.UNSET_SERVER;
       case MANAGE -> OperatorRequest.CommandCase.MANAGE;
       case RELEASE -> OperatorRequest.CommandCase.RELEASE;
@@ -473,6 +475,7 @@ public enum OperatorCommand {
       case FAILOVER -> "failover";
       case TAKEOVER -> "takeover";
       case SET_SERVER -> "set-server";
+      case PREPARE_STOP -> "prepare-stop";
       case UNSET_SERVER -> "unset-server";
       case MANAGE -> "manage";
       case RELEASE -> "release";

@@ -106,7 +106,7 @@ public final class PromotionCandidates {
   public boolean isReadyForFailback(LocalServerState primary) {
     return primary.health.isCaughtUp()
         && !failbackBlocked.contains(primary.address)
-        && localPool.describeFenceObstacle().isEmpty()
+        && localPool.describeFenceObstacle(false).isEmpty()
         && primary.unwritableReason().isEmpty()
         && riskTracker.consistencyRisks(primary).isEmpty();
   }

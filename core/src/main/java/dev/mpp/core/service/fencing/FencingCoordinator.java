@@ -123,6 +123,12 @@ public final class FencingCoordinator {
     if (ownership.switchoverPhase().requiresFence()) {
       return Optional.of(FenceReason.SWITCHOVER);
     }
+    for (LocalServerState server : localPool.localServers()) {
+      if (server.stop.isWithdrawn()
+          && (localPool.isActive(server.address) || localPool.hasPendingCommand(server.address, PoolState.Pending.PROMOTING))) {
+        return Optional.of(FenceReason.SERVER_STOPPING);
+      }
+    }
     if (!lease.canActAsHolder(nowNanos) && !continuity.keepsWritable(localPool.activeServer())) {
       return Optional.of(
           lease.holdsLease(nowNanos) ? FenceReason.LEASE_EXPIRING : FenceReason.NO_LEASE);

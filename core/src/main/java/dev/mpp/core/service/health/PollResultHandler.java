@@ -45,6 +45,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import dev.mpp.core.service.server.PlannedStop;
 
 /**
  * Processes the polls of local servers: stores their facts, evaluates them for the pool rules and
@@ -222,7 +223,10 @@ public final class PollResultHandler {
     if (active) {
       detectActiveReadOnly(server, event.facts(), step);
     }
-    PollResult result = evaluateHealth(server, mayBeWritable, activeServer, step);
+    PollResult result =
+        server.stop.isWithdrawn()
+            ? new PollResult.ConnectFailure(PlannedStop.MESSAGE)
+            : evaluateHealth(server, mayBeWritable, activeServer, step);
     journalErrantTransactions(server, activeServer, step);
     auditCommits(server, active, step);
     server.health.recordHealth(result instanceof PollResult.Healthy, step.nowNanos());
@@ -245,6 +249,8 @@ public final class PollResultHandler {
       server.auditor.onWritablePoll(facts);
     } else if (!active && facts.isReplicating() && server.errantDetector.isClean()) {
       server.auditor.reset();
+    } else if (!active && facts.vitals().activity().xaCommittedWhileReadOnly()) {
+      server.auditor.onXaCommit(facts);
     } else if (!active
         && facts.isReadOnly()
         && server.polls.wasPolledSince(server.writability.fencedAtNanos())) {

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import dev.mpp.core.service.switchover.PlannedStopController;
 
 /**
  * Executes, answers and journals the operator commands for one service and its local servers. A dry
@@ -51,6 +52,7 @@ public final class ServiceRequestHandler {
   private final PersistentServerStates persistentStates;
   private final OverrideRegistry overrides;
   private final LocalSwitchoverController localSwitchover;
+  private final PlannedStopController plannedStops;
   private final ServiceJournal journal;
   private final ServiceOwnership ownership;
   private final LossReporter lossReporter;
@@ -69,6 +71,7 @@ public final class ServiceRequestHandler {
       ServiceContext context,
       LossReporter lossReporter,
       LocalSwitchoverController localSwitchover,
+PlannedStopController plannedStops,
       SiteIsolation isolation,
       ConsistencyRiskTracker riskTracker,
       DataLossPolicy lossPolicy,
@@ -82,6 +85,7 @@ public final class ServiceRequestHandler {
     this.persistentStates = context.persistentStates();
     this.overrides = context.persistentStates().overrides;
     this.localSwitchover = localSwitchover;
+    this.plannedStops = plannedStops;
     this.journal = context.journal();
     this.ownership = context.ownership();
     this.lossReporter = lossReporter;
@@ -176,7 +180,7 @@ public final class ServiceRequestHandler {
         List<OperatorResult> results =
             applyToPool(
                 new PoolEvent.Activate(command.server()),
-                localSwitchover.refuseOrDefer(command.server(), dryRun, step),
+                localSwitchover.refuseOrDefer(command.server(), command.interruptsWork(), dryRun, step),
                 dryRun,
                 step);
         yield command.server().isPresent()
@@ -208,6 +212,8 @@ public final class ServiceRequestHandler {
               List.of(stallFailover.requestFailover(dryRun, step)),
               dryRun,
               step);
+      case SiteEvent.OperatorPrepareStop command ->
+          journal.journalCommand("prepare-stop", command.server(), command.requestedBy(), command.reason(), List.of(plannedStops.request(command.server(), dryRun, step)), dryRun, step);
       case SiteEvent.OperatorAllowAsync command ->
           journal.journalCommand(
               "allow-async",

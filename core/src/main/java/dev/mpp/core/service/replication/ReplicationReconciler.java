@@ -133,6 +133,8 @@ public final class ReplicationReconciler {
         // Fast path for the common case, because this runs after every event.
         server.replicationRetry.recordPoll(true, step.nowNanos());
       } else if (isIdle(server)
+          // Commits would wait for the ACKs of a replica that is about to stop.
+          && !server.stop.isAnnounced()
           && !toStop.contains(server.address)
           && !mayRenewFailsafePermit(server)) {
         active =

@@ -144,6 +144,21 @@ public final class CommitAuditor {
     audit = audit.conclude(conclusion.position(), protection);
   }
 
+  /**
+   * Records that the read-only server may have acknowledged an {@code XA COMMIT}, which neither the
+   * fence nor semi-sync prevents (ADR 73).
+   */
+  public void onXaCommit(ServerFacts facts) {
+    boolean recorded =
+        audit != null && audit.conclusion().filter(end -> end.protection() == Protection.BROKEN).isPresent();
+    // The position of a replica keeps changing, and each change is written to disk.
+    if (!recorded || !facts.isReplicating()) {
+      audit =
+          new CommitAudit(server, facts.executed(), 0, Protection.BROKEN, Optional.empty())
+              .conclude(facts.executed(), Protection.BROKEN);
+    }
+  }
+
   /** Evaluates the commits since the last writable poll by this process's own observations. */
   private Protection evaluateFence(CommitAudit open, ServerFacts facts) {
     // On MySQL, a fence that reads the count also disables semi-sync.

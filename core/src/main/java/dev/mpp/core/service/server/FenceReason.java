@@ -11,5 +11,6 @@ public record FenceReason(String message) {
   public static final FenceReason RELEASING = new FenceReason("the role is being released");
   public static final FenceReason SWITCHOVER = new FenceReason("a switchover is in progress");
   public static final FenceReason LEASE_EXPIRING = new FenceReason("the lease is about to expire");
+  public static final FenceReason SERVER_STOPPING = new FenceReason(PlannedStop.MESSAGE);
   public static final FenceReason NO_LEASE = new FenceReason("no lease");
 }

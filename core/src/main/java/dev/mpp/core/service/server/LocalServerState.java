@@ -43,6 +43,7 @@ public final class LocalServerState {
   public final ReplicationRetryState replicationRetry = new ReplicationRetryState();
   public final UnknownReplicaCounter unknownReplicas = new UnknownReplicaCounter();
 
+  public final PlannedStop stop = new PlannedStop();
   private final LeaseTiming timing;
   private @Nullable ServerView cachedView;
 

@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import dev.mpp.core.model.ServerActivity;
+import dev.mpp.core.service.server.PlannedStop;
 
 /**
  * The servers of one service at this site: the pool's state and the tracked state of each server.
@@ -85,22 +87,27 @@ public final class LocalPoolState {
   }
 
   /**
-   * Describes a large write or a stall on the ACTIVE server that would block the fence of a
-   * switchover, or returns an empty string.
+   * Describes a stall, a large write or other running work on the ACTIVE server for which the fence of a switchover must wait, or returns an empty string.
+   *
+   * @param interruptsWork whether to disregard work that does not delay the fence
    */
-  public String describeFenceObstacle() {
+  public String describeFenceObstacle(boolean interruptsWork) {
     LocalServerState server = activeServer();
-    return server == null
-        ? ""
-        : server
-            .polls
-            .facts()
-            .map(
-                facts ->
-                    facts.commitProbe().blocksFence()
-                        ? SwitchoverPrecondition.describeStall(server.address)
-                        : facts.vitals().largeWrite())
-            .orElse("");
+    if (server == null || server.polls.facts().isEmpty()) {
+      return "";
+    }
+    if (server.polls.requireFacts().commitProbe().blocksFence()) {
+      return SwitchoverPrecondition.describeStall(server.address);
+    }
+    ServerActivity activity = server.polls.requireFacts().vitals().activity();
+    return !activity.largeWrite().isEmpty() || activity.runningWork().isEmpty() || interruptsWork
+        ? activity.largeWrite()
+        : SwitchoverPrecondition.describeRunningWork(activity.runningWork());
+  }
+
+  /** Returns whether MPP is trying a switchover because a local server is about to stop. */
+  public boolean isHandingOverForStop() {
+    return localServers.values().stream().anyMatch(server -> server.stop.phase() == PlannedStop.Phase.HANDING_OVER);
   }
 
   public boolean isActive(ServerAddress address) {

@@ -22,6 +22,8 @@ import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.switchover.SwitchoverPrecondition;
 
 /**
  * Checks the preconditions of a switchover within this site, and postpones the switchover while
@@ -46,6 +48,9 @@ public final class LocalSwitchoverController {
   /** The server that becomes ACTIVE after the drain, or null. */
   private @Nullable ServerAddress target;
 
+  /** Whether that switchover may interrupt DDL, bulk loads and backups. */
+  private boolean targetInterruptsWork;
+
   private long nextFailbackAtNanos = LeaseClock.NEVER;
 
   public LocalSwitchoverController(
@@ -67,10 +72,11 @@ public final class LocalSwitchoverController {
    * Refuses a request or starts its drain phase.
    *
    * @param server empty for the pool's PRIMARY
+   * @param interruptsWork whether to proceed although DDL, a bulk load or a backup is running
    * @return the reply, or empty if the caller is to pass the request to the pool rules now
    */
   public Optional<OperatorResult> refuseOrDefer(
-      Optional<ServerAddress> server, boolean dryRun, StepContext step) {
+      Optional<ServerAddress> server, boolean interruptsWork, boolean dryRun, StepContext step) {
     ServerAddress address = server.orElse(localPool.pool().byPriority().getFirst().address());
     if (target != null) {
       String running = "a switchover to " + target + " is already in progress";
@@ -80,7 +86,7 @@ public final class LocalSwitchoverController {
               : OperatorResult.refused(running, "wait for it, or run mpp switchover --cancel"));
     }
     Optional<OperatorResult> refusal =
-        findBlocker(address, step.nowNanos()).map(OperatorResult::refused);
+        findBlocker(address, interruptsWork, step.nowNanos()).map(OperatorResult::refused);
     if (refusal.isPresent()
         || !drain.isRequired(step.nowNanos())
         || findPoolObstacle(address, step).isPresent()) {
@@ -95,9 +101,26 @@ public final class LocalSwitchoverController {
     if (dryRun) {
       return Optional.empty();
     }
-    beginDrain(address, step);
+    beginDrain(address, interruptsWork, step);
     return Optional.of(
         OperatorResult.started(address + " becomes ACTIVE once traffic has drained"));
+  }
+
+  /**
+   * Starts a switchover away from a server that is about to stop, without waiting for running work.
+   *
+   * @return false if the server at this address cannot take over now
+   */
+  boolean startForStop(ServerAddress address, StepContext step) {
+    if (findObstacle(address, true, step).isPresent()) {
+      return false;
+    }
+    if (drain.isRequired(step.nowNanos())) {
+      beginDrain(address, true, step);
+    } else {
+      poolDriver.applyPoolEvent(new PoolEvent.Activate(Optional.of(address)), step);
+    }
+    return true;
   }
 
   /**
@@ -120,12 +143,13 @@ public final class LocalSwitchoverController {
           .pool()
           .findFailbackTarget()
           .filter(primary -> candidates.isReadyForFailback(localPool.localServer(primary)))
-          .filter(primary -> findObstacle(primary, step).isEmpty())
-          .ifPresent(primary -> beginDrain(primary, step));
+          .filter(primary -> findObstacle(primary, false, step).isEmpty())
+          .ifPresent(primary -> beginDrain(primary, false, step));
     }
   }
 
-  private void beginDrain(ServerAddress address, StepContext step) {
+  private void beginDrain(ServerAddress address, boolean interruptsWork, StepContext step) {
+targetInterruptsWork = interruptsWork;
     target = address;
     journal.append(
         step,
@@ -144,6 +168,7 @@ public final class LocalSwitchoverController {
    * Starts the postponed switchover once traffic has drained, if its preconditions are still met.
    */
   public void advance(StepContext step) {
+    rollBackIfXaIsPrepared(step);
     ServerAddress address = target;
     if (address == null) {
       drainForFailbackIfDue(step);
@@ -153,7 +178,7 @@ public final class LocalSwitchoverController {
     if (interruption.isPresent()) {
       cancel(interruption.get(), step);
     } else if (drain.awaitRouters(step)) {
-      Optional<String> obstacle = findObstacle(address, step);
+      Optional<String> obstacle = findObstacle(address, targetInterruptsWork, step);
       if (obstacle.isEmpty()) {
         target = null;
         drain.onFenceStarted();
@@ -162,6 +187,31 @@ public final class LocalSwitchoverController {
         cancel(obstacle.get(), step);
       }
     }
+  }
+
+  /**
+   * Returns the role to a fenced MySQL server that could still commit XA transactions. The promotion
+   * queue holds its successor back meanwhile.
+   */
+  private void rollBackIfXaIsPrepared(StepContext step) {
+    LocalServerState source = candidates.sendingServer();
+    if (source == null || source.polls.facts().isEmpty() || source.fence.isPending() || source.stop.isAnnounced()) {
+      return;
+    }
+    String preparedXa = source.polls.requireFacts().vitals().activity().preparedXa();
+    if (preparedXa.isEmpty()
+        || !source.polls.wasPolledSince(source.writability.fencedAtNanos() + SwitchoverController.XA_WAIT_NANOS)) {
+      return;
+    }
+    localPool
+        .pool()
+        .findFirst(server -> server.pending() == PoolState.Pending.PROMOTING && !server.address().equals(source.address))
+        .ifPresent(
+            successor -> {
+              String reason = SwitchoverPrecondition.describePreparedXa(source.address, preparedXa);
+              journal.append(step, JournalKind.SWITCHOVER, successor.address(), "ROLL BACK", reason);
+              poolDriver.applyPoolEvent(new PoolEvent.Activate(Optional.of(source.address)), step);
+            });
   }
 
   /**
@@ -177,8 +227,8 @@ public final class LocalSwitchoverController {
     }
   }
 
-  private Optional<String> findObstacle(ServerAddress address, StepContext step) {
-    return findBlocker(address, step.nowNanos()).or(() -> findPoolObstacle(address, step));
+  private Optional<String> findObstacle(ServerAddress address, boolean interruptsWork, StepContext step) {
+    return findBlocker(address, interruptsWork, step.nowNanos()).or(() -> findPoolObstacle(address, step));
   }
 
   private Optional<String> findInterruption(long nowNanos) {
@@ -204,7 +254,7 @@ public final class LocalSwitchoverController {
   }
 
   /** Returns a problem that the pool rules would notice only after the fence. */
-  private Optional<String> findBlocker(ServerAddress address, long nowNanos) {
+  private Optional<String> findBlocker(ServerAddress address, boolean interruptsWork, long nowNanos) {
     if (candidates.isActiveWithoutLease(nowNanos) && !localPool.isActive(address)) {
       return Optional.of(
           "%s cannot be made ACTIVE: %s runs in failsafe mode, without a lease; restore the quorum first"
@@ -222,7 +272,7 @@ public final class LocalSwitchoverController {
         || localPool.isActive(address)) {
       return Optional.empty();
     }
-    return Optional.of(findActivationBlocker(server))
+    return Optional.of(findActivationBlocker(server, interruptsWork))
         .filter(reason -> !reason.isEmpty())
         .map(reason -> "%s cannot be made ACTIVE: %s".formatted(address, reason));
   }
@@ -231,7 +281,7 @@ public final class LocalSwitchoverController {
    * Returns why an operator cannot make this server ACTIVE, or an empty string if nothing prevents
    * it.
    */
-  private String findActivationBlocker(LocalServerState server) {
+  private String findActivationBlocker(LocalServerState server, boolean interruptsWork) {
     String risks = ConsistencyRisk.describe(server.polls.requireFacts().integrity().risks());
     if (!server.deadMan.isWorking()) {
       return DeadManEvidence.NO_DEAD_MAN;
@@ -239,8 +289,8 @@ public final class LocalSwitchoverController {
       return "it would be unable to accept writes: " + server.unwritableReason();
     } else if (!risks.isEmpty()) {
       return "it " + risks;
-    } else if (!localPool.describeFenceObstacle().isEmpty()) {
-      return localPool.describeFenceObstacle();
+    } else if (!localPool.describeFenceObstacle(interruptsWork).isEmpty()) {
+      return localPool.describeFenceObstacle(interruptsWork);
     }
     return server.health.isCaughtUp()
         ? ""

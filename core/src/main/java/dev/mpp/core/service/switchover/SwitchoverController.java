@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>DRAIN_TRAFFIC: if routers are registered, wait until they hold new work and their
  *       transactions have finished. Then check the preconditions again.
  *   <li>FENCE: fence all local servers and verify it. The write pause begins.
- *   <li>POSITION: read the final position with a poll after the fence.
+ *   <li>POSITION: read the final position with a poll after the fence that shows no prepared XA transaction on MySQL.
  *   <li>APPLY: wait until the target's view shows that it has executed that position.
  *   <li>HANDOVER: pass the lease to the target. This cannot be undone.
  * </ol>
@@ -99,6 +99,12 @@ public final class SwitchoverController {
 
   /** A longer write pause is allowed only while an eligible target is applying its relay log. */
   private static final long STALL_TIMEOUT_NANOS = 3_000_000_000L;
+
+  /**
+   * How long transaction managers get to complete their prepared XA transactions on a fenced MySQL
+   * server. Those commits become part of the final position.
+   */
+  static final long XA_WAIT_NANOS = 700_000_000L;
 
   /** How far the target may be behind when the fence begins. */
   private static final long MAX_LAG_TRANSACTIONS = 5_000;
@@ -162,6 +168,7 @@ public final class SwitchoverController {
   private long stableSinceNanos = LeaseClock.NEVER;
   private int automaticCount;
 
+  private long nextStopAttemptNanos = LeaseClock.NEVER;
   private long nextIsolationAttemptNanos = LeaseClock.NEVER;
 
   /** The latest switchover that began during the current isolation; empty if there is none. */
@@ -246,6 +253,7 @@ public final class SwitchoverController {
   private void replicateFromTarget(SwitchoverEntry switchover, StepContext step) {
     LocalServerState server = localPool.localServerOrNull(source);
     if (server == null
+        || server.stop.isAnnounced()
         || server.replicationChanges.hasPendingCommand()
         || server.fence.isPending()) {
       return;
@@ -504,8 +512,10 @@ public final class SwitchoverController {
     if (fencing.isRemoteHookRunning()) {
       return Optional.of("a fence hook is still running for a server at another site");
     }
-    if (!localPool.describeFenceObstacle().isEmpty()) {
-      return Optional.of(localPool.describeFenceObstacle());
+    String fenceObstacle =
+        localPool.describeFenceObstacle(switchover.interruptsWork() || mustLeaveNow());
+    if (!fenceObstacle.isEmpty()) {
+      return Optional.of(fenceObstacle);
     }
     LocalServerState active = localPool.activeServer();
     GtidSet sourceExecuted =
@@ -545,6 +555,14 @@ public final class SwitchoverController {
             .formatted(switchover.target(), received - executed));
   }
 
+  /**
+   * Returns whether clients lose the source server in any case, so that waiting for their work
+   * would only prolong an outage.
+   */
+  private boolean mustLeaveNow() {
+    return isolation.isUnreachableForClients() || localPool.isHandingOverForStop();
+  }
+
   private void awaitFence(SwitchoverEntry switchover, StepContext step) {
     if (fencing.areAllServersFenced(step.nowNanos())) {
       fenceVerifiedAtNanos = step.nowNanos();
@@ -563,7 +581,13 @@ public final class SwitchoverController {
       localPool.pollWithin(server.address, 0, step);
       return;
     }
-    if (server.polls.requireFacts().isReadOnly()) {
+    String preparedXa = server.polls.requireFacts().vitals().activity().preparedXa();
+    if (!preparedXa.isEmpty() && !mustLeaveNow()) {
+      localPool.pollWithin(server.address, QUICK_POLL_NANOS, step);
+      if (server.polls.wasPolledSince(fenceVerifiedAtNanos + XA_WAIT_NANOS)) {
+        cancel(switchover, SwitchoverPrecondition.describePreparedXa(server.address, preparedXa), step);
+      }
+    } else if (server.polls.requireFacts().isReadOnly()) {
       finalPosition = withoutGaps(server.polls.requireFacts().executed());
       enterPhase(
           SwitchoverPhase.APPLY,
@@ -715,6 +739,20 @@ public final class SwitchoverController {
     return whyStillActive;
   }
 
+  /** Returns the best site to take over from a server that is about to stop. */
+  Optional<SiteId> findTargetForStop(StepContext step) {
+    return bestTarget(site -> isReadyTarget(site, step), step)
+        .or(() -> bestTarget(site -> isEligibleTarget(site, step), step));
+  }
+
+  /** Proposes a switchover away from a server that is about to stop, unless it has just done so. */
+  void proposeForStop(SiteId target, String reason, StepContext step) {
+    if (lease.entry().serving() && step.nowNanos() >= nextStopAttemptNanos) {
+      nextStopAttemptNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
+      proposeSwitchover(target, reason, step);
+    }
+  }
+
   /** Starts a switchover to a connected site. Returns why that is not possible, or "". */
   private String leaveUnreachableSite(StepContext step) {
     if (localPool.pool().active().filter(server -> server.override().pinsActive()).isPresent()) {
@@ -862,7 +900,7 @@ public final class SwitchoverController {
             .formatted(topology.localSite(), topology.config().incarnation(), ++automaticCount);
     SwitchoverEntry switchover =
         new SwitchoverEntry(
-            id, target, CATCH_UP_BUDGET_NANOS, AUTOMATIC_REQUESTER, reason, Optional.empty(), true);
+            id, target, CATCH_UP_BUDGET_NANOS, AUTOMATIC_REQUESTER, reason, Optional.empty(), true, false);
     long epoch = lease.entry().epoch();
     journal.append(step, JournalKind.SWITCHOVER, target.name(), "REQUESTED", reason);
     step.propose(

@@ -34,6 +34,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import dev.mpp.core.model.ServerActivity;
 
 /** Tests each step of a switchover, at the lease holder and at the target site. */
 final class SwitchoverTest extends ControllerFixture {
@@ -142,7 +143,7 @@ final class SwitchoverTest extends ControllerFixture {
   @CsvSource({"0, FENCE", "6, ''"})
   void waitsForLargeWriteUntilTimeout(int seconds, String phase) {
     startSteadyState();
-    pollAfter(1, writable().with(ServerFacts.Vitals.NONE.withLargeWrite("session 7")));
+    pollAfter(1, writable().with(ServerFacts.Vitals.NONE.withActivity(ServerActivity.ofSessions("session 7", "", ""))));
     requestSwitchover();
     commit();
     assertEquals("CATCH_UP", phase());
@@ -151,6 +152,31 @@ final class SwitchoverTest extends ControllerFixture {
     assertEquals(phase, phase());
     var ended = leaseEntry().settings().lastSwitchover().map(SwitchoverEntry.Outcome::reason);
     assertEquals(Optional.of("session 7").filter(_ -> seconds > 0), ended);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, CATCH_UP", "true, FENCE"})
+  void waitsForRunningWorkUnlessForced(boolean force, String phase) {
+    startSteadyState();
+    var activity = ServerActivity.ofSessions("", "ALTER TABLE in session 7", "");
+    pollAfter(1, writable().with(ServerFacts.Vitals.NONE.withActivity(activity)));
+    sendOperatorCommand(new SiteEvent.OperatorSwitchover(SERVICE, "m1", B, 5_000 * MS, false, force, "ann", ""));
+    commit();
+    assertEquals(phase, phase());
+    pollAfter(1, writable());
+    assertEquals("FENCE", phase());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"300, APPLY", "800, ''"})
+  void readsFinalPositionOnlyWithoutPreparedXa(long preparedMillis, String phase) {
+    fenceForSwitchover();
+    var vitals = ServerFacts.Vitals.NONE.withActivity(ServerActivity.NONE.withXa("'x'", false));
+    pollAfter(preparedMillis, stopped("0-1-12").with(vitals));
+    assertEquals("POSITION", phase());
+    commit();
+    pollAfter(1, stopped("0-1-13"));
+    assertEquals(phase, phase());
   }
 
   @ParameterizedTest

@@ -111,6 +111,7 @@ public final class OperatorRequests {
               ? client.routeTo(sites -> sites.findPoolSite(request.getRecover().getPool()))
               : client.forServer(request.getRecover().getServer());
       case SET_SERVER -> client.forServer(request.getSetServer().getServer());
+      case PREPARE_STOP -> client.forServer(request.getPrepareStop().getServer());
       case UNSET_SERVER -> client.forServer(request.getUnsetServer().getServer());
       case ACTIVATE_PRIMARY -> {
         String name = request.getActivatePrimary().getPool();
@@ -159,7 +160,7 @@ public final class OperatorRequests {
       // Slightly more than the maximum timeout of a notification target.
       case TEST_NOTIFY -> stub.withDeadlineAfter(65, TimeUnit.SECONDS);
       // The node waits for the successor.
-      case FAILOVER -> stub.withDeadlineAfter(35, TimeUnit.SECONDS);
+      case FAILOVER, PREPARE_STOP -> stub.withDeadlineAfter(35, TimeUnit.SECONDS);
       default -> stub;
     };
   }

@@ -69,7 +69,8 @@ public final class CustomOperatorCommands {
           The switchover continues if this command is interrupted or the contacted node fails. \
           Repeat the command on any node to reattach, or use --cancel before HANDOVER.
           --timeout limits the catch-up phase (default: 30 seconds). During that phase, MPP also \
-          waits for running statements that have changed 50,000 rows, even with --force. If the \
+          waits for running DDL, OPTIMIZE, LOAD DATA, backups and prepared XA transactions. Even \
+          with --force, it waits for statements that have changed 50,000 rows. If the \
           target's replication lag stays above 2 s, allow a longer write pause by raising \
           switchover-pause \
           in mpp.yml at every site.
@@ -115,7 +116,7 @@ public final class CustomOperatorCommands {
 
     @Option(
         names = "--force",
-        description = "Proceed even if mpp ready reports a finding of severity ERROR.")
+        description = "Proceed even if mpp ready reports a finding of severity ERROR, and interrupt running DDL, bulk loads and backups.")
     private boolean force;
 
     @Option(names = "--cancel", description = "Cancel the running switchover.")

@@ -91,8 +91,6 @@ final class IntegrationsCommandIT {
           checkedIn
               .filter(Files::isRegularFile)
               .map(f -> f.getFileName().toString())
-              // This systemd drop-in does not depend on mpp.yml, so it is not generated.
-              .filter(name -> !name.equals("mysql-offline-before-stop.conf"))
               // These are examples of mpp.yml itself.
               .filter(name -> !name.endsWith(".yml"))
               .sorted()

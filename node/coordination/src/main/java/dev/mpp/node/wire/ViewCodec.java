@@ -70,6 +70,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
+import dev.mpp.core.model.ServerActivity;
 
 /**
  * Converts site views and server profiles to and from protobuf. GTID sets are sent as text, so an
@@ -649,7 +650,11 @@ public final class ViewCodec {
           .setCommitDelay(COMMIT_DELAYS.encode(vitals.commitProbe().delay()))
           .setWriteBlocker(vitals.unwritableReason())
           .setOfflineMode(vitals.offlineMode())
-          .setLargeWrite(vitals.largeWrite())
+          .setLargeWrite(vitals.activity().largeWrite())
+.setRunningWork(vitals.activity().runningWork())
+.setLockQueue(vitals.activity().lockQueue())
+.setPreparedXa(vitals.activity().preparedXa())
+.setXaCommittedWhileReadOnly(vitals.activity().xaCommittedWhileReadOnly())
           .setLoginRefused(vitals.login().refused())
           .setLoginProblem(vitals.login().problem());
     }
@@ -784,7 +789,7 @@ public final class ViewCodec {
         login,
         vitals.getWriteBlocker(),
         vitals.getOfflineMode(),
-        vitals.getLargeWrite());
+        new ServerActivity(vitals.getLargeWrite(), vitals.getRunningWork(), vitals.getLockQueue(), vitals.getPreparedXa(), vitals.getXaCommittedWhileReadOnly()));
   }
 
   private static ReplicationStatus decode(dev.mpp.proto.v1.ReplicationStatus r) {

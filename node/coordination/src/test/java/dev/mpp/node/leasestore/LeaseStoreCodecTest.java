@@ -36,7 +36,7 @@ public class LeaseStoreCodecTest {
   static final SiteId C = new SiteId("c");
   static final CommandOrigin ORIGIN = new CommandOrigin(A, "run-7", 42);
   static final SwitchoverEntry SWITCHOVER =
-      new SwitchoverEntry("m1", B, 30_000_000_000L, "ann", "drill", Optional.empty(), true);
+      new SwitchoverEntry("m1", B, 30_000_000_000L, "ann", "drill", Optional.empty(), true, true);
   static final SiteMaintenance DRAIN =
       new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", "racks");
 

@@ -53,6 +53,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import dev.mpp.core.switchover.SwitchoverPrecondition;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Executes or previews one operator request, blocking the calling thread for a bounded time. An
@@ -69,6 +71,11 @@ final class OperatorRequestHandler {
 
   /** Limited by how long a connection may stay idle. The switchover continues after this wait. */
   private static final long SWITCHOVER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(25);
+
+  /** Covers 20 s for a switchover, the fence and the wait for a successor. */
+  private static final long STOP_WAIT_NANOS = TimeUnit.SECONDS.toNanos(26);
+
+  private static final long STOP_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** The promotion blockers that an operator overrides by forcing a takeover. */
   private static final Set<PromotionBlocker.Kind> TAKEOVER_OVERRIDDEN_BLOCKERS =
@@ -178,6 +185,7 @@ final class OperatorRequestHandler {
         yield submitLocalOverride(
             new SiteEvent.OperatorClearOverride(server.service(), server.address(), user, reason));
       }
+      case PREPARE_STOP -> prepareStop(operatorRequest.getPrepareStop());
       case MANAGE -> setManaged(operatorRequest.getManage().getService(), true, false);
       case RELEASE ->
           setManaged(
@@ -432,6 +440,26 @@ final class OperatorRequestHandler {
         DataDeclaration.NONE,
         user,
         reason);
+  }
+
+  /** Announces a server's stop to every service that uses it, and waits until it may stop. */
+  private List<OperatorResult> prepareStop(OperatorRequest.ServerTarget arguments) {
+    List<SiteEvent> events =
+        targets.resolveServerInAllPools(arguments.getServer(), arguments.getPool()).stream()
+            .<SiteEvent>map(server -> new SiteEvent.OperatorPrepareStop(server.service(), server.address(), user, reason))
+            .toList();
+    List<OperatorResult> results = events.stream().flatMap(event -> submitToController(event).stream()).toList();
+    while (!dryRun && results.stream().anyMatch(OperatorResult.Started.class::isInstance)) {
+      if (nanoClock.getAsLong() - startNanos >= STOP_WAIT_NANOS || Thread.currentThread().isInterrupted()) {
+        return refused("the server was not ready to stop in time: " + OperatorResult.toLines(results), "check mpp status");
+      }
+      LockSupport.parkNanos(STOP_CHECK_INTERVAL_NANOS);
+      results =
+          events.stream()
+              .flatMap(event -> awaitController(control.submit(new SiteEvent.DryRun(event))).stream())
+              .toList();
+    }
+    return results;
   }
 
   private List<OperatorResult> setOverride(OperatorRequest.SetServer arguments) {
@@ -870,6 +898,10 @@ final class OperatorRequestHandler {
           snapshot.explainNoFailoverTarget(s, startNanos).map(w -> " (" + w + ")").orElse("");
       return OperatorResult.started(
           s.name() + " stays at the site until another site is eligible" + explanation);
+    }
+    String work = snapshot.describeRunningWork(s.name());
+    if (!work.isEmpty()) {
+      reply.addWarnings(s.name() + ": " + SwitchoverPrecondition.describeRunningWork(work));
     }
     if (!dryRun) {
       Function<NodeSnapshot, Optional<SiteId>> newActiveSite =

@@ -213,6 +213,9 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     if (lease.switchover().filter(running -> running.target().equals(target)).isPresent()
         && !request.getDryRun()) {
       SwitchoverEntry running = lease.switchover().get();
+      if (request.getSwitchover().getForce() && !running.interruptsWork() && !snapshot.describeRunningWork(service).isEmpty()) {
+        return endWith(Result.REFUSED, "a switchover to %s is already waiting for running work: end it with --cancel, and repeat this command".formatted(target));
+      }
       switchoverId = running.id();
       emitPhase(
           "JOIN",
@@ -224,6 +227,11 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     if (SwitchoverPrecondition.describeFailures(preconditions).isEmpty()) {
       preconditions.add(checkReadiness(s -> s.site().equals(target)));
     }
+    String work = snapshot.describeRunningWork(service);
+    boolean force = request.getSwitchover().getForce();
+    if (!work.isEmpty()) {
+      preconditions.add(SwitchoverPrecondition.ofRunningWork(work, force));
+    }
     preconditions.forEach(this::emitPrecondition);
     Optional<String> obstacle = SwitchoverPrecondition.describeFailures(preconditions);
     if (obstacle.isPresent()) {
@@ -231,7 +239,9 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     }
     if (request.getDryRun()) {
       control.describeScheduledEvents(service).forEach(e -> emitPhase("EVENTS", target, e));
-      return dryRunSuccess(target, lastWritePauseMillis());
+      return work.isEmpty() || force
+          ? dryRunSuccess(target, lastWritePauseMillis())
+          : endWith(Result.REFUSED, SwitchoverPrecondition.describeRunningWork(work));
     }
     return submit(switchoverEvent());
   }
@@ -239,7 +249,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   // ---- Switchover within a site ----
 
   private SiteEvent.OperatorActivate activateEvent() {
-    return new SiteEvent.OperatorActivate(service, targetServer, user, reason);
+    return new SiteEvent.OperatorActivate(service, targetServer, request.getSwitchover().getForce(), user, reason);
   }
 
   /**
@@ -263,6 +273,10 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     emitPrecondition(readiness);
     if (!readiness.ok()) {
       return endWith(Result.REFUSED, readiness.text());
+    }
+    String work = control.snapshot().describeRunningWork(service);
+    if (!work.isEmpty()) {
+      emitPrecondition(SwitchoverPrecondition.ofRunningWork(work, request.getSwitchover().getForce()));
     }
     emitPhase("PLAN", target, steps);
     return request.getDryRun()
@@ -388,7 +402,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   private SiteEvent.OperatorSwitchover switchoverEvent() {
     boolean ignoreUnreachable = request.getSwitchover().getIgnoreUnreachable();
     return new SiteEvent.OperatorSwitchover(
-        service, request.getId(), target, catchUpTimeoutNanos, ignoreUnreachable, user, reason);
+        service, request.getId(), target, catchUpTimeoutNanos, ignoreUnreachable, request.getSwitchover().getForce(), user, reason);
   }
 
   /**

@@ -64,6 +64,19 @@ record TargetResolver(NodeSnapshot snapshot) {
    * @param pool a pool or service name; may be empty if the server is in only one pool
    */
   LocalServerTarget resolveServer(String text, String pool) {
+    List<LocalServerTarget> matches = resolveServerInAllPools(text, pool);
+    ServerAddress address = matches.getFirst().address();
+    List<PoolView> pools = snapshot.localView().pools().stream().filter(p -> matches.contains(new LocalServerTarget(p.service(), address))).toList();
+    refuseIf(matches.size() > 1, address + " is in several pools; select one: --pool " + joinNames(pools));
+    return matches.getFirst();
+  }
+
+  /**
+   * Resolves {@code HOST:PORT} to a local server, once for each pool that contains it.
+   *
+   * @param pool a pool or service name; empty for all pools
+   */
+  List<LocalServerTarget> resolveServerInAllPools(String text, String pool) {
     ServerAddress address;
     try {
       address = ServerAddress.parse(text);
@@ -82,10 +95,7 @@ record TargetResolver(NodeSnapshot snapshot) {
     refuseIf(
         matches.isEmpty(),
         address + " is not a server of pool " + pool + "; it is in " + poolNames);
-    refuseIf(
-        matches.size() > 1,
-        address + " is in several pools; select one: --pool " + joinNames(matches));
-    return new LocalServerTarget(matches.getFirst().service(), address);
+    return matches.stream().map(p -> new LocalServerTarget(p.service(), address)).toList();
   }
 
   /** Resolves a pool or service name, which may be empty if the site has only one pool. */

@@ -929,4 +929,15 @@ public record NodeSnapshot(
   public List<LossReport> possibleLosses(Service service) {
     return lossReports(service).stream().filter(LossReport::isPossibleLoss).toList();
   }
+
+  /** Lists the work that a fence of the service's ACTIVE server would interrupt; empty if none. */
+  public String describeRunningWork(ServiceName name) {
+    return service(name).entry().holder().stream()
+        .flatMap(site -> freshServers(site, name, takenAtNanos()))
+        .flatMap(server -> server.facts().stream())
+        .map(facts -> facts.vitals().activity().runningWork())
+        .filter(work -> !work.isEmpty())
+        .findFirst()
+        .orElse("");
+  }
 }

@@ -28,6 +28,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import dev.mpp.core.model.ServerActivity;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Tests heartbeat commits on a real writable server and the diagnosis of blocked heartbeats. */
 abstract class HeartbeatContract extends RealServerTestBase {
@@ -320,10 +325,86 @@ abstract class HeartbeatContract extends RealServerTestBase {
       var update = new FutureTask<>(() -> Rows.query(batch, "UPDATE app.large SET v = SLEEP(9)"));
       Thread.startVirtualThread(update);
       String expectedMessage = "session " + id + " of app has changed 100000 rows";
-      server.awaitFacts(expectedMessage, f -> f.vitals().largeWrite().startsWith(expectedMessage));
+      server.awaitFacts(expectedMessage, f -> f.vitals().activity().largeWrite().startsWith(expectedMessage));
       db.execute("KILL " + id);
-      server.awaitFacts("it is over", f -> f.vitals().largeWrite().isEmpty());
+      server.awaitFacts("it is over", f -> f.vitals().activity().largeWrite().isEmpty());
     }
+  }
+
+  @Test
+  void listsDdlDumpsAndPreparedXaAsRunningWork() throws Exception {
+    db.executeUnlogged("CREATE TABLE app.work (v INT)");
+    try (Connection transaction = db.connectAsApp();
+        Connection dump = db.connectAsApp();
+        Connection migration = db.connectAsRoot()) {
+      Rows.query(transaction, "XA START 'w'; INSERT INTO app.work VALUES (1); XA END 'w'; XA PREPARE 'w'");
+      String ids =
+          start(dump, "SELECT /*!40001 SQL_NO_CACHE */ SLEEP(600)")
+              + ","
+              + start(migration, "/* V2 */ ALTER TABLE app.work ADD INDEX (v)");
+      awaitActivity(
+          ServerActivity::runningWork,
+          "ALTER TABLE in session " + ids.split(",", -1)[1],
+          "a backup in session " + ids.split(",", -1)[0] + " of app",
+          "the prepared XA transaction 'w'");
+      Stream.of(ids.split(",", -1)).forEach(this::kill);
+      Rows.query(transaction, "XA ROLLBACK 'w'");
+    }
+    server.awaitFacts("the work is over", f -> f.vitals().activity().runningWork().isEmpty());
+  }
+
+  /** The flush is that of mysqldump. */
+  @Test
+  @Tag("nightly")
+  void namesSessionThatBlocksFlushAndWriters() throws Exception {
+    db.executeUnlogged("CREATE TABLE app.queue (v INT); INSERT INTO app.queue VALUES (1)");
+    try (Connection report = db.connectAsApp();
+        Connection dump = db.connectAsRoot();
+        Connection writer = db.connectAsApp()) {
+      String reportId = start(report, "SELECT SLEEP(600) FROM app.queue");
+      awaitState(reportId, "User sleep");
+      String dumpId = start(dump, "FLUSH LOCAL TABLES app.queue");
+      awaitState(dumpId, "Waiting for table%");
+      start(writer, "INSERT INTO app.queue VALUES (2)");
+      awaitActivity(
+          ServerActivity::lockQueue,
+          "2 sessions wait",
+          "the first, FLUSH TABLES in session " + dumpId,
+          "waits for SELECT in session " + reportId + " of app");
+      kill(reportId);
+      server.awaitFacts("the queue is gone", f -> f.vitals().activity().lockQueue().isEmpty());
+    }
+  }
+
+  @Test
+  void reportsBackupLockAsRunningWork() throws Exception {
+    assumeFalse(db.isMariaDb(), "MariaDB does not show metadata locks");
+    try (Connection backup = db.connectAsRoot()) {
+      Rows.query(backup, "LOCK INSTANCE FOR BACKUP");
+      awaitActivity(ServerActivity::runningWork, "a backup in session ");
+    }
+  }
+
+  /** Runs a statement in the background, and returns the ID of its session. */
+  private static String start(Connection session, String sql) throws SQLException {
+    String id = Rows.queryValue(session, "SELECT CONNECTION_ID()");
+    Thread.startVirtualThread(new FutureTask<>(() -> Rows.query(session, sql)));
+    return id;
+  }
+
+  private void kill(String id) {
+    assertDoesNotThrow(() -> db.execute("KILL " + id));
+  }
+
+  private void awaitState(String id, String pattern) {
+    String sql = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID = %s AND STATE LIKE '%s'".formatted(id, pattern);
+    Awaitility.await().atMost(seconds(60)).until(() -> db.queryValue(sql).equals("1"));
+  }
+
+  private void awaitActivity(Function<ServerActivity, String> text, String... expected) throws Exception {
+    server.awaitFacts(
+        String.join(", ", expected),
+        facts -> Stream.of(expected).allMatch(text.apply(facts.vitals().activity())::contains));
   }
 
   /**

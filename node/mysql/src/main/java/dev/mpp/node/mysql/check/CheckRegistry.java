@@ -23,6 +23,7 @@ final class CheckRegistry {
           register(DurabilityCheck::new, Scope.READINESS),
           register(ReplicationLoginCheck::new, Scope.READINESS),
           register(ChannelCertificateCheck::new, Scope.READINESS),
+          register(StopHookCheck::new, Scope.READINESS),
           register(SettingCheck::new, Scope.POOL_MEMBER),
           register(ApplierAccountCheck::new, Scope.POOL_MEMBER),
           register(BinlogFilterCheck::new, Scope.POOL_MEMBER),

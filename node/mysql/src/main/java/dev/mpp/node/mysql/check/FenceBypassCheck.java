@@ -89,9 +89,9 @@ final class FenceBypassCheck implements Check {
           .isPresent()) {
         continue;
       }
-      // These two accounts have the privileges on every MySQL server.
+      // These accounts have the privileges on every prepared MySQL server.
       if (context.isMariaDb()
-          || !List.of("root", "mysql.session").contains(Rows.text(row, "user"))) {
+          || !List.of("root", "mysql.session", StopHookCheck.ACCOUNT).contains(Rows.text(row, "user"))) {
         bypassAccounts.add(Rows.text(row, "account"));
       }
     }

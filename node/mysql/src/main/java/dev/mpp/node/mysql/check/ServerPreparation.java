@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.LinkedHashMap;
 
 /**
  * Plans and applies the changes that a server needs before MPP can manage it. The statements come
@@ -36,8 +37,8 @@ import java.util.stream.Stream;
  */
 public final class ServerPreparation {
 
-  /** Needed only by {@code mpp rejoin}. A server without the plugin can still be managed. */
-  private static final String INSTALL_CLONE_SQL = "INSTALL PLUGIN clone SONAME 'mysql_clone.so'";
+  private static final String CLONE_FEATURE = "mpp rejoin cannot reseed";
+  private static final String STOP_HOOK_FEATURE = "the stop hook cannot disconnect clients";
 
   private static final Pattern ACCOUNT_STATEMENT =
       Pattern.compile(
@@ -49,6 +50,13 @@ public final class ServerPreparation {
   private final ServerAccounts accounts;
   private final List<String> sessionSetup = new ArrayList<>();
   private final List<Step> objectSteps = new ArrayList<>();
+
+  /**
+   * The object steps that need a plugin without which MPP can still manage the server, by the
+   * consequence of their failure.
+   */
+  private final Map<String, List<String>> optionalSql = new LinkedHashMap<>();
+
   private final List<Step> settingSteps = new ArrayList<>();
   private final List<OptionFileLine> optionFileLines = new ArrayList<>();
   private String pendingDecision = "";
@@ -262,8 +270,40 @@ public final class ServerPreparation {
     if (externalReplica) {
       planExternalReplica();
     } else {
+      planStopAccount();
       planSettings(requirements, choices.startEvents());
     }
+  }
+
+  /**
+   * Plans the account with which the stop hook disconnects MySQL's clients (ADR 72). It has no
+   * password: the server admits only root, and only through its Unix socket.
+   */
+  private void planStopAccount() throws SQLException {
+    if (server.isMariaDb()) {
+      return;
+    }
+    String account = SqlQuoting.account(StopHookCheck.ACCOUNT, "localhost");
+    if (!Rows.exists(connection, "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'auth_socket'")) {
+      addOptionalStep(STOP_HOOK_FEATURE, "INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'");
+    }
+    String login = account + " IDENTIFIED WITH auth_socket AS 'root' ACCOUNT UNLOCK";
+    String usable =
+        "SELECT plugin = 'auth_socket' AND authentication_string = 'root' AND account_locked = 'N'"
+            + " FROM mysql.user WHERE User = ? AND Host = 'localhost'";
+    List<String> existing = Rows.queryColumn(connection, usable, StopHookCheck.ACCOUNT);
+    if (!existing.contains("1")) {
+      addOptionalStep(STOP_HOOK_FEATURE, (existing.isEmpty() ? "CREATE USER " : "ALTER USER ") + login);
+    }
+    String grant = "GRANT SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN ON *.* TO " + account;
+    if (!Privileges.isGranted(connection, grant)) {
+      addOptionalStep(STOP_HOOK_FEATURE, grant);
+    }
+  }
+
+  private void addOptionalStep(String feature, String sql) {
+    addObjectStep(sql);
+    optionalSql.computeIfAbsent(feature, _ -> new ArrayList<>()).add(sql);
   }
 
   /** Plans all that MPP needs on a Galera member: an account without privileges. */
@@ -448,7 +488,7 @@ public final class ServerPreparation {
       }
     }
     if (!server.isMariaDb() && !Dialect.hasClonePlugin(connection)) {
-      addObjectStep(INSTALL_CLONE_SQL);
+      addOptionalStep(CLONE_FEATURE, "INSTALL PLUGIN clone SONAME 'mysql_clone.so'");
     }
     ServerSettings settings = new ServerSettings(context, requirements);
     for (ServerSettings.Setting setting : settings.missingFromOptionFile()) {
@@ -621,14 +661,14 @@ public final class ServerPreparation {
         currentStep = sql;
         Rows.executeVerbatim(connection, List.of(sql));
       }
-      boolean clone = objectSteps.removeIf(step -> step.sql().equals(INSTALL_CLONE_SQL));
+      optionalSql.values().forEach(sql -> objectSteps.removeIf(step -> sql.contains(step.sql())));
       currentStep = "MPP's accounts and schema";
       if (!objectSteps.isEmpty()) {
         server.runMaintenance(
             List.of(String.join(";\n", objectSteps.stream().map(Step::sql).toList())));
       }
-      if (clone) {
-        tryInstallClonePlugin();
+      for (Map.Entry<String, List<String>> optional : optionalSql.entrySet()) {
+tryOptionalSteps(optional.getKey(), optional.getValue());
       }
       for (Step step : settingSteps) {
         currentStep = step.redactedSql();
@@ -661,15 +701,15 @@ public final class ServerPreparation {
     }
   }
 
-  private void tryInstallClonePlugin() throws SQLException {
+  private void tryOptionalSteps(String consequence, List<String> statements) throws SQLException {
     try {
-      server.runMaintenance(List.of(INSTALL_CLONE_SQL));
-      addObjectStep(INSTALL_CLONE_SQL);
+      server.runMaintenance(statements);
+statements.forEach(this::addObjectStep);
     } catch (SQLException e) {
       if (e.getSuppressed().length > 0) {
         throw e; // The server may have been left writable.
       }
-      addAdvice("mpp rejoin cannot reseed: " + e.getMessage());
+      addAdvice(consequence + ": " + e.getMessage());
     }
   }
 

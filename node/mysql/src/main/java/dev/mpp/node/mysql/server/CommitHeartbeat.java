@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * the server commits again or is read-only.
  *
  * <p>On every server a second thread checks the access to {@code mpp.canary} at the same interval,
- * and reads occasionally the connection count and, if the server is writable, large transactions.
+ * and reads occasionally the connection count.
  * This is separate from the poll so that a locked table cannot fail the server. Results may be read
  * from any thread.
  */
@@ -79,25 +79,6 @@ final class CommitHeartbeat {
       "SELECT /*+ SET_VAR(lock_wait_timeout = 1) */";
 
   private static final String CANARY_ROW_SQL = " 1 FROM mpp.canary WHERE service = ?";
-
-  /**
-   * A killed statement delays a fence until it is rolled back, at about 30,000 rows per second on a
-   * small machine. Earlier statements of its transaction do not.
-   */
-  private static final int LARGE_WRITE_ROWS = 50_000;
-
-  private static final String MARIADB_LARGEST_WRITE_QUERY =
-      "SELECT COALESCE(MAX(trx_rows_modified), 0) AS modified FROM information_schema.INNODB_TRX";
-
-  /** The procedure also keeps the session out of the slow query log. */
-  private static final String MYSQL_LARGEST_WRITE_QUERY = "CALL mpp.show_status('largest write')";
-
-  private static final String LARGE_WRITER_QUERY =
-      "SELECT CONCAT('session ', ID, ' of ', USER, ' has changed ', trx_rows_modified,"
-          + " ' rows, and writes may pause until they are put back: wait for it, or KILL it')"
-          + " FROM information_schema.INNODB_TRX JOIN information_schema.PROCESSLIST"
-          + (" ON ID = trx_mysql_thread_id WHERE trx_rows_modified >= " + LARGE_WRITE_ROWS)
-          + " AND TIME >= 1 AND INFO NOT LIKE 'SELECT%' ORDER BY trx_rows_modified DESC";
 
   private final ManagedServerContext context;
   private final JdbcSession.Slot session = new JdbcSession.Slot();
@@ -424,7 +405,7 @@ final class CommitHeartbeat {
   }
 
   /**
-   * Checks the access to {@code mpp.canary}, and reads any large write in progress.
+   * Checks the access to {@code mpp.canary}.
    *
    * @param countConnections whether to also refresh the connection count and limit instead of
    *     reusing the last values
@@ -442,15 +423,7 @@ final class CommitHeartbeat {
           context.dialect().choose(MARIADB_NO_WAIT_SELECT, MYSQL_SHORT_WAIT_SELECT)
               + CANARY_ROW_SQL;
       Rows.query(connection, canaryQuery, context.options.service());
-      String largestWriteQuery =
-          context.dialect().choose(MARIADB_LARGEST_WRITE_QUERY, MYSQL_LARGEST_WRITE_QUERY);
-      boolean large =
-          !context.readOnly
-              && !diskFull
-              && Rows.number(Rows.queryRow(connection, largestWriteQuery), "modified")
-                  >= LARGE_WRITE_ROWS;
-      return new Vitals(connections, maxConnections, CommitProbe.NONE)
-          .withLargeWrite(large ? Rows.queryValue(connection, LARGE_WRITER_QUERY) : "");
+      return new Vitals(connections, maxConnections, CommitProbe.NONE);
     } catch (SQLException e) {
       ServerCallException failure = ServerCallException.of(e);
       if (failure.kind() != ServerCallException.Kind.SQL) {

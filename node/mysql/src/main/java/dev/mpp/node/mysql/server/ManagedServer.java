@@ -65,6 +65,8 @@ final class ManagedServer implements MySqlServer {
   private final TripwireSession tripwire;
   private final ApplicationLoginBlocker loginBlocker;
   private final CommitHeartbeat heartbeats;
+  private final SessionMonitor sessions;
+  private final XaMonitor xa;
   private final LoginProbe loginProbe;
   private final HarmlessErrantRepairer errantRepair;
   private final ApplicationEventSwitcher events;
@@ -136,6 +138,8 @@ final class ManagedServer implements MySqlServer {
     promoter = new ServerPromoter(context, loginBlocker, fence);
     replication = new ServerReplication(context);
     heartbeats = new CommitHeartbeat(context);
+    sessions = new SessionMonitor(context, heartbeats);
+    xa = new XaMonitor(context);
     loginProbe = new LoginProbe(context, heartbeats);
     errantRepair = new HarmlessErrantRepairer(context);
     events = new ApplicationEventSwitcher(context);
@@ -162,7 +166,9 @@ final class ManagedServer implements MySqlServer {
               nowNanos + context.options.pollTimeout().toNanos(),
               connection -> {
                 boolean newSession = context.pollSession.connectionId() != previousSessionId;
-                ServerFacts polled = context.flavor.poller().read(connection, nowNanos, newSession);
+                xa.beforePoll(connection);
+ServerFacts polled = context.flavor.poller().read(connection, nowNanos, newSession);
+xa.afterPoll(connection, polled, newSession);
                 if (polled.access() == ServerFacts.WriteAccess.ADMINISTRATORS
                     && Rows.exists(connection, CLONE_RUNNING_QUERY, context.managerUser())) {
                   throw new SQLException("mpp rejoin is reseeding this server", "HY000", 1290);
@@ -207,7 +213,7 @@ final class ManagedServer implements MySqlServer {
           heartbeats
               .vitals()
               .withLogin(mostUrgentLoginStatus(loginProbe.lastResult()))
-              .withUnwritableReason(writeProblem);
+              .withUnwritableReason(writeProblem).withActivity(xa.addTo(sessions.activity()));
       return new PollResult.Answered(
           loginBlocker.annotateFacts(facts, vitals),
           errantRepair.takeJournalNote() + tripwire.takeJournalNote());

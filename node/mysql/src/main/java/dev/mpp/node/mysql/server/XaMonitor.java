@@ -1,0 +1,109 @@
+package dev.mpp.node.mysql.server;
+
+import dev.mpp.core.model.ServerActivity;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.statements.FenceStatements;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import dev.mpp.node.mysql.sql.ServerCallException;
+
+/**
+ * Watches the XA transactions of a read-only MySQL server, because {@code super_read_only} does not
+ * refuse {@code XA COMMIT} (ADR 73). Does nothing on MariaDB. Polls call it one at a time.
+ */
+final class XaMonitor {
+  private static final int MAX_LISTED = 3;
+
+  private static final String COUNTERS_QUERY =
+      "SELECT @@server_uuid AS uuid;"
+          + "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_xa_commit', 'Uptime')";
+
+  private final ManagedServerContext context;
+  private boolean replicating;
+  private String serverUuid = "";
+
+  /** The server's own GTIDs at the last poll; null unless that poll found the server read-only. */
+  private @Nullable String ownGtids;
+
+  private long commitCount;
+  private long countedAtNanos;
+  private volatile String prepared = "";
+  private volatile boolean committed;
+
+  XaMonitor(ManagedServerContext context) {
+    this.context = context;
+    countedAtNanos = context.clock.getAsLong();
+  }
+
+  /**
+   * Lists the prepared transactions of a server that may just have been fenced. If there are none,
+   * the position that the poll reads afterwards is final.
+   */
+  void beforePoll(Connection connection) throws SQLException {
+    boolean serving = context.isPromoted() && !context.readOnly;
+    prepared = "";
+    if (context.dialect().mariaDb() || replicating || serving) {
+      return;
+    }
+    try {
+      prepared = FenceStatements.listPreparedXids(connection).stream().limit(MAX_LISTED).collect(Collectors.joining(", "));
+    } catch (SQLException e) {
+      // An unprepared server denies the statement, which must not fail the poll.
+      if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Checks whether new local transactions may be XA commits. Those from around the fence count only
+   * if semi-sync is off, because they otherwise needed an ACK like any other commit.
+   */
+  void afterPoll(Connection connection, ServerFacts facts, boolean newSession) throws SQLException {
+    replicating = facts.isReadOnly() && facts.isIoThreadStarted();
+    if (context.dialect().mariaDb() || !facts.isReadOnly()) {
+      ownGtids = null;
+      prepared = "";
+      committed = false;
+      return;
+    }
+    if (!newSession && findOwnGtids(facts).equals(ownGtids)) {
+      return;
+    }
+    List<List<Map<String, String>>> results = Rows.query(connection, COUNTERS_QUERY);
+    Map<String, String> counters = Rows.toVariableMap(results.getLast());
+    serverUuid = Rows.text(Rows.firstRowOfResults(results), "uuid");
+    long nowNanos = context.clock.getAsLong();
+    boolean restarted =
+        newSession
+            && TimeUnit.SECONDS.toNanos(Rows.number(counters, "Uptime")) <= nowNanos - countedAtNanos;
+    long count = Rows.number(counters, "Com_xa_commit");
+    committed |=
+        count > (restarted ? 0 : commitCount)
+            && (ownGtids == null
+                ? !facts.semiSync().sourceEnabled()
+                : !ownGtids.equals(findOwnGtids(facts)));
+    ownGtids = findOwnGtids(facts);
+    commitCount = count;
+    countedAtNanos = nowNanos;
+  }
+
+  /** Adds the results of the last poll. */
+  ServerActivity addTo(ServerActivity activity) {
+    return activity.withXa(prepared, committed);
+  }
+
+  private String findOwnGtids(ServerFacts facts) {
+    return Stream.of(facts.executed().toString().split(",", -1))
+        .filter(gtids -> gtids.strip().startsWith(serverUuid))
+        .collect(Collectors.joining(","));
+  }
+}

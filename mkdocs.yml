@@ -101,7 +101,7 @@ nav:
           - how-to/rejoin-server.md
           - how-to/automatic-rejoin.md
           - how-to/strict-mode.md
-          - how-to/mysql-shutdown.md
+          - how-to/patch-host.md
       - Monitoring and automation:
           - how-to/ansible.md
           - how-to/monitoring.md
@@ -230,5 +230,7 @@ nav:
           - decisions/0066-untrusted-hosts.md
           - decisions/0067-rollback-detection.md
           - decisions/0068-harmless-heartbeats.md
+          - decisions/0072-planned-stops.md
+          - decisions/0073-running-work.md
           - decisions/0076-evidence-of-loss.md
           - decisions/0074-takeover-from-a-dead-node.md

@@ -15,20 +15,21 @@ source "$scripts/package-test/checks.sh"
 # shellcheck source=scripts/package-test/hosts.sh
 source "$scripts/package-test/hosts.sh"
 
-steps=(install configure certificates password restart upgrade faults virtual_ip bootstrap)
+steps=(install configure certificates password restart upgrade faults reboots cut_off_stops virtual_ip bootstrap)
 virtual_ip=10.1.0.100
 usage="Usage: scripts/try-ansible.sh SUITE PACKAGE.deb [STEP...]
 SUITE is bookworm (Debian 12) or trixie (Debian 13). Requires root. The steps are, by default:
   ${steps[*]}
 The first step must be install. With MPP_TEST_DIR=DIR, the hosts' files and the logs remain in DIR, and a later run
-boots the same hosts and continues with the steps that you name. The Debian test system is cached in ~/.cache/mpp."
+boots the same hosts and continues with the steps that you name. The Debian test system is cached in ~/.cache/mpp.
+With MPP_TEST_MYSQL=DIR, the servers run the self-contained MySQL 8.4 in DIR instead of MariaDB."
 
 clean_up() {
   local status=$? host
   if ((status != 0)); then
     for host in "${!inits[@]}"; do
       on "$host" mpp status || true
-      on "$host" journalctl -u mpp -u mariadb -u keepalived --no-pager -n 20 || true
+      on "$host" journalctl -u mpp -u "$server_unit" -u keepalived --no-pager -n 20 || true
     done
   fi
   stop_hosts
@@ -58,8 +59,8 @@ all:
     ansible_ssh_common_args: -F none -o UserKnownHostsFile=$work/known-hosts
     mpp_package: $package
     mpp_service: db.example.com
-    mpp_server_unit: mariadb
-    mpp_server_option_dir: /etc/mysql/mariadb.conf.d
+    mpp_server_unit: $server_unit
+    mpp_server_option_dir: $option_dir
     mpp_init_options: [--no-checkpoints, --server-ca=/srv/tls/db.crt]
     mpp_ca_dir: $work/ca
     mpp_admin_user: dba
@@ -97,7 +98,7 @@ print_property() {
 }
 
 list_node_runs() { print_property mpp InvocationID "${hosts[@]}"; }
-list_server_runs() { print_property mariadb InvocationID db1 db2; }
+list_server_runs() { print_property "$server_unit" InvocationID db1 db2; }
 have_all_changed() { ! grep -xFf <(echo "$1") <<<"$2"; }
 print_config_sums() { sha256sum "$work"/{db1,db2,witness}/etc/mpp/mpp.yml; }
 is_writable() { [[ $(query "$1" 'SELECT @@read_only' 2>/dev/null) == 0 ]]; }
@@ -121,12 +122,13 @@ point_client_at() {
   printf '127.0.0.1 localhost witness\n%s\n' "${1:+$1 db.example.com}" >"$work/witness/etc/hosts"
 }
 
+# start_writer [TIMEOUT_SECONDS]
 start_writer() {
   on witness systemctl stop writer 2>/dev/null || true
   install -m 755 "$scripts/package-test/writer.sh" "$work/witness/root"
   touch "$work/witness/root/acknowledged"
   on witness systemd-run --quiet --collect --unit=writer /root/writer.sh \
-    $(($(tail -n 1 "$work/witness/root/acknowledged") + 1000))
+    $(($(tail -n 1 "$work/witness/root/acknowledged") + 1000)) "${1:-5}"
   check "the client starts writing" await_more_writes
   forget_failed_writes
 }
@@ -178,7 +180,7 @@ test_install() {
   check "the next run installs MPP and adopts the servers" reports_changes install
   check "the nodes use TLS" grep '^tls:' "$work/witness/etc/mpp/mpp.yml"
   check "the witness has no passwords" prints_nothing ls "$work/witness/etc/mpp/secrets"
-  check "the servers will start read-only" grep read_only "$work"/db{1,2}/etc/mysql/mariadb.conf.d/zz-mpp-after-adoption.cnf
+  check "the servers will start read-only" grep read_only "$work"/db{1,2}"$option_dir"/zz-mpp-after-adoption.cnf
   point_client_at
   check "a second run changes nothing" changes_nothing install
   check "check mode reports no change" changes_nothing install --check
@@ -314,14 +316,106 @@ test_faults() {
   on "$active" systemctl kill --signal=STOP --kill-whom=main mpp
   check "the watchdog kills a frozen node" until_true 60 prints "Watchdog timeout" on "$active" journalctl -u mpp -b
   check_recovery
+}
+
+# shut_down HOST...: reboots the hosts at the same time, and leaves them off.
+shut_down() {
+  local host
+  for host in "$@"; do on "$host" systemctl --no-block reboot || true; done
+  for host in "$@"; do check "$host shuts down" until_true 120 has_exited "${inits[$host]}"; done
+}
+
+start_up() {
+  local host
+  for host in "$@"; do boot_host "$host"; done
+  for host in "$@"; do await_boot "$host"; done
+}
+
+has_replicated_rows() {
+  [[ $(query db1 "CHECKSUM TABLE shop.orders") == "$(query db2 "CHECKSUM TABLE shop.orders")" ]]
+}
+
+# check_clean_return HOST SINCE: the server needed neither an operator nor an automatic rejoin.
+check_clean_return() {
+  check_recovery
+  check "$1 had no errant transaction" prints_nothing \
+    on "$1" sh -c "journalctl -u mpp --since $2 | grep 'errant transactions missing'"
+}
+
+# Follows docs/how-to/patch-host.md.
+test_reboots() {
+  local active since=@$EPOCHSECONDS
+  active=$(find_active)
+  shut_down "$active"
+  check "$(other_server "$active") has taken over" is_writable "$(other_server "$active")"
+  start_up "$active"
+  check "the role was handed over before the server stopped" \
+    prints "may stop; ${address[$(other_server "$active")]}:3306 is ACTIVE" on "$active" journalctl -u "$server_unit" --since "$since"
+  check "the node stopped after the server" prints "Stopped $server_unit.service" \
+    on "$active" sh -c "journalctl --since $since | sed '/Stopping mpp.service/q'"
+  check_clean_return "$active" "$since"
 
   active=$(find_active)
-  on "$active" systemctl reboot || true
-  check "$active shuts down" until_true 120 has_exited "${inits[$active]}"
-  boot_host "$active"
-  await_boot "$active"
+  check "the ACTIVE server restarts" on "$active" systemctl restart "$server_unit"
+  check "$(other_server "$active") has taken over" is_writable "$(other_server "$active")"
+  check_clean_return "$active" "$since"
+
+  shut_down "${hosts[@]}"
+  start_up "${hosts[@]}"
+  check "the deployment starts" until_true 180 is_status_ok
+  start_writer
+  check_clean_return db1 "$since"
+  check_clean_return db2 "$since"
+  on witness systemctl stop writer
+  check "the servers have the same rows" until_true 30 has_replicated_rows
+  start_writer
+}
+
+# The semi-sync replica is unreachable, so a commit is waiting when the server stops. MySQL's shutdown would
+# acknowledge it. The second stop finds the node dead.
+test_cut_off_stops() {
+  local active
+  start_writer 90
+  active=$(find_active)
+  cut_replication
+  shut_down "$active"
+  restore_replication
+  check_nothing_was_lost
+  start_up "$active"
+  check "$active returns as a standby" until_true 240 is_ok_after_rejoin "$active"
+
+  active=$(find_active)
+  on "$active" systemctl kill --signal=STOP --kill-whom=main mpp
+  cut_replication
+  check "a frozen node does not keep the server from stopping" on "$active" timeout 60 systemctl stop "$server_unit"
+  on "$active" systemctl kill --signal=KILL --kill-whom=main mpp
+  restore_replication
+  check_nothing_was_lost
+  on "$active" systemctl start "$server_unit"
+  check "$active returns as a standby" until_true 240 is_ok_after_rejoin "$active"
+  start_writer
   check_recovery
 }
+
+# Cuts the ACTIVE host off from MPP's other nodes and its replica, but not from the client.
+cut_replication() {
+  ip netns exec "$active" nft -f - <<END
+table inet cut {
+  chain in {
+    type filter hook input priority 0;
+    iifname eth0 ip saddr ${address[witness]} tcp dport 3306 accept
+    iifname eth0 drop
+  }
+  chain out {
+    type filter hook output priority 0;
+    oifname eth0 ip daddr ${address[witness]} tcp sport 3306 accept
+    oifname eth0 drop
+  }
+}
+END
+}
+
+restore_replication() { ip netns exec "$active" nft delete table inet cut; }
 
 holds_virtual_ip() { [[ $(ip -n "$1" -o address) == *" $virtual_ip/"* ]]; }
 is_only_holder() { holds_virtual_ip "$1" && ! holds_virtual_ip "$(other_server "$1")"; }
@@ -381,7 +475,7 @@ test_virtual_ip() {
   start_writer
 
   # systemd restarts the server after five seconds.
-  on "$active" systemctl kill --signal=KILL mariadb
+  on "$active" systemctl kill --signal=KILL "$server_unit"
   check_virtual_ip_moves "$active"
   check_return "$active"
 
@@ -452,7 +546,7 @@ create_network
 set_up_control_host
 for host in "${hosts[@]}"; do boot_host "$host"; done
 for host in "${hosts[@]}"; do await_boot "$host"; done
-if [[ -e $work/db1/etc/mysql/mariadb.conf.d/zz-mpp-after-adoption.cnf ]]; then
+if [[ -e $work/db1$option_dir/zz-mpp-after-adoption.cnf ]]; then
   point_client_at
   check "the deployment starts" until_true 120 is_status_ok
 else

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A client that connects by the service name, keeps its session as long as possible, and inserts a row every 20 ms.
-# It records every write in /root/acknowledged or /root/failed. Its IDs follow the optional argument.
+# It records every write in /root/acknowledged or /root/failed. Its IDs follow the optional first argument, and
+# the second is how many seconds it waits for a commit.
 trap '' PIPE
 id=${1:-0}
 while [[ ! -e /root/stop-writer ]]; do
@@ -18,7 +19,7 @@ while [[ ! -e /root/stop-writer ]]; do
   while [[ ! -e /root/stop-writer ]]; do
     id=$((id + 1)) answer=''
     echo "INSERT INTO orders VALUES ($id); SELECT 'done', $id;" >&"${db[1]}"
-    if read -r -t 5 answer <&"$out" && [[ $answer == done* ]]; then
+    if read -r -t "${2:-5}" answer <&"$out" && [[ $answer == done* ]]; then
       echo "$id" >>/root/acknowledged
     else
       # The client echoes the statement before it prints the error.

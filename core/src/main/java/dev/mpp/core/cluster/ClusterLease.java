@@ -78,7 +78,14 @@ final class ClusterLease {
           String id = "%s-%s-%d".formatted(origin.site(), origin.incarnation(), origin.sequence());
           var switchover =
               new SwitchoverEntry(
-                  id, target, SWITCHOVER_BUDGET_NANOS, "mpp", reason, Optional.empty(), true, false);
+                  id,
+                  target,
+                  SWITCHOVER_BUDGET_NANOS,
+                  "mpp",
+                  reason,
+                  Optional.empty(),
+                  true,
+                  false);
           return new LeaseCommand.StartSwitchover(
               origin, service, lease.entry().epoch(), switchover);
         },

@@ -89,7 +89,9 @@ final class ClusterRequestHandler {
                       + " is a Galera cluster, and MPP cannot override Galera's quorum",
                   "use mpp switchover, or see " + FaultCode.CLUSTER_NO_WRITER.runbook()));
       case SiteEvent.OperatorPrepareStop command ->
-          List.of(OperatorResult.done(command.server() + " is a Galera member, which needs no preparation"));
+          List.of(
+              OperatorResult.done(
+                  command.server() + " is a Galera member, which needs no preparation"));
       case SiteEvent.OperatorFailover _ ->
           List.of(
               OperatorResult.refused(

@@ -676,7 +676,8 @@ public record Fault(
             view.isActiveWithoutDeadMan()
                 ? serverFault(
                     FaultCode.NO_DEAD_MAN_SWITCH, "it would stay writable if its MPP node died")
-                : serverFault(FaultCode.SESSIONS_BLOCKED, lockQueue).filter(_ -> !lockQueue.isEmpty());
+                : serverFault(FaultCode.SESSIONS_BLOCKED, lockQueue)
+                    .filter(_ -> !lockQueue.isEmpty());
       };
     }
 

@@ -479,7 +479,9 @@ public sealed interface SiteEvent {
       implements ServiceRequest {}
 
   /** A local server is about to be stopped, normally by systemd. See ADR 72. */
-  record OperatorPrepareStop(ServiceName service, ServerAddress server, String requestedBy, String reason) implements ServiceRequest {}
+  record OperatorPrepareStop(
+      ServiceName service, ServerAddress server, String requestedBy, String reason)
+      implements ServiceRequest {}
 
   /**
    * An operator requests a planned switchover. It is refused with all reasons if a precondition
@@ -495,14 +497,23 @@ public sealed interface SiteEvent {
       String id,
       SiteId target,
       long catchUpBudgetNanos,
-      boolean ignoreUnreachable, boolean interruptsWork,
+      boolean ignoreUnreachable,
+      boolean interruptsWork,
       String requestedBy,
       String reason)
       implements LeaseStoreRequest {
-/** Creates a request that waits for running work. */
-public OperatorSwitchover(ServiceName service, String id, SiteId target, long catchUpBudgetNanos, boolean ignoreUnreachable, String requestedBy, String reason) {
-this(service, id, target, catchUpBudgetNanos, ignoreUnreachable, false, requestedBy, reason);
-}}
+    /** Creates a request that waits for running work. */
+    public OperatorSwitchover(
+        ServiceName service,
+        String id,
+        SiteId target,
+        long catchUpBudgetNanos,
+        boolean ignoreUnreachable,
+        String requestedBy,
+        String reason) {
+      this(service, id, target, catchUpBudgetNanos, ignoreUnreachable, false, requestedBy, reason);
+    }
+  }
 
   /** An operator cancels the current switchover, if that is still possible. */
   record OperatorCancelSwitchover(ServiceName service, String requestedBy, String reason)
@@ -523,12 +534,18 @@ this(service, id, target, catchUpBudgetNanos, ignoreUnreachable, false, requeste
 
   /** An operator makes a local server ACTIVE, by default the pool's PRIMARY. */
   record OperatorActivate(
-      ServiceName service, Optional<ServerAddress> server, boolean interruptsWork, String requestedBy, String reason)
+      ServiceName service,
+      Optional<ServerAddress> server,
+      boolean interruptsWork,
+      String requestedBy,
+      String reason)
       implements ServiceRequest {
-/** Creates a request that is refused while DDL, a bulk load or a backup is running. */
-public OperatorActivate(ServiceName service, Optional<ServerAddress> server, String requestedBy, String reason) {
-this(service, server, false, requestedBy, reason);
-}}
+    /** Creates a request that is refused while DDL, a bulk load or a backup is running. */
+    public OperatorActivate(
+        ServiceName service, Optional<ServerAddress> server, String requestedBy, String reason) {
+      this(service, server, false, requestedBy, reason);
+    }
+  }
 
   /** The node has inspected the errant transactions of a local server. */
   record RecordInspection(ServiceName service, ErrantInspection inspection)

@@ -15,7 +15,8 @@ import java.util.Optional;
  *     fenced holder hands over. After that the switchover cannot be cancelled, only superseded by
  *     another site's claim
  * @param automatic whether MPP started the switchover by itself, without an operator's request
- * @param interruptsWork whether the fence may begin although DDL, a bulk load or a backup is running
+ * @param interruptsWork whether the fence may begin although DDL, a bulk load or a backup is
+ *     running
  */
 public record SwitchoverEntry(
     String id,
@@ -24,7 +25,8 @@ public record SwitchoverEntry(
     String requestedBy,
     String reason,
     Optional<GtidSet> position,
-    boolean automatic, boolean interruptsWork) {
+    boolean automatic,
+    boolean interruptsWork) {
 
   /**
    * The outcome of a switchover.
@@ -53,6 +55,13 @@ public record SwitchoverEntry(
 
   SwitchoverEntry withHandoverPosition(GtidSet finalPosition) {
     return new SwitchoverEntry(
-        id, target, catchUpBudgetNanos, requestedBy, reason, Optional.of(finalPosition), automatic, interruptsWork);
+        id,
+        target,
+        catchUpBudgetNanos,
+        requestedBy,
+        reason,
+        Optional.of(finalPosition),
+        automatic,
+        interruptsWork);
   }
 }

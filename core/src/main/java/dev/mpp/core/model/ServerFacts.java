@@ -787,7 +787,8 @@ public record ServerFacts(
           commitProbe,
           login,
           unwritableReason,
-          offlineMode, other);
+          offlineMode,
+          other);
     }
 
     /**

@@ -458,7 +458,8 @@ public final class ObservedService implements RunningService {
   public List<OperatorResult> handleRequest(
       SiteEvent.ServiceRequest request, boolean dryRun, StepContext step) {
     if (request instanceof SiteEvent.OperatorPrepareStop) {
-      return List.of(OperatorResult.done(service.name() + " is in observe mode, so MPP changes nothing"));
+      return List.of(
+          OperatorResult.done(service.name() + " is in observe mode, so MPP changes nothing"));
     }
     Optional<OperatorResult> result =
         request instanceof SiteEvent.OperatorRecover recover

@@ -61,11 +61,11 @@ import dev.mpp.core.service.singlesite.SingleSiteContinuity;
 import dev.mpp.core.service.singlesite.SingleSiteWriterSearch;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
+import dev.mpp.core.service.switchover.PlannedStopController;
 import dev.mpp.core.service.switchover.SwitchoverController;
 import dev.mpp.core.service.switchover.TrafficDrain;
 import java.util.List;
 import java.util.function.LongFunction;
-import dev.mpp.core.service.switchover.PlannedStopController;
 
 /**
  * Creates the components of one service in dependency order. Each component receives only the
@@ -289,7 +289,8 @@ final class ServiceComponents {
             promotionGate,
             fencing,
             trafficDrain);
-    plannedStops = new PlannedStopController(context, poolDriver, localSwitchover, switchoverController);
+    plannedStops =
+        new PlannedStopController(context, poolDriver, localSwitchover, switchoverController);
     var phaseReporter = new FailoverPhaseReporter(context, promotionState, trafficDrain);
     viewBuilder =
         new ServiceViewBuilder(
@@ -324,7 +325,7 @@ final class ServiceComponents {
             context,
             lossReporter,
             localSwitchover,
-plannedStops,
+            plannedStops,
             isolation,
             riskTracker,
             lossPolicy,

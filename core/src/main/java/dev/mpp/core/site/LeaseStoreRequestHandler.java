@@ -187,7 +187,10 @@ final class LeaseStoreRequestHandler {
             command.target(),
             command.catchUpBudgetNanos(),
             command.requestedBy(),
-            command.reason(), Optional.empty(), false, command.interruptsWork());
+            command.reason(),
+            Optional.empty(),
+            false,
+            command.interruptsWork());
     step.propose(
         origin ->
             new LeaseCommand.StartSwitchover(origin, command.service(), entry.epoch(), switchover));

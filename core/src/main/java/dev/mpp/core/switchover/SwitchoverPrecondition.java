@@ -84,7 +84,8 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
         .ifPresent(reason -> preconditions.add(new SwitchoverPrecondition("reach", false, reason)));
     context.entry().holder().map(context.pools()::get).stream()
         .flatMap(pool -> pool.servers().stream())
-        .flatMap(server -> server.facts().map(facts -> facts.vitals().activity().largeWrite()).stream())
+        .flatMap(
+            server -> server.facts().map(facts -> facts.vitals().activity().largeWrite()).stream())
         .filter(reason -> !reason.isEmpty())
         .forEach(reason -> preconditions.add(new SwitchoverPrecondition("waits", true, reason)));
     context
@@ -116,12 +117,14 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
 
   /** Explains why a switchover does not fence the ACTIVE server while this work is running. */
   public static String describeRunningWork(String work) {
-    return "a switchover would interrupt %s: wait for that work to end, or use mpp switchover --force".formatted(work);
+    return "a switchover would interrupt %s: wait for that work to end, or use mpp switchover --force"
+        .formatted(work);
   }
 
   /** Explains why a switchover does not continue after the fence of a MySQL server. */
   public static String describePreparedXa(ServerAddress server, String xids) {
-    return "%s can still commit the prepared XA transactions %s: complete them with XA COMMIT or XA ROLLBACK, and repeat the switchover".formatted(server, xids);
+    return "%s can still commit the prepared XA transactions %s: complete them with XA COMMIT or XA ROLLBACK, and repeat the switchover"
+        .formatted(server, xids);
   }
 
   /** Explains why no switchover can leave an ACTIVE server whose commits are stalled. */

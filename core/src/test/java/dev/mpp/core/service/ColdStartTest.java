@@ -23,6 +23,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
@@ -31,7 +32,6 @@ import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import dev.mpp.core.model.ServerActivity;
 
 /**
  * Tests startup after a power failure. A server that has not yet responded is not FAILED and needs
@@ -197,7 +197,10 @@ final class ColdStartTest extends ControllerFixture {
   void doesNotFailBackDuringLargeWrite() {
     startPrimaryAfterSecondaryIsActive();
     FactsBuilder busy =
-        writable("0-1-17").with(ServerFacts.Vitals.NONE.withActivity(ServerActivity.ofSessions("session 7", "", "")));
+        writable("0-1-17")
+            .with(
+                ServerFacts.Vitals.NONE.withActivity(
+                    ServerActivity.ofSessions("session 7", "", "")));
     for (int i = 0; i < 20; i++) {
       advanceWithRenewals(400);
       poll(SECOND_SERVER, busy);

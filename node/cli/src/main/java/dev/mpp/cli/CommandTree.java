@@ -24,6 +24,7 @@ import dev.mpp.cli.mysql.ServerAddCommand;
 import dev.mpp.cli.mysql.ServerRemoveCommand;
 import dev.mpp.cli.operator.CustomOperatorCommands;
 import dev.mpp.cli.operator.GeneratedOperatorCommand;
+import dev.mpp.cli.operator.PrepareStopCommand;
 import dev.mpp.cli.plan.IntegrationsCommand;
 import dev.mpp.cli.plan.SimulatePoolCommand;
 import dev.mpp.cli.show.CompletionNamesCommand;
@@ -54,7 +55,6 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
-import dev.mpp.cli.operator.PrepareStopCommand;
 
 /** Assembles the picocli command tree with its help layout and shared error handling. */
 public final class CommandTree {
@@ -162,7 +162,7 @@ public final class CommandTree {
                   generatedOperatorCommands(name, cli))
               .addSubcommand(new CustomOperatorCommands.SetServer())
               .addSubcommand(new PrepareStopCommand())
-.addSubcommand(new ServerAddCommand())
+              .addSubcommand(new ServerAddCommand())
               .addSubcommand(new ServerRemoveCommand())
               .addSubcommand(new ErrantCommand())
               .addSubcommand(new ShowCommands.IsActive());

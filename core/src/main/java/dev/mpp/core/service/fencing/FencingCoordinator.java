@@ -125,7 +125,8 @@ public final class FencingCoordinator {
     }
     for (LocalServerState server : localPool.localServers()) {
       if (server.stop.isWithdrawn()
-          && (localPool.isActive(server.address) || localPool.hasPendingCommand(server.address, PoolState.Pending.PROMOTING))) {
+          && (localPool.isActive(server.address)
+              || localPool.hasPendingCommand(server.address, PoolState.Pending.PROMOTING))) {
         return Optional.of(FenceReason.SERVER_STOPPING);
       }
     }

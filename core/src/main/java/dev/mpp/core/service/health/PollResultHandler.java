@@ -29,6 +29,7 @@ import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
+import dev.mpp.core.service.server.PlannedStop;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.server.WritabilityState;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -45,7 +46,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import dev.mpp.core.service.server.PlannedStop;
 
 /**
  * Processes the polls of local servers: stores their facts, evaluates them for the pool rules and

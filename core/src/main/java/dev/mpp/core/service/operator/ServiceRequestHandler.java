@@ -35,12 +35,12 @@ import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.service.switchover.LocalSwitchoverController;
+import dev.mpp.core.service.switchover.PlannedStopController;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import dev.mpp.core.service.switchover.PlannedStopController;
 
 /**
  * Executes, answers and journals the operator commands for one service and its local servers. A dry
@@ -71,7 +71,7 @@ public final class ServiceRequestHandler {
       ServiceContext context,
       LossReporter lossReporter,
       LocalSwitchoverController localSwitchover,
-PlannedStopController plannedStops,
+      PlannedStopController plannedStops,
       SiteIsolation isolation,
       ConsistencyRiskTracker riskTracker,
       DataLossPolicy lossPolicy,
@@ -180,7 +180,8 @@ PlannedStopController plannedStops,
         List<OperatorResult> results =
             applyToPool(
                 new PoolEvent.Activate(command.server()),
-                localSwitchover.refuseOrDefer(command.server(), command.interruptsWork(), dryRun, step),
+                localSwitchover.refuseOrDefer(
+                    command.server(), command.interruptsWork(), dryRun, step),
                 dryRun,
                 step);
         yield command.server().isPresent()
@@ -213,7 +214,14 @@ PlannedStopController plannedStops,
               dryRun,
               step);
       case SiteEvent.OperatorPrepareStop command ->
-          journal.journalCommand("prepare-stop", command.server(), command.requestedBy(), command.reason(), List.of(plannedStops.request(command.server(), dryRun, step)), dryRun, step);
+          journal.journalCommand(
+              "prepare-stop",
+              command.server(),
+              command.requestedBy(),
+              command.reason(),
+              List.of(plannedStops.request(command.server(), dryRun, step)),
+              dryRun,
+              step);
       case SiteEvent.OperatorAllowAsync command ->
           journal.journalCommand(
               "allow-async",

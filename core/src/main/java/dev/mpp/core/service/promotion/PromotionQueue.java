@@ -258,8 +258,14 @@ public final class PromotionQueue {
     if (server == null || server == candidate) {
       return "";
     }
-    if (!server.stop.isAnnounced() && server.polls.facts().filter(facts -> !facts.vitals().activity().preparedXa().isEmpty()).isPresent()) {
-      return "may miss the prepared XA transactions that %s can still commit".formatted(server.address);
+    if (!server.stop.isAnnounced()
+        && server
+            .polls
+            .facts()
+            .filter(facts -> !facts.vitals().activity().preparedXa().isEmpty())
+            .isPresent()) {
+      return "may miss the prepared XA transactions that %s can still commit"
+          .formatted(server.address);
     }
     boolean receivedAll =
         server.writability.fencedAtNanos() != LeaseClock.NEVER

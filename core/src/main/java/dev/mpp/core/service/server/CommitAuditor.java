@@ -150,7 +150,8 @@ public final class CommitAuditor {
    */
   public void onXaCommit(ServerFacts facts) {
     boolean recorded =
-        audit != null && audit.conclusion().filter(end -> end.protection() == Protection.BROKEN).isPresent();
+        audit != null
+            && audit.conclusion().filter(end -> end.protection() == Protection.BROKEN).isPresent();
     // The position of a replica keeps changing, and each change is written to disk.
     if (!recorded || !facts.isReplicating()) {
       audit =

@@ -5,11 +5,13 @@ import dev.mpp.core.event.PoolHealth;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.server.PlannedStop;
 import dev.mpp.core.service.writability.Writability;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
 import java.util.Collection;
@@ -22,8 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import dev.mpp.core.model.ServerActivity;
-import dev.mpp.core.service.server.PlannedStop;
 
 /**
  * The servers of one service at this site: the pool's state and the tracked state of each server.
@@ -87,7 +87,8 @@ public final class LocalPoolState {
   }
 
   /**
-   * Describes a stall, a large write or other running work on the ACTIVE server for which the fence of a switchover must wait, or returns an empty string.
+   * Describes a stall, a large write or other running work on the ACTIVE server for which the fence
+   * of a switchover must wait, or returns an empty string.
    *
    * @param interruptsWork whether to disregard work that does not delay the fence
    */
@@ -107,7 +108,8 @@ public final class LocalPoolState {
 
   /** Returns whether MPP is trying a switchover because a local server is about to stop. */
   public boolean isHandingOverForStop() {
-    return localServers.values().stream().anyMatch(server -> server.stop.phase() == PlannedStop.Phase.HANDING_OVER);
+    return localServers.values().stream()
+        .anyMatch(server -> server.stop.phase() == PlannedStop.Phase.HANDING_OVER);
   }
 
   public boolean isActive(ServerAddress address) {

@@ -10,6 +10,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolEvent;
+import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.promotion.PoolDriver;
@@ -20,10 +21,9 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.switchover.SwitchoverPrecondition;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.switchover.SwitchoverPrecondition;
 
 /**
  * Checks the preconditions of a switchover within this site, and postpones the switchover while
@@ -149,7 +149,7 @@ public final class LocalSwitchoverController {
   }
 
   private void beginDrain(ServerAddress address, boolean interruptsWork, StepContext step) {
-targetInterruptsWork = interruptsWork;
+    targetInterruptsWork = interruptsWork;
     target = address;
     journal.append(
         step,
@@ -190,26 +190,34 @@ targetInterruptsWork = interruptsWork;
   }
 
   /**
-   * Returns the role to a fenced MySQL server that could still commit XA transactions. The promotion
-   * queue holds its successor back meanwhile.
+   * Returns the role to a fenced MySQL server that could still commit XA transactions. The
+   * promotion queue holds its successor back meanwhile.
    */
   private void rollBackIfXaIsPrepared(StepContext step) {
     LocalServerState source = candidates.sendingServer();
-    if (source == null || source.polls.facts().isEmpty() || source.fence.isPending() || source.stop.isAnnounced()) {
+    if (source == null
+        || source.polls.facts().isEmpty()
+        || source.fence.isPending()
+        || source.stop.isAnnounced()) {
       return;
     }
     String preparedXa = source.polls.requireFacts().vitals().activity().preparedXa();
     if (preparedXa.isEmpty()
-        || !source.polls.wasPolledSince(source.writability.fencedAtNanos() + SwitchoverController.XA_WAIT_NANOS)) {
+        || !source.polls.wasPolledSince(
+            source.writability.fencedAtNanos() + SwitchoverController.XA_WAIT_NANOS)) {
       return;
     }
     localPool
         .pool()
-        .findFirst(server -> server.pending() == PoolState.Pending.PROMOTING && !server.address().equals(source.address))
+        .findFirst(
+            server ->
+                server.pending() == PoolState.Pending.PROMOTING
+                    && !server.address().equals(source.address))
         .ifPresent(
             successor -> {
               String reason = SwitchoverPrecondition.describePreparedXa(source.address, preparedXa);
-              journal.append(step, JournalKind.SWITCHOVER, successor.address(), "ROLL BACK", reason);
+              journal.append(
+                  step, JournalKind.SWITCHOVER, successor.address(), "ROLL BACK", reason);
               poolDriver.applyPoolEvent(new PoolEvent.Activate(Optional.of(source.address)), step);
             });
   }
@@ -227,8 +235,10 @@ targetInterruptsWork = interruptsWork;
     }
   }
 
-  private Optional<String> findObstacle(ServerAddress address, boolean interruptsWork, StepContext step) {
-    return findBlocker(address, interruptsWork, step.nowNanos()).or(() -> findPoolObstacle(address, step));
+  private Optional<String> findObstacle(
+      ServerAddress address, boolean interruptsWork, StepContext step) {
+    return findBlocker(address, interruptsWork, step.nowNanos())
+        .or(() -> findPoolObstacle(address, step));
   }
 
   private Optional<String> findInterruption(long nowNanos) {
@@ -254,7 +264,8 @@ targetInterruptsWork = interruptsWork;
   }
 
   /** Returns a problem that the pool rules would notice only after the fence. */
-  private Optional<String> findBlocker(ServerAddress address, boolean interruptsWork, long nowNanos) {
+  private Optional<String> findBlocker(
+      ServerAddress address, boolean interruptsWork, long nowNanos) {
     if (candidates.isActiveWithoutLease(nowNanos) && !localPool.isActive(address)) {
       return Optional.of(
           "%s cannot be made ACTIVE: %s runs in failsafe mode, without a lease; restore the quorum first"

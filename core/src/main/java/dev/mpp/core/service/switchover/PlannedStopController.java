@@ -85,7 +85,8 @@ public final class PlannedStopController {
     }
     if (!dryRun && !server.stop.isAnnounced()) {
       lastSuccessorSeenNanos = LeaseClock.NEVER;
-      if (localPool.isActive(address) || (ownership.switchoverPhase().requiresFence() && localPool.isLastWriter(address))) {
+      if (localPool.isActive(address)
+          || (ownership.switchoverPhase().requiresFence() && localPool.isLastWriter(address))) {
         server.stop.enter(Phase.HANDING_OVER, step.nowNanos());
       } else {
         withdraw(server, "it is not ACTIVE", step);
@@ -120,7 +121,12 @@ public final class PlannedStopController {
         stop.enter(Phase.NONE, step.nowNanos());
       } else if (step.nowNanos() - stop.requestedAtNanos() >= EXPIRY_NANOS) {
         stop.enter(Phase.NONE, step.nowNanos());
-        journal.append(step, JournalKind.SWITCHOVER, server.address, "STOP EXPIRED", "the server was not seen to stop, so its health checks apply again");
+        journal.append(
+            step,
+            JournalKind.SWITCHOVER,
+            server.address,
+            "STOP EXPIRED",
+            "the server was not seen to stop, so its health checks apply again");
       } else if (stop.isWithdrawn()) {
         localPool.pollWithin(server.address, QUICK_POLL_NANOS, step);
       } else {
@@ -168,7 +174,8 @@ public final class PlannedStopController {
       }
     }
     if (site.isPresent()
-        && (replicas.isEmpty() || nowNanos - server.stop.requestedAtNanos() >= READINESS_GRACE_NANOS)) {
+        && (replicas.isEmpty()
+            || nowNanos - server.stop.requestedAtNanos() >= READINESS_GRACE_NANOS)) {
       switchover.proposeForStop(site.get(), server.address + " is being stopped", step);
     }
     return Optional.empty();
@@ -178,7 +185,9 @@ public final class PlannedStopController {
   private boolean isMovingWithinSite(LocalServerState server) {
     return localPool.pool().servers().stream()
         .filter(other -> !other.address().equals(server.address))
-        .anyMatch(other -> other.pending() == PoolState.Pending.PROMOTING || other.hasReservedPromotion());
+        .anyMatch(
+            other ->
+                other.pending() == PoolState.Pending.PROMOTING || other.hasReservedPromotion());
   }
 
   private List<LocalServerState> findLocalSuccessors(LocalServerState server) {
@@ -198,10 +207,17 @@ public final class PlannedStopController {
   /** Makes the server ineligible at once. Its later polls keep failing, and it is fenced. */
   private void withdraw(LocalServerState server, String reason, StepContext step) {
     server.stop.enter(Phase.WITHDRAWN, step.nowNanos());
-    journal.append(step, JournalKind.SWITCHOVER, server.address, "STOPPING", "the server is not promoted before it has stopped: " + reason);
+    journal.append(
+        step,
+        JournalKind.SWITCHOVER,
+        server.address,
+        "STOPPING",
+        "the server is not promoted before it has stopped: " + reason);
     server.health.recordHealth(false, step.nowNanos());
     poolDriver.applyPoolEvent(
-        new PoolEvent.Polled(Map.of(server.address, new PollResult.ConnectFailure(PlannedStop.MESSAGE))), step);
+        new PoolEvent.Polled(
+            Map.of(server.address, new PollResult.ConnectFailure(PlannedStop.MESSAGE))),
+        step);
     step.emit(new SiteCommand.PublishSnapshot());
   }
 }

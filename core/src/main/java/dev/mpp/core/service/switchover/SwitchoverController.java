@@ -58,7 +58,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>DRAIN_TRAFFIC: if routers are registered, wait until they hold new work and their
  *       transactions have finished. Then check the preconditions again.
  *   <li>FENCE: fence all local servers and verify it. The write pause begins.
- *   <li>POSITION: read the final position with a poll after the fence that shows no prepared XA transaction on MySQL.
+ *   <li>POSITION: read the final position with a poll after the fence that shows no prepared XA
+ *       transaction on MySQL.
  *   <li>APPLY: wait until the target's view shows that it has executed that position.
  *   <li>HANDOVER: pass the lease to the target. This cannot be undone.
  * </ol>
@@ -585,7 +586,10 @@ public final class SwitchoverController {
     if (!preparedXa.isEmpty() && !mustLeaveNow()) {
       localPool.pollWithin(server.address, QUICK_POLL_NANOS, step);
       if (server.polls.wasPolledSince(fenceVerifiedAtNanos + XA_WAIT_NANOS)) {
-        cancel(switchover, SwitchoverPrecondition.describePreparedXa(server.address, preparedXa), step);
+        cancel(
+            switchover,
+            SwitchoverPrecondition.describePreparedXa(server.address, preparedXa),
+            step);
       }
     } else if (server.polls.requireFacts().isReadOnly()) {
       finalPosition = withoutGaps(server.polls.requireFacts().executed());
@@ -900,7 +904,14 @@ public final class SwitchoverController {
             .formatted(topology.localSite(), topology.config().incarnation(), ++automaticCount);
     SwitchoverEntry switchover =
         new SwitchoverEntry(
-            id, target, CATCH_UP_BUDGET_NANOS, AUTOMATIC_REQUESTER, reason, Optional.empty(), true, false);
+            id,
+            target,
+            CATCH_UP_BUDGET_NANOS,
+            AUTOMATIC_REQUESTER,
+            reason,
+            Optional.empty(),
+            true,
+            false);
     long epoch = lease.entry().epoch();
     journal.append(step, JournalKind.SWITCHOVER, target.name(), "REQUESTED", reason);
     step.propose(

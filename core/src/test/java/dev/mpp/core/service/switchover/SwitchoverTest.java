@@ -24,6 +24,7 @@ import dev.mpp.core.lease.LeaseCommand.SetInSyncSites;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
@@ -34,7 +35,6 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import dev.mpp.core.model.ServerActivity;
 
 /** Tests each step of a switchover, at the lease holder and at the target site. */
 final class SwitchoverTest extends ControllerFixture {
@@ -143,7 +143,12 @@ final class SwitchoverTest extends ControllerFixture {
   @CsvSource({"0, FENCE", "6, ''"})
   void waitsForLargeWriteUntilTimeout(int seconds, String phase) {
     startSteadyState();
-    pollAfter(1, writable().with(ServerFacts.Vitals.NONE.withActivity(ServerActivity.ofSessions("session 7", "", ""))));
+    pollAfter(
+        1,
+        writable()
+            .with(
+                ServerFacts.Vitals.NONE.withActivity(
+                    ServerActivity.ofSessions("session 7", "", ""))));
     requestSwitchover();
     commit();
     assertEquals("CATCH_UP", phase());
@@ -160,7 +165,8 @@ final class SwitchoverTest extends ControllerFixture {
     startSteadyState();
     var activity = ServerActivity.ofSessions("", "ALTER TABLE in session 7", "");
     pollAfter(1, writable().with(ServerFacts.Vitals.NONE.withActivity(activity)));
-    sendOperatorCommand(new SiteEvent.OperatorSwitchover(SERVICE, "m1", B, 5_000 * MS, false, force, "ann", ""));
+    sendOperatorCommand(
+        new SiteEvent.OperatorSwitchover(SERVICE, "m1", B, 5_000 * MS, false, force, "ann", ""));
     commit();
     assertEquals(phase, phase());
     pollAfter(1, writable());

@@ -116,7 +116,8 @@ public final class CustomOperatorCommands {
 
     @Option(
         names = "--force",
-        description = "Proceed even if mpp ready reports a finding of severity ERROR, and interrupt running DDL, bulk loads and backups.")
+        description =
+            "Proceed even if mpp ready reports a finding of severity ERROR, and interrupt running DDL, bulk loads and backups.")
     private boolean force;
 
     @Option(names = "--cancel", description = "Cancel the running switchover.")

@@ -33,13 +33,17 @@ import picocli.CommandLine.Parameters;
         Exit status: 0 the server may stop, 1 refused or not ready in time, 2 usage error, 3 no \
         node can be reached.""")
 public final class PrepareStopCommand extends Subcommand.WithAudit {
-  @Parameters(paramLabel = "HOST:PORT", arity = "0..1", description = "The server, as mpp list prints it.")
+  @Parameters(
+      paramLabel = "HOST:PORT",
+      arity = "0..1",
+      description = "The server, as mpp list prints it.")
   private String serverAddress = "";
 
   @Option(
       names = "--pid",
       paramLabel = "PID",
-      description = "Select the server at whose address this local process listens, instead of HOST:PORT. Requires root.")
+      description =
+          "Select the server at whose address this local process listens, instead of HOST:PORT. Requires root.")
   private long pid;
 
   @Option(names = "--dry-run", description = DRY_RUN_HELP)
@@ -65,7 +69,8 @@ public final class PrepareStopCommand extends Subcommand.WithAudit {
       sockets = ListeningSockets.ofProcess(pid);
     } catch (IOException e) {
       throw CliFailure.refused(
-          "cannot read the sockets of process %d (%s): check the PID, and run the command as root".formatted(pid, e));
+          "cannot read the sockets of process %d (%s): check the PID, and run the command as root"
+              .formatted(pid, e));
     }
     List<String> servers =
         client.status().getLocal().getPoolsList().stream()
@@ -76,7 +81,8 @@ public final class PrepareStopCommand extends Subcommand.WithAudit {
             .toList();
     if (servers.isEmpty()) {
       throw CliFailure.refused(
-          "process %d listens at no address of this site's servers: if MPP manages it, name its HOST:PORT".formatted(pid));
+          "process %d listens at no address of this site's servers: if MPP manages it, name its HOST:PORT"
+              .formatted(pid));
     }
     return servers;
   }

@@ -534,7 +534,8 @@ public final class LeaseStoreCodec {
         .setCatchUpBudgetNanos(switchover.catchUpBudgetNanos())
         .setRequestedBy(switchover.requestedBy())
         .setReason(switchover.reason())
-        .setAutomatic(switchover.automatic()).setInterruptsWork(switchover.interruptsWork())
+        .setAutomatic(switchover.automatic())
+        .setInterruptsWork(switchover.interruptsWork())
         .build();
   }
 
@@ -549,7 +550,8 @@ public final class LeaseStoreCodec {
         switchover.getRequestedBy(),
         switchover.getReason(),
         position,
-        switchover.getAutomatic(), switchover.getInterruptsWork());
+        switchover.getAutomatic(),
+        switchover.getInterruptsWork());
   }
 
   private static SiteMaintenanceRecord encodeMaintenance(SiteId site, SiteMaintenance maintenance) {

@@ -27,6 +27,7 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
@@ -70,7 +71,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
-import dev.mpp.core.model.ServerActivity;
 
 /**
  * Converts site views and server profiles to and from protobuf. GTID sets are sent as text, so an
@@ -651,10 +651,10 @@ public final class ViewCodec {
           .setWriteBlocker(vitals.unwritableReason())
           .setOfflineMode(vitals.offlineMode())
           .setLargeWrite(vitals.activity().largeWrite())
-.setRunningWork(vitals.activity().runningWork())
-.setLockQueue(vitals.activity().lockQueue())
-.setPreparedXa(vitals.activity().preparedXa())
-.setXaCommittedWhileReadOnly(vitals.activity().xaCommittedWhileReadOnly())
+          .setRunningWork(vitals.activity().runningWork())
+          .setLockQueue(vitals.activity().lockQueue())
+          .setPreparedXa(vitals.activity().preparedXa())
+          .setXaCommittedWhileReadOnly(vitals.activity().xaCommittedWhileReadOnly())
           .setLoginRefused(vitals.login().refused())
           .setLoginProblem(vitals.login().problem());
     }
@@ -789,7 +789,12 @@ public final class ViewCodec {
         login,
         vitals.getWriteBlocker(),
         vitals.getOfflineMode(),
-        new ServerActivity(vitals.getLargeWrite(), vitals.getRunningWork(), vitals.getLockQueue(), vitals.getPreparedXa(), vitals.getXaCommittedWhileReadOnly()));
+        new ServerActivity(
+            vitals.getLargeWrite(),
+            vitals.getRunningWork(),
+            vitals.getLockQueue(),
+            vitals.getPreparedXa(),
+            vitals.getXaCommittedWhileReadOnly()));
   }
 
   private static ReplicationStatus decode(dev.mpp.proto.v1.ReplicationStatus r) {

@@ -21,6 +21,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.core.switchover.SwitchoverPrecondition;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
@@ -44,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -53,8 +55,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import dev.mpp.core.switchover.SwitchoverPrecondition;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Executes or previews one operator request, blocking the calling thread for a bounded time. An
@@ -446,17 +446,25 @@ final class OperatorRequestHandler {
   private List<OperatorResult> prepareStop(OperatorRequest.ServerTarget arguments) {
     List<SiteEvent> events =
         targets.resolveServerInAllPools(arguments.getServer(), arguments.getPool()).stream()
-            .<SiteEvent>map(server -> new SiteEvent.OperatorPrepareStop(server.service(), server.address(), user, reason))
+            .<SiteEvent>map(
+                server ->
+                    new SiteEvent.OperatorPrepareStop(
+                        server.service(), server.address(), user, reason))
             .toList();
-    List<OperatorResult> results = events.stream().flatMap(event -> submitToController(event).stream()).toList();
+    List<OperatorResult> results =
+        events.stream().flatMap(event -> submitToController(event).stream()).toList();
     while (!dryRun && results.stream().anyMatch(OperatorResult.Started.class::isInstance)) {
-      if (nanoClock.getAsLong() - startNanos >= STOP_WAIT_NANOS || Thread.currentThread().isInterrupted()) {
-        return refused("the server was not ready to stop in time: " + OperatorResult.toLines(results), "check mpp status");
+      if (nanoClock.getAsLong() - startNanos >= STOP_WAIT_NANOS
+          || Thread.currentThread().isInterrupted()) {
+        return refused(
+            "the server was not ready to stop in time: " + OperatorResult.toLines(results),
+            "check mpp status");
       }
       LockSupport.parkNanos(STOP_CHECK_INTERVAL_NANOS);
       results =
           events.stream()
-              .flatMap(event -> awaitController(control.submit(new SiteEvent.DryRun(event))).stream())
+              .flatMap(
+                  event -> awaitController(control.submit(new SiteEvent.DryRun(event))).stream())
               .toList();
     }
     return results;

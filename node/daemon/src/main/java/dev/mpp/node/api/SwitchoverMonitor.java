@@ -213,8 +213,13 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     if (lease.switchover().filter(running -> running.target().equals(target)).isPresent()
         && !request.getDryRun()) {
       SwitchoverEntry running = lease.switchover().get();
-      if (request.getSwitchover().getForce() && !running.interruptsWork() && !snapshot.describeRunningWork(service).isEmpty()) {
-        return endWith(Result.REFUSED, "a switchover to %s is already waiting for running work: end it with --cancel, and repeat this command".formatted(target));
+      if (request.getSwitchover().getForce()
+          && !running.interruptsWork()
+          && !snapshot.describeRunningWork(service).isEmpty()) {
+        return endWith(
+            Result.REFUSED,
+            "a switchover to %s is already waiting for running work: end it with --cancel, and repeat this command"
+                .formatted(target));
       }
       switchoverId = running.id();
       emitPhase(
@@ -249,7 +254,8 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   // ---- Switchover within a site ----
 
   private SiteEvent.OperatorActivate activateEvent() {
-    return new SiteEvent.OperatorActivate(service, targetServer, request.getSwitchover().getForce(), user, reason);
+    return new SiteEvent.OperatorActivate(
+        service, targetServer, request.getSwitchover().getForce(), user, reason);
   }
 
   /**
@@ -276,7 +282,8 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
     }
     String work = control.snapshot().describeRunningWork(service);
     if (!work.isEmpty()) {
-      emitPrecondition(SwitchoverPrecondition.ofRunningWork(work, request.getSwitchover().getForce()));
+      emitPrecondition(
+          SwitchoverPrecondition.ofRunningWork(work, request.getSwitchover().getForce()));
     }
     emitPhase("PLAN", target, steps);
     return request.getDryRun()
@@ -402,7 +409,14 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
   private SiteEvent.OperatorSwitchover switchoverEvent() {
     boolean ignoreUnreachable = request.getSwitchover().getIgnoreUnreachable();
     return new SiteEvent.OperatorSwitchover(
-        service, request.getId(), target, catchUpTimeoutNanos, ignoreUnreachable, request.getSwitchover().getForce(), user, reason);
+        service,
+        request.getId(),
+        target,
+        catchUpTimeoutNanos,
+        ignoreUnreachable,
+        request.getSwitchover().getForce(),
+        user,
+        reason);
   }
 
   /**

@@ -66,8 +66,13 @@ record TargetResolver(NodeSnapshot snapshot) {
   LocalServerTarget resolveServer(String text, String pool) {
     List<LocalServerTarget> matches = resolveServerInAllPools(text, pool);
     ServerAddress address = matches.getFirst().address();
-    List<PoolView> pools = snapshot.localView().pools().stream().filter(p -> matches.contains(new LocalServerTarget(p.service(), address))).toList();
-    refuseIf(matches.size() > 1, address + " is in several pools; select one: --pool " + joinNames(pools));
+    List<PoolView> pools =
+        snapshot.localView().pools().stream()
+            .filter(p -> matches.contains(new LocalServerTarget(p.service(), address)))
+            .toList();
+    refuseIf(
+        matches.size() > 1,
+        address + " is in several pools; select one: --pool " + joinNames(pools));
     return matches.getFirst();
   }
 

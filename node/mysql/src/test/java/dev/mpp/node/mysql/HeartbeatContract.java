@@ -1,13 +1,16 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HeartbeatGtids;
+import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerFacts.CommitProbe.Outcome;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
@@ -22,17 +25,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import dev.mpp.core.model.ServerActivity;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** Tests heartbeat commits on a real writable server and the diagnosis of blocked heartbeats. */
 abstract class HeartbeatContract extends RealServerTestBase {
@@ -325,7 +325,8 @@ abstract class HeartbeatContract extends RealServerTestBase {
       var update = new FutureTask<>(() -> Rows.query(batch, "UPDATE app.large SET v = SLEEP(9)"));
       Thread.startVirtualThread(update);
       String expectedMessage = "session " + id + " of app has changed 100000 rows";
-      server.awaitFacts(expectedMessage, f -> f.vitals().activity().largeWrite().startsWith(expectedMessage));
+      server.awaitFacts(
+          expectedMessage, f -> f.vitals().activity().largeWrite().startsWith(expectedMessage));
       db.execute("KILL " + id);
       server.awaitFacts("it is over", f -> f.vitals().activity().largeWrite().isEmpty());
     }
@@ -337,7 +338,8 @@ abstract class HeartbeatContract extends RealServerTestBase {
     try (Connection transaction = db.connectAsApp();
         Connection dump = db.connectAsApp();
         Connection migration = db.connectAsRoot()) {
-      Rows.query(transaction, "XA START 'w'; INSERT INTO app.work VALUES (1); XA END 'w'; XA PREPARE 'w'");
+      Rows.query(
+          transaction, "XA START 'w'; INSERT INTO app.work VALUES (1); XA END 'w'; XA PREPARE 'w'");
       String ids =
           start(dump, "SELECT /*!40001 SQL_NO_CACHE */ SLEEP(600)")
               + ","
@@ -378,7 +380,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
 
   @Test
   void reportsBackupLockAsRunningWork() throws Exception {
-    assumeFalse(db.isMariaDb(), "MariaDB does not show metadata locks");
+    assumeFalse(db instanceof MariaDbProcess, "MariaDB does not show metadata locks");
     try (Connection backup = db.connectAsRoot()) {
       Rows.query(backup, "LOCK INSTANCE FOR BACKUP");
       awaitActivity(ServerActivity::runningWork, "a backup in session ");
@@ -397,11 +399,14 @@ abstract class HeartbeatContract extends RealServerTestBase {
   }
 
   private void awaitState(String id, String pattern) {
-    String sql = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID = %s AND STATE LIKE '%s'".formatted(id, pattern);
+    String sql =
+        "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID = %s AND STATE LIKE '%s'"
+            .formatted(id, pattern);
     Awaitility.await().atMost(seconds(60)).until(() -> db.queryValue(sql).equals("1"));
   }
 
-  private void awaitActivity(Function<ServerActivity, String> text, String... expected) throws Exception {
+  private void awaitActivity(Function<ServerActivity, String> text, String... expected)
+      throws Exception {
     server.awaitFacts(
         String.join(", ", expected),
         facts -> Stream.of(expected).allMatch(text.apply(facts.vitals().activity())::contains));

@@ -91,7 +91,8 @@ final class FenceBypassCheck implements Check {
       }
       // These accounts have the privileges on every prepared MySQL server.
       if (context.isMariaDb()
-          || !List.of("root", "mysql.session", StopHookCheck.ACCOUNT).contains(Rows.text(row, "user"))) {
+          || !List.of("root", "mysql.session", StopHookCheck.ACCOUNT)
+              .contains(Rows.text(row, "user"))) {
         bypassAccounts.add(Rows.text(row, "account"));
       }
     }

@@ -21,13 +21,13 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import java.util.LinkedHashMap;
 
 /**
  * Plans and applies the changes that a server needs before MPP can manage it. The statements come
@@ -284,7 +284,8 @@ public final class ServerPreparation {
       return;
     }
     String account = SqlQuoting.account(StopHookCheck.ACCOUNT, "localhost");
-    if (!Rows.exists(connection, "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'auth_socket'")) {
+    if (!Rows.exists(
+        connection, "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'auth_socket'")) {
       addOptionalStep(STOP_HOOK_FEATURE, "INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'");
     }
     String login = account + " IDENTIFIED WITH auth_socket AS 'root' ACCOUNT UNLOCK";
@@ -293,7 +294,8 @@ public final class ServerPreparation {
             + " FROM mysql.user WHERE User = ? AND Host = 'localhost'";
     List<String> existing = Rows.queryColumn(connection, usable, StopHookCheck.ACCOUNT);
     if (!existing.contains("1")) {
-      addOptionalStep(STOP_HOOK_FEATURE, (existing.isEmpty() ? "CREATE USER " : "ALTER USER ") + login);
+      addOptionalStep(
+          STOP_HOOK_FEATURE, (existing.isEmpty() ? "CREATE USER " : "ALTER USER ") + login);
     }
     String grant = "GRANT SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN ON *.* TO " + account;
     if (!Privileges.isGranted(connection, grant)) {
@@ -668,7 +670,7 @@ public final class ServerPreparation {
             List.of(String.join(";\n", objectSteps.stream().map(Step::sql).toList())));
       }
       for (Map.Entry<String, List<String>> optional : optionalSql.entrySet()) {
-tryOptionalSteps(optional.getKey(), optional.getValue());
+        tryOptionalSteps(optional.getKey(), optional.getValue());
       }
       for (Step step : settingSteps) {
         currentStep = step.redactedSql();
@@ -704,7 +706,7 @@ tryOptionalSteps(optional.getKey(), optional.getValue());
   private void tryOptionalSteps(String consequence, List<String> statements) throws SQLException {
     try {
       server.runMaintenance(statements);
-statements.forEach(this::addObjectStep);
+      statements.forEach(this::addObjectStep);
     } catch (SQLException e) {
       if (e.getSuppressed().length > 0) {
         throw e; // The server may have been left writable.

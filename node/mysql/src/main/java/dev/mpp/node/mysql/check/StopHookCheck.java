@@ -75,10 +75,12 @@ final class StopHookCheck implements Check {
   }
 
   private static boolean hasUsableAccount(CheckContext context) throws SQLException {
-    return StoredProcedures.call(context.connection(), "CALL mpp.describe_accounts('" + ACCOUNT + "')")
+    return StoredProcedures.call(
+            context.connection(), "CALL mpp.describe_accounts('" + ACCOUNT + "')")
         .getFirst()
         .stream()
-        .anyMatch(row -> Rows.text(row, "plugin").equals("auth_socket") && !Rows.isOn(row, "locked"));
+        .anyMatch(
+            row -> Rows.text(row, "plugin").equals("auth_socket") && !Rows.isOn(row, "locked"));
   }
 
   /**
@@ -100,11 +102,16 @@ final class StopHookCheck implements Check {
   private static String showUnits() {
     try {
       Process process =
-          new ProcessBuilder("systemctl", "show", "--property=Id,ActiveState,ExecStart,ExecStop", "*.service")
+          new ProcessBuilder(
+                  "systemctl", "show", "--property=Id,ActiveState,ExecStart,ExecStop", "*.service")
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
       process.getOutputStream().close();
-      var _ = process.onExit().orTimeout(3, TimeUnit.SECONDS).exceptionally(_ -> process.destroyForcibly());
+      var _ =
+          process
+              .onExit()
+              .orTimeout(3, TimeUnit.SECONDS)
+              .exceptionally(_ -> process.destroyForcibly());
       try (InputStream output = process.getInputStream()) {
         String units = new String(output.readAllBytes(), StandardCharsets.UTF_8);
         return process.onExit().join().exitValue() == 0 ? units : "";

@@ -46,7 +46,8 @@ record ClientSession(
     String keywords = keywords();
     return isIdle()
         ? "%s (idle for %d s)".formatted(name(), seconds)
-        : "%s in %s (%d s)".formatted(keywords.isEmpty() ? "a statement" : keywords, name(), seconds);
+        : "%s in %s (%d s)"
+            .formatted(keywords.isEmpty() ? "a statement" : keywords, name(), seconds);
   }
 
   /** Returns whether the session runs DDL, table maintenance or a bulk load. */

@@ -167,8 +167,8 @@ final class ManagedServer implements MySqlServer {
               connection -> {
                 boolean newSession = context.pollSession.connectionId() != previousSessionId;
                 xa.beforePoll(connection);
-ServerFacts polled = context.flavor.poller().read(connection, nowNanos, newSession);
-xa.afterPoll(connection, polled, newSession);
+                ServerFacts polled = context.flavor.poller().read(connection, nowNanos, newSession);
+                xa.afterPoll(connection, polled, newSession);
                 if (polled.access() == ServerFacts.WriteAccess.ADMINISTRATORS
                     && Rows.exists(connection, CLONE_RUNNING_QUERY, context.managerUser())) {
                   throw new SQLException("mpp rejoin is reseeding this server", "HY000", 1290);
@@ -213,7 +213,8 @@ xa.afterPoll(connection, polled, newSession);
           heartbeats
               .vitals()
               .withLogin(mostUrgentLoginStatus(loginProbe.lastResult()))
-              .withUnwritableReason(writeProblem).withActivity(xa.addTo(sessions.activity()));
+              .withUnwritableReason(writeProblem)
+              .withActivity(xa.addTo(sessions.activity()));
       return new PollResult.Answered(
           loginBlocker.annotateFacts(facts, vitals),
           errantRepair.takeJournalNote() + tripwire.takeJournalNote());

@@ -74,7 +74,8 @@ final class SessionMonitor {
   SessionMonitor(ManagedServerContext context, CommitHeartbeat heartbeats) {
     this.context = context;
     this.heartbeats = heartbeats;
-    context.schedulePeriodic(context.virtualThreadBuilder("sessions"), () -> INTERVAL, this::sample);
+    context.schedulePeriodic(
+        context.virtualThreadBuilder("sessions"), () -> INTERVAL, this::sample);
   }
 
   /** Returns the latest sample, or no activity if the server is read-only. Never blocks. */
@@ -193,7 +194,8 @@ final class SessionMonitor {
       throws SQLException {
     List<ClientSession> waiting =
         sessions.stream()
-            .filter(session -> session.isWaitingForLock() && session.seconds() >= LOCK_QUEUE_SECONDS)
+            .filter(
+                session -> session.isWaitingForLock() && session.seconds() >= LOCK_QUEUE_SECONDS)
             .toList();
     if (waiting.size() < 2) {
       return "";

@@ -3,7 +3,7 @@ package dev.mpp.node.mysql.server;
 import dev.mpp.core.model.ServerActivity;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.statements.FenceStatements;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import dev.mpp.node.mysql.sql.ServerCallException;
 
 /**
  * Watches the XA transactions of a read-only MySQL server, because {@code super_read_only} does not
@@ -54,7 +53,10 @@ final class XaMonitor {
       return;
     }
     try {
-      prepared = FenceStatements.listPreparedXids(connection).stream().limit(MAX_LISTED).collect(Collectors.joining(", "));
+      prepared =
+          FenceStatements.listPreparedXids(connection).stream()
+              .limit(MAX_LISTED)
+              .collect(Collectors.joining(", "));
     } catch (SQLException e) {
       // An unprepared server denies the statement, which must not fail the poll.
       if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
@@ -84,7 +86,8 @@ final class XaMonitor {
     long nowNanos = context.clock.getAsLong();
     boolean restarted =
         newSession
-            && TimeUnit.SECONDS.toNanos(Rows.number(counters, "Uptime")) <= nowNanos - countedAtNanos;
+            && TimeUnit.SECONDS.toNanos(Rows.number(counters, "Uptime"))
+                <= nowNanos - countedAtNanos;
     long count = Rows.number(counters, "Com_xa_commit");
     committed |=
         count > (restarted ? 0 : commitCount)

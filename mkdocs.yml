@@ -88,6 +88,7 @@ nav:
           - how-to/add-server.md
           - how-to/remove-server.md
           - how-to/external-replicas.md
+          - how-to/outside-channels.md
           - how-to/managed-replication.md
           - how-to/add-site.md
           - how-to/remove-site.md
@@ -230,6 +231,7 @@ nav:
           - decisions/0066-untrusted-hosts.md
           - decisions/0067-rollback-detection.md
           - decisions/0068-harmless-heartbeats.md
+          - decisions/0070-outside-channels.md
           - decisions/0072-planned-stops.md
           - decisions/0073-running-work.md
           - decisions/0076-evidence-of-loss.md

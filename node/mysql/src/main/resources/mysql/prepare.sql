@@ -48,6 +48,7 @@ SOURCE schema/dead-man-control.sql;
 SOURCE schema/promotion.sql;
 SOURCE schema/fencing.sql;
 SOURCE schema/replication.sql;
+SOURCE schema/outside-channels.sql;
 SOURCE schema/semi-sync.sql;
 SOURCE schema/failsafe.sql;
 SOURCE schema/log-repair.sql;

@@ -53,6 +53,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.armed TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_exemption TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.failsafe TO 'mppfence'@'localhost';
 /*M! GRANT INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
+/*M! GRANT SELECT, INSERT ON mpp.outside_channels TO 'mppfence'@'localhost'*/;
 GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 -- mpp.switch_events alters events in any schema and preserves their definers.
 /*M! GRANT EVENT, SET USER ON *.* TO 'mppfence'@'localhost'*/;
@@ -66,6 +67,8 @@ GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 /*!80000 GRANT SELECT ON performance_schema.replication_applier_status_by_coordinator TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SELECT ON performance_schema.replication_connection_status TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SELECT ON performance_schema.threads TO 'mppfence'@'localhost'*/;
+-- mpp.kill_outside_appliers finds the appliers of named channels.
+/*!80000 GRANT SELECT ON performance_schema.replication_applier_status_by_worker TO 'mppfence'@'localhost'*/;
 -- mpp.check_caller and mpp.describe_server read accounts and object definitions, but no application data.
 GRANT SELECT ON mysql.* TO 'mppfence'@'localhost';
 GRANT SHOW VIEW /*!80000 , EVENT*/ ON *.* TO 'mppfence'@'localhost';

@@ -11,7 +11,9 @@
 -- fences, which excludes a concurrent promotion. If another account has the lock, the event fences without
 -- it. No other named lock can suspend the switch. If mpp.armed cannot be read for any reason but a lock,
 -- the run does nothing.
--- Replication threads, system threads and MPP sessions that are not writing are never killed.
+-- System threads and MPP sessions that are not writing are never killed. Replication threads are killed
+-- only if they block the fence. The run that fenced the server then stops replication from outside sources
+-- (see outside-channels.sql).
 --
 -- Failsafe mode. A valid permit also suspends the switch (see failsafe.sql). A run renews the permit only
 -- while MPP holds the lock or the permit is valid, so a permit that has lapsed without MPP never returns.
@@ -324,6 +326,7 @@ DO BEGIN
           FETCH clients INTO target_id, is_sleeping;
         END WHILE;
         CLOSE clients;
+        CALL mpp.kill_outside_appliers();
         IF rounds > 1 AND ${read-only} <> 1 THEN
           CALL mpp.kill_disguised_sessions();
         END IF;
@@ -343,6 +346,9 @@ DO BEGIN
   IF @mpp_commits_without_ack IS NOT NULL OR (semi_sync_on AND fenced_without_waiting) THEN
     CALL mpp.record_fence();
   END IF; */
+  IF may_fence AND armed = 1 THEN
+    CALL mpp.stop_outside_channels();
+  END IF;
   -- A repeated run commits no heartbeat, because no other run could fence while the heartbeat waits.
   IF failsafe = 1 AND (held_by_mpp OR permitted = 1) AND NOT is_repeat THEN
     CALL mpp.renew_permit();

@@ -33,9 +33,9 @@ END */;;
 -- Internal, MySQL: kills the applier if it is waiting for the rest of a partly received transaction. STOP
 -- REPLICA would wait for a minute and keep the row locks (MySQL bug 96400), whereas KILL rolls back at
 -- once and leaves the same error 1756. The replica has not acknowledged such a transaction. A connected
--- I/O thread gets 2 s to receive the rest.
+-- I/O thread gets 2 s to receive the rest. A p_channel of NULL means any channel.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.abort_partial_transaction*/;;
-/*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.abort_partial_transaction()
+/*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.abort_partial_transaction(IN p_channel VARCHAR(64))
 SQL SECURITY INVOKER
 COMMENT 'MPP: rolls back a partly received transaction'
 BEGIN
@@ -50,7 +50,8 @@ BEGIN
       FROM performance_schema.replication_applier_status_by_coordinator AS a
       JOIN performance_schema.threads AS t ON t.THREAD_ID = a.THREAD_ID
       JOIN performance_schema.replication_connection_status AS r ON r.CHANNEL_NAME = a.CHANNEL_NAME
-      WHERE a.CHANNEL_NAME = '' AND a.PROCESSING_TRANSACTION LIKE '%:%'
+      WHERE (p_channel IS NULL OR a.CHANNEL_NAME = CONVERT(p_channel USING utf8mb4) COLLATE utf8mb4_general_ci)
+        AND a.PROCESSING_TRANSACTION LIKE '%:%'
         AND NOT GTID_SUBSET(a.PROCESSING_TRANSACTION, r.RECEIVED_TRANSACTION_SET);
     IF partial_gtid <> previous_gtid THEN
       SET applier_id = NULL; -- the applier has moved on, so the source is still sending
@@ -74,7 +75,7 @@ BEGIN
   /*!80000 IF p_action IN ('stop', 'stop all') THEN
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END; -- on failure, STOP REPLICA is only slower
-      CALL mpp.abort_partial_transaction();
+      CALL mpp.abort_partial_transaction(IF(p_action = 'stop', '', NULL));
     END;
   END IF; */
   /*M! -- Add the transactions that this server wrote as a source to gtid_slave_pos. MASTER_DEMOTE_TO_SLAVE

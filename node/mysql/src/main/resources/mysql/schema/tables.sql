@@ -77,6 +77,11 @@ CREATE TABLE IF NOT EXISTS mpp.failsafe (
   at DATETIME(6) NOT NULL COMMENT 'UTC'
 ) ENGINE = InnoDB*/;
 
+-- MariaDB: the named channels that MPP has started, which the dead-man switch stops. Not replicated.
+/*M! CREATE TABLE IF NOT EXISTS mpp.outside_channels (
+  name VARCHAR(64) NOT NULL PRIMARY KEY
+) ENGINE = InnoDB*/;
+
 -- The allowed replication sources: a comma-separated list of 'HOST PORT', or * for any server.
 CREATE TABLE IF NOT EXISTS mpp.sources (
   id TINYINT NOT NULL PRIMARY KEY,

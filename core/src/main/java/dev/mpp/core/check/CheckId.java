@@ -16,6 +16,7 @@ public record CheckId(String name) {
   public static final CheckId BINLOG_FILTER = new CheckId("BINLOG_FILTER");
   public static final CheckId CHANNEL = new CheckId("CHANNEL");
   public static final CheckId CHANNEL_STOPPED = new CheckId("CHANNEL_STOPPED");
+  public static final CheckId OUTSIDE_CHANNEL = new CheckId("OUTSIDE_CHANNEL");
   public static final CheckId CLUSTER = new CheckId("CLUSTER");
   public static final CheckId COMMIT = new CheckId("COMMIT");
   public static final CheckId COMPARISON = new CheckId("COMPARISON");

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 
 /**
  * Checks replication from sources outside the service. A fence stops such a channel, and a
- * promotion does not start it, so a channel that any promotable server has must run on the ACTIVE
- * server.
+ * promotion starts it only if {@code outside-channels} lists it. Any other channel that a
+ * promotable server has must run on the ACTIVE server.
  */
 final class ExternalChannelCheck {
   private ExternalChannelCheck() {}
@@ -36,8 +36,8 @@ final class ExternalChannelCheck {
                     CheckId.CHANNEL,
                     "replication from %s (channel '%s') would stop after a failover or switchover"
                         .formatted(source, name),
-                    "configure the channel on the standbys too, and start it after a promotion;"
-                        + " then add CHANNEL to readiness.ignore")));
+                    "define the channel on the standbys too, and list it under outside-channels"
+                        + " in mpp.yml")));
     for (ServerProfile server : promotable) {
       Map<String, String> stopped = new TreeMap<>(server.section(Kind.STOPPED_CHANNEL));
       stopped.values().removeAll(members);

@@ -53,6 +53,10 @@ public record ServerProfile(
     CHANNEL("CHANNEL"),
     /** The other named channels, in the same form. */
     STOPPED_CHANNEL("STOPPED_CHANNEL"),
+    /**
+     * The channels that follow the ACTIVE role, with their filters. They are in no other section.
+     */
+    OUTSIDE_CHANNEL("OUTSIDE_CHANNEL"),
     /** The {@link ChannelOptions} that the server would replicate with; empty without a channel. */
     CHANNEL_OPTIONS("CHANNEL_OPTIONS"),
     /** Measurements such as {@link #LAG} and {@link #DISK}. */

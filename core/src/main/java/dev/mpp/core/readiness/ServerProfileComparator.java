@@ -60,6 +60,7 @@ public final class ServerProfileComparator {
     comparator.compareVersions();
     comparator.checkDistinctIdentity();
     comparator.compareChannelOptions();
+    comparator.compareOutsideChannels();
     comparator.compareAccounts();
     comparator.compareGrants();
     comparator.compareSchemas();
@@ -137,6 +138,24 @@ public final class ServerProfileComparator {
               .formatted(standbyOptions.verification(), demoted.verification()),
           "set replication-account.tls-ca in mpp.yml, or give both channels the same TLS options");
     }
+  }
+
+  /** A filter that only one server has would change which rows arrive after a promotion. */
+  private void compareOutsideChannels() {
+    new TreeMap<>(active.section(Kind.OUTSIDE_CHANNEL))
+        .forEach(
+            (name, filters) -> {
+              String standbyFilters =
+                  standby.section(Kind.OUTSIDE_CHANNEL).getOrDefault(name, filters);
+              if (!standbyFilters.equals(filters)) {
+                add(
+                    Severity.ERROR,
+                    CheckId.OUTSIDE_CHANNEL,
+                    "channel '%s' has the filters [%s], but [%s] on the ACTIVE server"
+                        .formatted(name, standbyFilters, filters),
+                    "give the channel the same filters in my.cnf on every server");
+              }
+            });
   }
 
   private void compareSettings() {

@@ -250,6 +250,13 @@ final class ServerProfileComparatorTest {
   }
 
   @Test
+  void reportsOutsideChannelWithOtherFilters() {
+    Map<String, String> filtered = Map.of("feed", "replicate_do_db=shop");
+    assertEquals(List.of(), compare(Kind.OUTSIDE_CHANNEL, filtered, filtered));
+    assertTrue(compare(Kind.OUTSIDE_CHANNEL, filtered, Map.of("feed", "")).getFirst().isError());
+  }
+
+  @Test
   void doesNotBlockSwitchoverToStandbyWithSaferSettings() {
     var unsafe = Map.of("log_slave_updates", "OFF", "sync_binlog", "0");
     var safe = Map.of("log_slave_updates", "ON", "sync_binlog", "1");

@@ -8,15 +8,9 @@ import dev.mpp.TestProcesses;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.MySqlProcess;
-import dev.mpp.node.mysql.MySqlServer;
-import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.connection.LoginLimiter;
-import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -24,8 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -35,8 +27,7 @@ import org.junit.jupiter.api.Test;
 final class AutoRejoinIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
-  /** Polls hold the read lock, so the test suspends them by taking the write lock. */
-  private final ReadWriteLock pollLock = new ReentrantReadWriteLock(true);
+  private final SuspendablePolls polls = new SuspendablePolls();
 
   private Path config;
   private NodeProcess node;
@@ -118,7 +109,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     }
     // A poll that found the replica disconnected would remove it from the in-sync set, which rules
     // out the failover.
-    pollLock.writeLock().lock();
+    polls.suspend();
     try (Connection app = active.connectAsApp()) {
       replica.freeze();
       FormerActiveContract.killBinlogDumpThreads(active);
@@ -130,28 +121,9 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
           .until(() -> active.countSessions("USER = 'app' AND STATE LIKE '%ACK%'") == 1);
       active.kill();
     } finally {
-      pollLock.writeLock().unlock();
+      polls.resume();
       replica.thaw();
     }
-  }
-
-  private MySqlServer openWithSuspendablePolls(ServerOptions options, LoginLimiter limiter) {
-    MySqlServer server = MySqlServers.open(options, limiter);
-    InvocationHandler handler =
-        (_, method, arguments) -> {
-          if (!method.getName().equals("poll")) {
-            return method.invoke(server, arguments);
-          }
-          pollLock.readLock().lock();
-          try {
-            return server.poll();
-          } finally {
-            pollLock.readLock().unlock();
-          }
-        };
-    return (MySqlServer)
-        Proxy.newProxyInstance(
-            getClass().getClassLoader(), new Class<?>[] {MySqlServer.class}, handler);
   }
 
   private String status() {
@@ -170,7 +142,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
 
   private NodeProcess startNode() throws Exception {
     NodeProcess started =
-        startInProcess(config, Optional.of("a"), this::openWithSuspendablePolls, violations::add);
+        startInProcess(config, Optional.of("a"), polls::open, violations::add);
     resources.addFirst(started);
     return started;
   }

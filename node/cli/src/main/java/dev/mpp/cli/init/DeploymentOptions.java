@@ -122,6 +122,14 @@ public final class DeploymentOptions {
   private List<String> allowedUntestedSeries = new ArrayList<>();
 
   @Option(
+      names = "--outside-channel",
+      paramLabel = "NAME",
+      description =
+          "A named replication channel whose source is not part of the service; may be repeated."
+              + " MPP runs the channel on the ACTIVE server.")
+  private List<String> outsideChannels = new ArrayList<>();
+
+  @Option(
       names = "--insecure-server-key",
       description =
           "For MySQL without TLS, retrieve the server's public key to encrypt the password,"
@@ -214,5 +222,10 @@ public final class DeploymentOptions {
   /** Returns the value of {@code allow-untested-series} for every service. */
   public List<String> allowedUntestedSeries() {
     return List.copyOf(allowedUntestedSeries);
+  }
+
+  /** Returns the names given with {@code --outside-channel}. */
+  public List<String> outsideChannels() {
+    return List.copyOf(outsideChannels);
   }
 }

@@ -110,6 +110,7 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,
             List.of(),
+            List.of(),
             List.of());
     ServerCheck.run(session, requirements).findings().stream()
         .filter(finding -> !finding.hasPassed() && finding.fix() != Finding.Fix.PREPARE)

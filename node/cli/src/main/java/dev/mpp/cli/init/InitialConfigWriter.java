@@ -363,6 +363,10 @@ public final class InitialConfigWriter {
     writeComment("    " + topology.primary().name() + role + followed);
     writeDurabilityPolicy(topology);
     survey.replicationUserOf(topology).ifPresent(account -> writeReplication(topology, account));
+    if (!topology.outsideChannels().isEmpty()) {
+      List<String> names = topology.outsideChannels().stream().map(YamlQuoting::scalar).toList();
+      writeLine("    outside-channels: [" + String.join(", ", names) + "]");
+    }
   }
 
   /** Writes a YAML list, or nothing if it would be empty. */

@@ -49,6 +49,9 @@ final class SurveyedServer {
   /** The lines that the server's option file lacks; empty if the server was not inspected. */
   List<ServerPreparation.OptionFileLine> optionFileLines = List.of();
 
+  /** The channels given with {@code --outside-channel} that the server has. */
+  List<String> outsideChannels = List.of();
+
   /** Creates an inspected server. */
   SurveyedServer(ServerSession session, DiscoveredServer details) {
     addresses.add(session.address());

@@ -59,6 +59,11 @@ record SurveyedTopology(
     return Stream.concat(members.stream(), externalReplicas.keySet().stream()).toList();
   }
 
+  /** Returns the channels from outside sources that any member has. */
+  List<String> outsideChannels() {
+    return members.stream().flatMap(m -> m.outsideChannels.stream()).distinct().toList();
+  }
+
   List<SurveyedServer> replicas() {
     return members.subList(1, members.size());
   }

@@ -271,6 +271,7 @@ record SurveyedTopologyCheck(
         servers,
         use,
         allowedUntestedSeries,
-        List.of());
+        List.of(),
+        topology.outsideChannels());
   }
 }

@@ -33,6 +33,7 @@ final class TopologyDiscovery implements AutoCloseable {
   private final TopologySurvey.Opener opener;
   private final InitFindings findings;
   private final List<SiteLayout.Assignment> siteAssignments;
+  private final List<String> outsideChannels;
   private final List<SurveyedServer> members = new ArrayList<>();
 
   /**
@@ -40,11 +41,14 @@ final class TopologyDiscovery implements AutoCloseable {
    *
    * @param findings receives the problems found
    * @param siteAssignments hosts from {@code --site}, which are also tried when locating replicas
+   * @param outsideChannels the named channels that are not followed
    */
   TopologyDiscovery(
       TopologySurvey.Opener opener,
       InitFindings findings,
-      List<SiteLayout.Assignment> siteAssignments) {
+      List<SiteLayout.Assignment> siteAssignments,
+      List<String> outsideChannels) {
+    this.outsideChannels = outsideChannels;
     this.siteAssignments = siteAssignments;
     this.findings = findings;
     this.opener = opener;
@@ -166,7 +170,13 @@ final class TopologyDiscovery implements AutoCloseable {
           return m;
         }
       }
-      SurveyedServer found = new SurveyedServer(session, details);
+      SurveyedServer found = new SurveyedServer(session, details.withoutChannels(outsideChannels));
+      found.outsideChannels =
+          outsideChannels.stream()
+              .filter(
+                  name ->
+                      details.sources().stream().anyMatch(s -> s.channel().equalsIgnoreCase(name)))
+              .toList();
       members.add(found);
       return found;
     } catch (IOException e) {

@@ -39,6 +39,7 @@ public record TopologySurvey(
    * seconds.
    *
    * @param siteAssignments of the form {@code NAME=HOST,HOST:PORT}
+   * @param outsideChannels the named channels whose sources are not surveyed
    * @throws IllegalArgumentException if a site assignment is malformed or the topology is
    *     unsupported
    * @throws IOException if no server could be inspected; the message gives each reason
@@ -47,12 +48,14 @@ public record TopologySurvey(
       List<ServerAddress> seeds,
       List<String> siteAssignments,
       List<String> allowedUntestedSeries,
+      List<String> outsideChannels,
       Opener opener)
       throws IOException, InterruptedException {
     List<SiteLayout.Assignment> assignments =
         siteAssignments.stream().map(SiteLayout.Assignment::parse).toList();
     InitFindings findings = new InitFindings();
-    try (TopologyDiscovery discovery = new TopologyDiscovery(opener, findings, assignments)) {
+    try (TopologyDiscovery discovery =
+        new TopologyDiscovery(opener, findings, assignments, outsideChannels)) {
       discovery.discoverFrom(seeds);
       if (discovery.members().stream().allMatch(m -> m.details.isEmpty())) {
         throw new IOException(

@@ -172,6 +172,7 @@ public final class InitCommand extends Subcommand {
               seeds,
               sites,
               deployment.allowedUntestedSeries(),
+              deployment.outsideChannels(),
               address -> open(address, account, knownServers));
     } catch (IOException e) {
       throw new IOException(

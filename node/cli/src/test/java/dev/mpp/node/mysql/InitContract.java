@@ -43,6 +43,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -521,6 +522,18 @@ abstract class InitContract extends RealServerTestBase {
     MppConfig config = loadBundle("near");
     assertEquals("near" + servers.subList(0, 2), describePools(config));
     assertEquals(List.of(replica.address()), config.services().getFirst().externalReplicas());
+  }
+
+  @Test
+  @Tag("nightly")
+  void leavesSourceOfOutsideChannelOutOfThePools() throws Exception {
+    startChain(2, true);
+    primary.defineChannel("feed", startServer(9, true, true));
+    init("--from " + primary + " --outside-channel feed")
+        .assertOutContains("the outside channel 'feed' is not defined");
+    MppConfig config = loadBundle("site1");
+    assertEquals("site1" + servers, describePools(config));
+    assertEquals(List.of("feed"), config.services().getFirst().outsideChannels());
   }
 
   /** Uses a chain of three servers and an unprivileged account that exists only on the primary. */

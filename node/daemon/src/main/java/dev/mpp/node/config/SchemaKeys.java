@@ -750,6 +750,14 @@ final class SchemaKeys {
             Restart.YES,
             "path, on the database hosts, of the private key for `tls-cert`"),
         key(
+            "services[].outside-channels",
+            new ListOf(Format.CHANNEL_NAME),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "named replication channels from sources outside the service, which MPP runs only on"
+                + " the ACTIVE server; define them on every server"
+                + " (docs/how-to/outside-channels.md)"),
+        key(
             "services[].allow-untested-series",
             new ListOf(Format.SERVER_SERIES),
             NoDefault.OPTIONAL,

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  * @param replication the account for managed replication; empty if an administrator configures
  *     replication and MPP leaves it unchanged
  * @param autoRejoin empty if only operators revert errant transactions
+ * @param outsideChannels the named replication channels that run only on the ACTIVE server
  * @param observe whether MPP leaves the servers unchanged until the sites agree to manage the
  *     service
  * @param sites the sites with a pool, in file order; at least one
@@ -70,6 +71,7 @@ public record ServiceConfig(
     @ConfigKey("allow-untested-series") List<String> allowedUntestedSeries,
     @ConfigKey("replication-account") Optional<MySqlConfig.Replication> replication,
     @ConfigKey("auto-rejoin") Optional<AutoRejoin> autoRejoin,
+    @ConfigKey("outside-channels") List<String> outsideChannels,
     @ConfigKey("observe") boolean observe,
     @ConfigKey("sites") List<ServiceSite> sites) {
   /** Returns the service's settings at a site, or empty if it has no pool there. */

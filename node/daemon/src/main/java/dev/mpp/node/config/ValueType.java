@@ -34,6 +34,7 @@ public sealed interface ValueType {
     ISSUER("issuer"),
     MAILBOX("email address"),
     REPLICATION_USER("replication user"),
+    CHANNEL_NAME("channel name"),
     ACCOUNT("user@host"),
     SERVER_SERIES("MAJOR.MINOR"),
     ACTIVE_RANGE("MIN..MAX"),

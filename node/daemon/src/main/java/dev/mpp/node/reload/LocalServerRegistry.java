@@ -1,5 +1,6 @@
 package dev.mpp.node.reload;
 
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -8,12 +9,14 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.account.FenceOptions;
+import dev.mpp.node.mysql.account.OutsideChannels;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.server.GaleraServer;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.ServerPollTask;
+import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wiring.ServiceWiring;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
@@ -112,7 +116,32 @@ public final class LocalServerRegistry implements AutoCloseable {
                     .getOrDefault(name, service)
                     .accountsAllowedToBypassReadOnly()),
         service.replication().filter(_ -> local).map(ServiceWiring::replicationAccount),
-        () -> node.settings().servers().getOrDefault(name, Set.of()));
+        () -> node.settings().servers().getOrDefault(name, Set.of()),
+        () -> local ? outsideChannels(name, server) : OutsideChannels.NONE);
+  }
+
+  /** A standby instance leaves the channels to the acting instance. */
+  private OutsideChannels outsideChannels(ServiceName name, ServerAddress server) {
+    ServiceConfig config = node.settings().services().get(name);
+    NodeSnapshot snapshot = node.snapshot();
+    if (config == null
+        || config.outsideChannels().isEmpty()
+        || (snapshot != null && snapshot.localView().passive())) {
+      return OutsideChannels.NONE;
+    }
+    Optional<LeaseEntry> lease =
+        snapshot == null
+            ? Optional.empty()
+            : snapshot.findService(name).map(NodeSnapshot.Service::entry);
+    boolean active =
+        snapshot != null
+            && lease.filter(LeaseEntry::serving).isPresent()
+            && snapshot
+                .activeServer(name, node.nanos())
+                .filter(confirmed -> confirmed.server().equals(server))
+                .isPresent();
+    return new OutsideChannels(
+        config.outsideChannels(), active, lease.flatMap(LeaseEntry::paused).isPresent());
   }
 
   public Map<ServerAddress, MySqlServer> servers() {

@@ -156,7 +156,8 @@ public final class ConfiguredServers {
           Set.copyOf(service.servers()),
           intendedUse(),
           service.allowedUntestedSeries(),
-          service.accountsAllowedToBypassReadOnly());
+          service.accountsAllowedToBypassReadOnly(),
+          service.outsideChannels());
     }
   }
 

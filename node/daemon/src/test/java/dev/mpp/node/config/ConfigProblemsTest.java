@@ -124,6 +124,8 @@ class ConfigProblemsTest {
           mysql: {user|rpo: {bounded: {transactions: -1}}\\n    mysql: {user|services[0].rpo.bounded.transactions is "-1", which is not a whole number
           mysql: {user|rpo: {bounded: {seconds: 9}}\\n    logic: cluster\\n    mysql: {user|services[0].rpo does not apply with "logic: cluster"
           mysql: {user|observe: true\\n    logic: cluster\\n    mysql: {user|services[0].observe does not apply with "logic: cluster"
+          mysql: {user|outside-channels: [feed]\\n    logic: cluster\\n    mysql: {user|services[0].outside-channels requires "logic: failover"
+          mysql: {user|outside-channels: ["a b"]\\n    mysql: {user|outside-channels[0] is "a b", which is not a valid channel name
           mysql: {user|active: 9..9\\n    logic: cluster\\n    mysql: {user|services[0].active requires 9 writers
           mysql: {user|fence: {hooks: [{command: [power-off]}]}\\n    mysql: {user|services[0].fence.hooks[0].command begins with "power-off", which is not an absolute path; use a list
           mysql: {user|fence: {hooks: [{deadline: 5s}]}\\n    mysql: {user|"services[0].fence.hooks[0].command" is missing; add it

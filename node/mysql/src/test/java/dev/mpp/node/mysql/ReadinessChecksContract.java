@@ -74,7 +74,8 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA),
             ServerCheck.ServerUsage.CANDIDATE,
             List.of(),
-            adminAccounts);
+            adminAccounts,
+            List.of());
     var expected =
         new ServerInspector.Expectations(
             requirements,

@@ -241,6 +241,10 @@ enum ConfigRule {
       "external-replicas",
       "@ requires \"logic: failover\"",
       "remove the key; a cluster has no single replication source"),
+  OUTSIDE_CHANNELS_IN_CLUSTER(
+      "outside-channels",
+      "@ requires \"logic: failover\"",
+      "remove the key; MPP does not support asynchronous replication into a cluster"),
   SERVER_PORT(
       "pool", "@ contains %s, which conflicts with the %s port of %s", "change one of the ports"),
   SERVERS_MIXED_WITH_ADDRESSES(

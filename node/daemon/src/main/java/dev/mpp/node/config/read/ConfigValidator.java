@@ -409,6 +409,10 @@ final class ConfigValidator {
     boolean ignoresSeries =
         s.readiness().ignore().stream().map(CheckId::new).anyMatch(CheckId.SERVER_SERIES::equals);
     reportIf(ignoresSeries, block.block("readiness"), ConfigRule.IGNORE_SERIES);
+    reportIf(
+        !s.kind().usesBinlogReplication() && !s.outsideChannels().isEmpty(),
+        block,
+        ConfigRule.OUTSIDE_CHANNELS_IN_CLUSTER);
     validateBlockedAccounts(s);
     validatePools(s);
     String zone = config.dns().map(DnsConfig::zone).orElse(s.name().name());

@@ -138,6 +138,14 @@ final class ValueParsers {
           "not a valid user name",
           "use up to 32 characters, without a host part or quotes");
 
+  private static final Syntax CHANNEL_NAME =
+      new Syntax(
+          "[\\w.-]{1,64}",
+          value -> value,
+          ErrorDetail.VALUE,
+          "not a valid channel name",
+          "use up to 64 letters, digits, dots, hyphens and underscores");
+
   private static final Syntax SERVER_SERIES =
       new Syntax(
           "\\d+\\.\\d+",
@@ -315,6 +323,7 @@ final class ValueParsers {
       case ISSUER -> ISSUER.parse(text);
       case MAILBOX -> MAILBOX.parse(text);
       case REPLICATION_USER -> REPLICATION_USER.parse(text);
+      case CHANNEL_NAME -> CHANNEL_NAME.parse(text);
       case SERVER_SERIES -> SERVER_SERIES.parse(text);
       case ACCOUNT -> ACCOUNT.parse(text);
       case ACTIVE_RANGE -> ACTIVE_RANGE.parse(text);

@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  * @param replication the account for replication that MPP configures; empty if an administrator
  *     configures replication
  * @param members all known servers of the service, including this one; read on each use
+ * @param outsideChannels read on each use, from any thread; must not block
  */
 public record ServerOptions(
     ServerAddress address,
@@ -30,7 +31,8 @@ public record ServerOptions(
     LongSupplier clock,
     FenceOptions fence,
     Optional<ReplicationAccount> replication,
-    Supplier<Set<ServerAddress>> members) {
+    Supplier<Set<ServerAddress>> members,
+    Supplier<OutsideChannels> outsideChannels) {
 
   /**
    * The poll timeout and heartbeat interval for a server.
@@ -88,7 +90,8 @@ public record ServerOptions(
         System::nanoTime,
         FenceOptions.NONE,
         Optional.empty(),
-        Set::of);
+        Set::of,
+        () -> OutsideChannels.NONE);
   }
 
   public ServerOptions withHeartbeat(Duration interval) {
@@ -102,7 +105,8 @@ public record ServerOptions(
         clock,
         fence,
         replication,
-        members);
+        members,
+        outsideChannels);
   }
 
   /** Returns a copy in which MPP configures replication with the given account. */
@@ -116,7 +120,23 @@ public record ServerOptions(
         clock,
         fence,
         Optional.of(account),
-        members);
+        members,
+        outsideChannels);
+  }
+
+  /** Returns a copy in which the given named channels follow the server's role. */
+  public ServerOptions withOutsideChannels(Supplier<OutsideChannels> channels) {
+    return new ServerOptions(
+        address,
+        service,
+        credentials,
+        timing,
+        lockTimeout,
+        clock,
+        fence,
+        replication,
+        members,
+        channels);
   }
 
   /** Returns the service's current servers, including this one. */

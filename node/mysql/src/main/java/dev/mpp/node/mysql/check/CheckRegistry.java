@@ -37,6 +37,7 @@ final class CheckRegistry {
           register(SchemaAccessCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(LockHolderCheck::new, Scope.POOL_MEMBER),
           register(ReplicationCheck::new, Scope.POOL_MEMBER),
+          register(OutsideChannelCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(InitSqlCheck::new, Scope.POOL_MEMBER),
           register(ApplicationTableCheck::new, Scope.POOL_MEMBER),
           register(ClonePluginCheck::new, Scope.POOL_MEMBER),

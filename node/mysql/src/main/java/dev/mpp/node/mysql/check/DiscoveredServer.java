@@ -110,6 +110,27 @@ public record DiscoveredServer(
     return server.query(connection -> discover(server, new CheckContext(server)));
   }
 
+  /** Returns a copy without the sources of the given named channels. */
+  public DiscoveredServer withoutChannels(List<String> names) {
+    return new DiscoveredServer(
+        version,
+        mariaDb,
+        host,
+        identity,
+        writable,
+        localWriteMarker,
+        gtidMode,
+        sources.stream()
+            .filter(s -> names.stream().noneMatch(s.channel()::equalsIgnoreCase))
+            .toList(),
+        replicas,
+        binlogReaderHosts,
+        semiSync,
+        cluster,
+        galera,
+        deniedChecks);
+  }
+
   /** Reads the server's identity, writability, replication sources and replicas. */
   private static DiscoveredServer discover(ServerSession server, CheckContext context)
       throws SQLException, IOException {

@@ -81,14 +81,17 @@ final class ReplicationCheck implements Check {
         channels.stream()
             .filter(ReplicationChannel::isNamed)
             .map(ReplicationChannel::name)
+            .filter(
+                name -> requirements.outsideChannels().stream().noneMatch(name::equalsIgnoreCase))
             .toList();
     if (!named.isEmpty()) {
       context.add(
           Finding.error(
               CheckId.SOURCE,
-              "the server has named %ss %s; MPP manages only the default one"
+              "the server has named %ss %s, which MPP does not manage"
                   .formatted(dialect.choose("connection", "channel"), named),
-              "use the default " + dialect.choose("connection", "channel")));
+              "use the default %s within the service, and list the others under outside-channels in mpp.yml (mpp init: --outside-channel NAME)"
+                  .formatted(dialect.choose("connection", "channel"))));
     }
     Optional<ReplicationChannel> defaultChannel =
         channels.stream().filter(channel -> !channel.isNamed()).findFirst();

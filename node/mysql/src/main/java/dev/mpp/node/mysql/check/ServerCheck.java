@@ -41,6 +41,7 @@ public final class ServerCheck {
    * @param rejoinAccount the account of automatic rejoin, if the server needs one
    * @param kind the kind of the server's service
    * @param servers all servers in the service's pools
+   * @param outsideChannels the named channels that follow the ACTIVE role
    * @param allowedUntestedSeries the untested release series to accept, such as {@code 12.3}
    * @param adminAccounts the accounts that may bypass {@code read_only} and change the {@code mpp}
    *     schema, as {@code user@host}, or as {@code user} for every host
@@ -56,7 +57,8 @@ public final class ServerCheck {
       Set<ServerAddress> servers,
       ServerUsage usage,
       List<String> allowedUntestedSeries,
-      List<String> adminAccounts) {
+      List<String> adminAccounts,
+      List<String> outsideChannels) {
     /** Returns the expected prepare SQL with placeholder passwords. */
     PrepareSql prepareSql(boolean mariaDb) {
       return prepareSql(

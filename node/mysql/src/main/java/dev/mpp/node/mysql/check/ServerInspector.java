@@ -8,10 +8,12 @@ import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.sql.ServerCallException;
+import dev.mpp.node.mysql.statements.OutsideChannelRules;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,7 +85,32 @@ public final class ServerInspector {
         effectiveOptions(channel, expected.replication())
             .map(ChannelOptions::toProfileSection)
             .orElse(Map.of());
-    return traits.withSection(ServerProfile.Kind.CHANNEL_OPTIONS, options).withFindings(findings);
+    return withOutsideChannels(session, traits, expected.requirements().outsideChannels())
+        .withSection(ServerProfile.Kind.CHANNEL_OPTIONS, options)
+        .withFindings(findings);
+  }
+
+  /** Moves the channels that follow the ACTIVE role to their own section of the profile. */
+  private static ServerProfile withOutsideChannels(
+      ServerSession session, ServerProfile traits, List<String> names) throws IOException {
+    if (names.isEmpty()) {
+      return traits;
+    }
+    ServerProfile profile = traits;
+    for (var kind : List.of(ServerProfile.Kind.CHANNEL, ServerProfile.Kind.STOPPED_CHANNEL)) {
+      Map<String, String> others = new HashMap<>(traits.section(kind));
+      others.keySet().removeIf(name -> names.stream().anyMatch(name::equalsIgnoreCase));
+      profile = profile.withSection(kind, others);
+    }
+    List<ReplicationChannel> channels =
+        session.query(connection -> ReplicationChannel.readAll(connection, session.dialect()));
+    Map<String, String> filters = new HashMap<>();
+    for (String name : names) {
+      OutsideChannelRules.find(channels, name)
+          .ifPresent(
+              channel -> filters.put(name, OutsideChannelRules.describeFilters(channel, true)));
+    }
+    return profile.withSection(ServerProfile.Kind.OUTSIDE_CHANNEL, filters);
   }
 
   private static Optional<ChannelOptions> effectiveOptions(

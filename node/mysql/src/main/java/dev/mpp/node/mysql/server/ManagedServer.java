@@ -35,6 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +71,7 @@ final class ManagedServer implements MySqlServer {
   private final LoginProbe loginProbe;
   private final HarmlessErrantRepairer errantRepair;
   private final ApplicationEventSwitcher events;
+  private final OutsideChannelSwitcher outsideChannels;
   private final ServerFencer fence;
   private final ServerPromoter promoter;
   private final ServerReplication replication;
@@ -134,7 +136,8 @@ final class ManagedServer implements MySqlServer {
     roleChangeAtNanos = context.clock.getAsLong() - ROLE_CHANGE_NANOS;
     tripwire = new TripwireSession(context);
     loginBlocker = new ApplicationLoginBlocker(context);
-    fence = new ServerFencer(context, loginBlocker);
+    outsideChannels = new OutsideChannelSwitcher(context);
+    fence = new ServerFencer(context, loginBlocker, outsideChannels::onFenceBlocked);
     promoter = new ServerPromoter(context, loginBlocker, fence);
     replication = new ServerReplication(context);
     heartbeats = new CommitHeartbeat(context);
@@ -158,6 +161,14 @@ final class ManagedServer implements MySqlServer {
 
   @Override
   public PollResult poll() {
+    try {
+      return pollServer();
+    } finally {
+      outsideChannels.onPoll();
+    }
+  }
+
+  private PollResult pollServer() {
     long nowNanos = context.clock.getAsLong();
     long previousSessionId = context.pollSession.connectionId();
     try {
@@ -167,6 +178,7 @@ final class ManagedServer implements MySqlServer {
               connection -> {
                 boolean newSession = context.pollSession.connectionId() != previousSessionId;
                 xa.beforePoll(connection);
+                context.flavor.poller().setOutsideChannels(context.options.outsideChannels().get());
                 ServerFacts polled = context.flavor.poller().read(connection, nowNanos, newSession);
                 xa.afterPoll(connection, polled, newSession);
                 if (polled.access() == ServerFacts.WriteAccess.ADMINISTRATORS
@@ -296,7 +308,11 @@ final class ManagedServer implements MySqlServer {
    * warnings.
    */
   private LoginProbeResult mostUrgentLoginStatus(LoginProbeResult last) {
-    String otherProblem = schemaProblem.isEmpty() ? events.problem() : schemaProblem;
+    String otherProblem =
+        Stream.of(schemaProblem, outsideChannels.problem(), events.problem())
+            .filter(problem -> !problem.isEmpty())
+            .findFirst()
+            .orElse("");
     boolean loginHasPriority = schemaProblem.isEmpty() ? !last.problem().isEmpty() : last.refused();
     return loginHasPriority || otherProblem.isEmpty()
         ? last
@@ -615,6 +631,7 @@ final class ManagedServer implements MySqlServer {
           context.readOnly = false;
           fence.markWritable();
           events.onWritabilityChanged(true);
+          outsideChannels.onMadeWritable();
           setActiveAdoption(
               new ServerCommand.Adopt(
                   makeWritable.service(), makeWritable.epoch(), makeWritable.site()));
@@ -695,7 +712,7 @@ final class ManagedServer implements MySqlServer {
 
   /**
    * Makes the server read-only and logs the outcome. Also disables the application's scheduled
-   * events and stops replication channels that MPP does not manage.
+   * events and stops replication from sources outside the service.
    */
   private CommandResult fence(ServerCommand.Fence command, long deadlineNanos) {
     long startNanos = context.clock.getAsLong();

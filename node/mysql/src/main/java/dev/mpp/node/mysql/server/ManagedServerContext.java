@@ -57,6 +57,10 @@ final class ManagedServerContext implements AutoCloseable {
   final ReconnectingSession diagnosisSession;
 
   final ReconnectingSession eventsSession;
+
+  /** Opened only if {@code outside-channels} is configured. */
+  final ReconnectingSession channelSession;
+
   final DeadManLock deadManLock;
   final JdbcSession.Slot tripwireSession = new JdbcSession.Slot();
 
@@ -105,6 +109,7 @@ final class ManagedServerContext implements AutoCloseable {
     adminSession = new ReconnectingSession(connector, "admin", READ_TIMEOUT_MILLIS);
     helperSession = new ReconnectingSession(connector, "helper", READ_TIMEOUT_MILLIS);
     eventsSession = new ReconnectingSession(connector, "events", READ_TIMEOUT_MILLIS);
+    channelSession = new ReconnectingSession(connector, "channels", READ_TIMEOUT_MILLIS);
     diagnosisSession = new ReconnectingSession(connector, "diagnosis", READ_TIMEOUT_MILLIS);
     deadManLock = new DeadManLock(options, connector);
     connector.onTooManyConnections(this::freeConnectionSlots);
@@ -270,6 +275,7 @@ final class ManagedServerContext implements AutoCloseable {
             adminSession,
             helperSession,
             diagnosisSession,
+            channelSession,
             eventsSession)
         .forEach(ReconnectingSession::close);
     threads.forEach(Thread::interrupt);

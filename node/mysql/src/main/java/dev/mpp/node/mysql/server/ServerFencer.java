@@ -74,6 +74,7 @@ final class ServerFencer {
 
   private final ManagedServerContext context;
   private final ApplicationLoginBlocker loginBlocker;
+  private final Runnable onBlocked;
   private Future<?> pendingSet = CompletableFuture.completedFuture(true);
   private volatile boolean channelStopPending;
 
@@ -96,7 +97,12 @@ final class ServerFencer {
    */
   private volatile @Nullable Long refusedSinceNanos;
 
-  ServerFencer(ManagedServerContext context, ApplicationLoginBlocker loginBlocker) {
+  /**
+   * @param onBlocked called in each round that kills the blockers of the SET; must not block
+   */
+  ServerFencer(
+      ManagedServerContext context, ApplicationLoginBlocker loginBlocker, Runnable onBlocked) {
+    this.onBlocked = onBlocked;
     this.context = context;
     this.loginBlocker = loginBlocker;
   }
@@ -218,8 +224,7 @@ final class ServerFencer {
   }
 
   /**
-   * Stops replication on a read-only server if only named channels, which MPP does not manage, are
-   * running.
+   * Stops replication on a read-only server if only named channels are running.
    *
    * @return a message suffix that lists the stopped channels, or an empty string
    */
@@ -236,7 +241,7 @@ final class ServerFencer {
     StoredProcedures.controlReplication(connection, "stop all");
     String names =
         running.stream().map(ReplicationChannel::toString).collect(Collectors.joining(", "));
-    return "; stopped replication channels that must be set up on the next ACTIVE server: "
+    return "; stopped replication from outside sources: "
         + PlainText.sanitizeLine(names, MAX_CHANNEL_NAMES_LENGTH);
   }
 
@@ -284,6 +289,9 @@ final class ServerFencer {
         await(setTask, Math.min(killFromNanos, deadlineNanos - MIN_ROUND_TRIP_NANOS));
         boolean kill =
             wasWritable && !setTask.isDone() && context.clock.getAsLong() >= killFromNanos;
+        if (kill) {
+          onBlocked.run();
+        }
         long roundStartNanos = context.clock.getAsLong();
         // The process list is no snapshot, so writes must have been blocked before it is read.
         boolean writesWereBlocked = writesBlocked;

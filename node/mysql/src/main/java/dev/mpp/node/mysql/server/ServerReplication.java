@@ -163,6 +163,7 @@ final class ServerReplication {
     if (context.isPromoted()) {
       return REFUSED_PROMOTED;
     }
+    OutsideChannelSwitcher.stopChannels(connection, context);
     updateCertificates(connection);
     if (ackMode != SemiSyncAckMode.ALWAYS
         && context.dialect().mariaDb()

@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
+import dev.mpp.node.mysql.account.OutsideChannels;
 import dev.mpp.node.mysql.sql.BinlogEngineCheck;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
@@ -101,6 +102,8 @@ public final class ServerPoller {
   /** See {@link ReplicationIntegrity#namedChannelSources()}. Null while the server is writable. */
   private @Nullable Map<String, Boolean> namedChannels;
 
+  private volatile OutsideChannels outsideChannels = OutsideChannels.NONE;
+
   ServerPoller(Dialect dialect, boolean observed) {
     this.dialect = dialect;
     this.mariaDb = dialect.mariaDb();
@@ -128,6 +131,11 @@ public final class ServerPoller {
   /** Makes the next poll read the state of failsafe mode. Never blocks. */
   public void onFailsafeChanged() {
     failsafe.onChanged();
+  }
+
+  /** Tells later polls which named channels are expected. Thread-safe. */
+  public void setOutsideChannels(OutsideChannels configured) {
+    outsideChannels = configured;
   }
 
   Dialect dialect() {
@@ -261,7 +269,7 @@ public final class ServerPoller {
               .isPresent();
       localWriteDetector.onPoll(row, log, replicating);
       readOnlyReplica = source.isPresent() && readOnly;
-    } else if (canCallShowStatus && channels.size() == 1 && readOnly) {
+    } else if (canCallShowStatus && hasOneChannelWithinService(channels) && readOnly) {
       trackHarmlessLocalGtids(connection, row, newSession, fullPoll);
     } else {
       readOnlyProof = "";
@@ -279,6 +287,11 @@ public final class ServerPoller {
     facts = Rows.isOn(row, "offline") ? facts.withLoginBlock("offline_mode=1") : facts;
     Map<String, String> status =
         source.map(channel -> withAllReceivedGtids(channel.row(), channels)).orElse(Map.of());
+    if (outsideChannels.active()) {
+      // While strict mode suspends writes, these channels advance the position of a read-only
+      // server.
+      integrityMonitor.skipDetector.reset();
+    }
     ReplicationIntegrity integrity =
         integrityMonitor.read(
             connection, row, status, source.filter(ReplicationChannel::isConnected).isPresent());
@@ -294,6 +307,14 @@ public final class ServerPoller {
     return mariaDb
         ? gaps.addGapsTo(connection, newSession, facts)
         : facts.withHarmlessGtids(harmlessGtids);
+  }
+
+  /** Configured outside channels do not count, because they do not run on a replica. */
+  private boolean hasOneChannelWithinService(List<Map<String, String>> channels) {
+    return channels.stream()
+            .filter(row -> !outsideChannels.contains(new ReplicationChannel(mariaDb, row).name()))
+            .count()
+        == 1;
   }
 
   /**
@@ -315,7 +336,8 @@ public final class ServerPoller {
 
   /**
    * Maps the source of each named channel to whether it is connected. MariaDB needs a separate
-   * query. Group Replication channels have no source and are skipped.
+   * query. Configured outside channels are skipped, as are Group Replication channels, which have
+   * no source.
    */
   private Map<String, Boolean> readNamedChannels(
       Connection connection, List<Map<String, String>> polledChannels) throws SQLException {
@@ -325,6 +347,7 @@ public final class ServerPoller {
             .map(row -> new ReplicationChannel(mariaDb, row))
             .filter(
                 channel -> channel.isNamed() && !channel.name().startsWith("group_replication_"))
+            .filter(channel -> !outsideChannels.contains(channel.name()))
             .collect(
                 Collectors.toMap(
                     ReplicationChannel::sourceHostAndPort,

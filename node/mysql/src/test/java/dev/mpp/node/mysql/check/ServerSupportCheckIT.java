@@ -88,6 +88,7 @@ class ServerSupportCheckIT {
             Set.of(),
             ServerCheck.ServerUsage.CANDIDATE,
             List.of(allowed),
+            List.of(),
             List.of());
     return ServerSupportCheck.findBlockers(connection, requirements).stream()
         .map(finding -> finding.check().name())

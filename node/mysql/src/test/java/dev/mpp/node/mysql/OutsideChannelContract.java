@@ -1,0 +1,191 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.mpp.node.mysql.account.OutsideChannels;
+import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.statements.ReplicationChannel;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests a server whose channel {@code feed} from an outside source follows the ACTIVE role. */
+abstract class OutsideChannelContract extends RealServerTestBase {
+  private static final String WAITING_APPLIER = "USER = 'system user' AND STATE LIKE '%sync ACK%'";
+
+  ServerProcess source;
+  ServerProcess db;
+  ManagedServerFixture managed;
+  private volatile OutsideChannels channels = OutsideChannels.NONE;
+  private long epoch;
+  private int lastRow;
+
+  OutsideChannelContract() {
+    super(seconds(60));
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    source = startPrepared(9, byFlavor("--gtid-domain-id=9", ""));
+    source.execute("SET GLOBAL read_only = 0; CREATE TABLE app.feed (id INT PRIMARY KEY)");
+    db = startPrepared(1);
+    db.defineChannel("feed", source);
+    setRole(false, false);
+    managed =
+        manage(
+                ServerOptions.of(db.address(), "orders", MANAGER, seconds(2))
+                    .withOutsideChannels(() -> channels))
+            .awaitReachable();
+  }
+
+  private void setRole(boolean active, boolean paused) {
+    channels = new OutsideChannels(List.of("feed"), active, paused);
+  }
+
+  final void promoteAndConfirm() {
+    managed.promote(++epoch);
+    setRole(true, false);
+  }
+
+  /** Polls while waiting, as a node does. */
+  final void pollUntil(String description, Callable<Boolean> condition) throws Exception {
+    await(
+        description,
+        () -> {
+          managed.poll();
+          return condition.call();
+        });
+  }
+
+  final void assertRowArrives() throws Exception {
+    source.execute("INSERT INTO app.feed VALUES (" + ++lastRow + ")");
+    pollUntil(
+        "row " + lastRow + " arrives",
+        () -> db.evaluatesTrue("COUNT(*) FROM app.feed WHERE id = " + lastRow));
+  }
+
+  final ReplicationChannel channel() throws IOException {
+    try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
+      return session.query(c -> ReplicationChannel.readAll(c, session.dialect())).stream()
+          .filter(ReplicationChannel::isNamed)
+          .findFirst()
+          .orElseThrow();
+    }
+  }
+
+  private boolean isStopped() throws IOException {
+    ReplicationChannel channel = channel();
+    return !channel.isIoThreadStarted() && !channel.isSqlThreadRunning();
+  }
+
+  @Test
+  void runsChannelOnlyOnActiveServer() throws Exception {
+    promoteAndConfirm();
+    assertRowArrives();
+    managed.fence();
+    setRole(false, false);
+    pollUntil("the fence stops the channel", this::isStopped);
+
+    db.controlChannel("START", "feed"); // As after a restart without skip-replica-start.
+    pollUntil("a standby does not run the channel", this::isStopped);
+
+    // Strict mode confirms the server as ACTIVE and keeps it read-only.
+    managed.preparePromotion();
+    setRole(true, true);
+    assertRowArrives();
+    managed.promote(++epoch);
+    assertRowArrives();
+
+    managed.awaitDeadMan();
+    managed.close();
+    await("the dead-man switch stops the channel", () -> db.isFenced() && isStopped());
+  }
+
+  @Test
+  @Tag("nightly")
+  void restartsChannelAndReportsFailure() throws Exception {
+    promoteAndConfirm();
+    assertRowArrives();
+    db.kill();
+    setRole(false, false);
+    managed.releaseDeadManLock();
+    db.restart();
+    managed.awaitDeadMan();
+    promoteAndConfirm();
+    assertRowArrives();
+
+    db.execute("INSERT INTO app.feed VALUES (100)");
+    source.execute("INSERT INTO app.feed VALUES (100)");
+    managed.awaitFacts(
+        "the conflict is reported",
+        facts -> facts.vitals().login().problem().matches("(?s).*'feed'.*is stopped.*--reseed"));
+    db.execute("DELETE FROM app.feed WHERE id = 100");
+    assertRowArrives();
+    managed.awaitFacts("the report ends", facts -> facts.vitals().login().problem().isEmpty());
+  }
+
+  /** The replica is gone, and the source has more to send after the commit that waits. */
+  @Test
+  void fencesServerWhoseApplierWaitsForAck() throws Exception {
+    promoteAndConfirm();
+    assertRowArrives();
+    managed.setSemiSyncSource(true);
+    source.execute("INSERT INTO app.feed VALUES (100); INSERT INTO app.feed VALUES (101)");
+    pollUntil("the applier waits", () -> db.countSessions(WAITING_APPLIER) > 0);
+    managed.fence();
+    setRole(false, false);
+    pollUntil("the channel stops", this::isStopped);
+  }
+
+  @Test
+  @Tag("nightly")
+  void stopsApplierThatWaitsForAckAfterFence() throws Exception {
+    managed.preparePromotion();
+    setRole(true, false);
+    assertRowArrives();
+    managed.setSemiSyncSource(true);
+    source.execute("INSERT INTO app.feed VALUES (100)");
+    pollUntil("the applier waits", () -> db.countSessions(WAITING_APPLIER) > 0);
+    managed.perform(ManagedServerFixture.FENCE, seconds(3));
+    setRole(false, false);
+    pollUntil("no applier is left", () -> db.countSessions("USER = 'system user'") == 0);
+  }
+
+  @Test
+  @Tag("nightly")
+  void fencesServerWhoseApplierRunsLongStatement() throws Exception {
+    promoteAndConfirm();
+    assertRowArrives();
+    source.execute(
+        "SET binlog_format = STATEMENT; INSERT INTO app.feed SELECT 100 + SLEEP(IF(@@port = %d, 900, 0))"
+            .formatted(db.address().port()));
+    awaitSleepingApplier();
+    managed.fence();
+    setRole(false, false);
+    pollUntil("the channel stops", this::isStopped);
+
+    promoteAndConfirm();
+    awaitSleepingApplier();
+    managed.close();
+    await("the dead-man switch fences the server", () -> db.isFenced() && isStopped());
+    assertEquals(0, db.countRows("app.feed WHERE id >= 100"));
+    assertFalse(
+        hasAllTransactionsOfSource(), "the next ACTIVE server must fetch the statement again");
+  }
+
+  private boolean hasAllTransactionsOfSource() throws Exception {
+    return manage(db).executedGtids().contains(manage(source).executedGtids());
+  }
+
+  private void awaitSleepingApplier() throws Exception {
+    pollUntil(
+        "the applier runs the statement",
+        () -> db.countSessions("USER = 'system user' AND STATE = 'User sleep'") == 1);
+  }
+}

@@ -1,6 +1,5 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.model.PromotionBlocker;
@@ -28,6 +27,7 @@ import dev.mpp.core.service.failsafe.FailsafeWriterSearch;
 import dev.mpp.core.service.failsafe.HeartbeatRepair;
 import dev.mpp.core.service.failsafe.PermitExpiryTracker;
 import dev.mpp.core.service.fencing.FencingCoordinator;
+import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.service.health.CrashDetector;
 import dev.mpp.core.service.health.HoldDownController;
 import dev.mpp.core.service.health.PollResultHandler;

@@ -309,7 +309,8 @@ public final class ServiceController implements RunningService {
         components.fencing.onFenceDone(e, step);
         components.formerWriterFencer.onFenceDone(e, step);
       }
-      case SiteEvent.RemoteServerChecked e -> components.formerWriterFencer.onServerChecked(e, step);
+      case SiteEvent.RemoteServerChecked e ->
+          components.formerWriterFencer.onServerChecked(e, step);
       case SiteEvent.HookDone e -> components.fencing.onHookDone(e, step);
       case SiteEvent.PrepareDone e -> components.promotionCoordinator.onPrepareDone(e, step);
       case SiteEvent.MakeWritableDone e ->

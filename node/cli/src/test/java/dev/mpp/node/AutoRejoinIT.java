@@ -141,8 +141,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
   }
 
   private NodeProcess startNode() throws Exception {
-    NodeProcess started =
-        startInProcess(config, Optional.of("a"), polls::open, violations::add);
+    NodeProcess started = startInProcess(config, Optional.of("a"), polls::open, violations::add);
     resources.addFirst(started);
     return started;
   }

@@ -321,7 +321,9 @@ final class SimChecker {
     }
   }
 
-  /** Records the finding that a takeover left a healthy, reachable writer with errant data (R34). */
+  /**
+   * Records the finding that a takeover left a healthy, reachable writer with errant data (R34).
+   */
   void recordErrantTakeover(SimServer server, long nowNanos) {
     recordViolation(
         "the takeover from a dead node left server %s with errant transactions at %.3f s",

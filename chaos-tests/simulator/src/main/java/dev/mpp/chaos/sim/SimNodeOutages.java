@@ -99,7 +99,8 @@ final class SimNodeOutages {
       if (!lease.serving() || lease.isHeldBySite(activeSite.id) || active.isWritable()) {
         failures.add("no other site took over after the delay " + situation);
       } else if (service.servers.stream()
-          .noneMatch(server -> server.site != active.site && server.log.positionOf(active.log) >= 0)) {
+          .noneMatch(
+              server -> server.site != active.site && server.log.positionOf(active.log) >= 0)) {
         world.checker.recordErrantTakeover(active, world.time.now());
       }
       restore(stopped);

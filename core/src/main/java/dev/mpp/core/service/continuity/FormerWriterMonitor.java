@@ -1,9 +1,9 @@
 package dev.mpp.core.service.continuity;
 
-import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.writability.Writability;

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.operator;
 
-import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.OverrideRegistry;
@@ -27,6 +26,7 @@ import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.eligibility.ServerBlockers;
 import dev.mpp.core.service.failsafe.FailsafeMonitor;
+import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.network.SplitBrainTracker;

@@ -1,13 +1,12 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.core.model.GtidSet;
-import java.util.Optional;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.MySqlServer.CommandResult.Outcome;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.FenceStatements.FenceStatus;
@@ -16,6 +15,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

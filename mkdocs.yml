@@ -232,6 +232,7 @@ nav:
           - decisions/0067-rollback-detection.md
           - decisions/0068-harmless-heartbeats.md
           - decisions/0070-outside-channels.md
+          - decisions/0071-readers-and-proxysql.md
           - decisions/0072-planned-stops.md
           - decisions/0073-running-work.md
           - decisions/0076-evidence-of-loss.md

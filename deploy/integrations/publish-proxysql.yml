@@ -1,4 +1,5 @@
-# Add this to mpp.yml on every node, then run `mpp reload --all`. See docs/how-to/proxysql.md.
+# Add this to mpp.yml on every node, generate and run proxysql.sql, and then run `mpp reload --all`.
+# See docs/how-to/proxysql.md.
 publish:
   - name: proxysql1
     kind: proxysql

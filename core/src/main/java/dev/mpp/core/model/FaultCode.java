@@ -528,6 +528,12 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "enable parallel apply on HOST:PORT, or check its applier"),
+  TARGET_UNSAFE_SETTINGS(
+      "target-unsafe-settings",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "change the settings of the proxy that the message names"),
   TARGET_CANNOT_HOLD(
       "target-cannot-hold",
       WARNING,

@@ -1,5 +1,6 @@
 package dev.mpp.core.model;
 
+import java.util.Comparator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -8,6 +9,12 @@ import java.util.regex.Pattern;
  * 57). Keep the limits consistent with docs/reference/supported-versions.md. Immutable.
  */
 public record ServerVersion(boolean mariaDb, int major, int minor, int patch) {
+  /** Orders the versions of one flavor. */
+  public static final Comparator<ServerVersion> OLDEST_FIRST =
+      Comparator.comparingInt(ServerVersion::major)
+          .thenComparingInt(ServerVersion::minor)
+          .thenComparingInt(ServerVersion::patch);
+
   /**
    * Before 11.0, MariaDB's greeting has the prefix 5.5.5. Distributions append their own numbers.
    */
@@ -56,6 +63,12 @@ public record ServerVersion(boolean mariaDb, int major, int minor, int patch) {
   /** Returns the flavor and series for messages, for example {@code MariaDB 12.3}. */
   public String describeSeries() {
     return (mariaDb ? "MariaDB " : "MySQL ") + series();
+  }
+
+  /** Returns the version as such a server announces it to clients, without a vendor's suffix. */
+  public String greetingText() {
+    String number = series() + "." + patch;
+    return mariaDb ? (major < 11 ? "5.5.5-" : "") + number + "-MariaDB" : number;
   }
 
   private boolean isAtLeast(int otherMajor, int otherMinor, int otherPatch) {

@@ -218,7 +218,7 @@ final class OutsideSourceIT extends LoopbackSitesTestBase {
             poll: {interval: 500ms, timeout: 4s}
             mysql: {user: mpp, password-file: secret}
             replication-account: {user: repl, password-file: repl}
-            auto-rejoin: {user: mpp_rejoin, password-file: secret, delete-binary-logs: true, on-unknown-loss: revert}
+            auto-rejoin: {user: mpp_rejoin, password-file: secret, delete-binary-logs: true}
             outside-channels: [feed]
             sites:
               - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s"}

@@ -487,6 +487,11 @@ public final class Lab implements Deployment {
                 "start the demo without --no-relays, or use ./mpp chaos"));
   }
 
+  /** Blocks all writes to the site's separate disk until {@link #heal} or {@link #close}. */
+  public void hangDisk(LabSite site) {
+    disk(site).hang();
+  }
+
   FaultyDisk disk(LabSite site) {
     return Objects.requireNonNull(disks.get(site), "the sites do not have separate disks");
   }

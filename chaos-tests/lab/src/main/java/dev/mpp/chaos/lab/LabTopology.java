@@ -218,7 +218,11 @@ public record LabTopology(
       throw new LabException(
           "the selected cases need different disk setups", "run those cases separately");
     }
-    Disks kind = needed.isEmpty() ? disks : needed.getFirst();
+    return withDisks(needed.isEmpty() ? disks : needed.getFirst());
+  }
+
+  /** Returns a copy with this storage layout. Small disks also lower the lag limit to 10 s. */
+  public LabTopology withDisks(Disks kind) {
     var next =
         new LabTopology(
             sites, ports, service, serviceCount, serversPerSite, kind, settings, layout);

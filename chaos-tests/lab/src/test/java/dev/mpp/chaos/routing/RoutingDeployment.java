@@ -42,10 +42,20 @@ final class RoutingDeployment implements AutoCloseable {
    * @param extraConfig see {@link LabTopology#withExtraConfig}
    */
   RoutingDeployment(Path folder, int portOffset, int serversPerSite, String extraConfig) {
+    this(folder, portOffset, serversPerSite, extraConfig, LabTopology.Disks.SHARED);
+  }
+
+  RoutingDeployment(
+      Path folder,
+      int portOffset,
+      int serversPerSite,
+      String extraConfig,
+      LabTopology.Disks disks) {
     ports = LabPorts.demo(portOffset);
     LabTopology topology =
         LabTopology.demo(ports)
             .withServers(serversPerSite)
+            .withDisks(disks)
             .withSetting("hold-down", "1s")
             .withExtraConfig(extraConfig);
     InstalledServer server =

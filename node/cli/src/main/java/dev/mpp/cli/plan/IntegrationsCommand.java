@@ -2,10 +2,12 @@ package dev.mpp.cli.plan;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mpp.checkpoints.VersionProbe;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.node.config.MppConfig;
@@ -20,12 +22,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -45,7 +49,8 @@ import picocli.CommandLine.Option;
  *   <li>The corresponding lines of other sites are dropped.
  * </ul>
  *
- * <p>A file with SITE in its name is written once per data site, from the example for site1.
+ * <p>A file with SITE in its name is written once per data site, from the example for site1. {@link
+ * ProxySqlScript} needs no template.
  */
 @Command(
     name = "integrations",
@@ -78,7 +83,7 @@ public final class IntegrationsCommand extends Subcommand {
     FILE_DESCRIPTIONS.put("mpp-check", "server health check script");
     FILE_DESCRIPTIONS.put("virtual-ip.conf", "keepalived, a virtual IP on the ACTIVE server");
     FILE_DESCRIPTIONS.put("mpp-vip-check", "check script for the virtual IP");
-    FILE_DESCRIPTIONS.put("proxysql.sql", "ProxySQL");
+    FILE_DESCRIPTIONS.put(ProxySqlScript.FILE_NAME, "ProxySQL");
     FILE_DESCRIPTIONS.put("dnsmasq.conf", "MPP's zone in dnsmasq");
     FILE_DESCRIPTIONS.put("unbound.conf", "MPP's zone in unbound");
     FILE_DESCRIPTIONS.put("named.conf", "MPP's zone in BIND");
@@ -86,6 +91,8 @@ public final class IntegrationsCommand extends Subcommand {
 
   private static final List<String> RESOLVER_FILES =
       List.of("dnsmasq.conf", "unbound.conf", "named.conf");
+
+  private static final Duration GREETING_TIMEOUT = Duration.ofSeconds(3);
 
   private static final String EXAMPLE_SERVICE = "db.example.com";
   private static final Pattern FIRST_SITE_ADDRESS = Pattern.compile("\\b10\\.1\\.0\\.10?\\b");
@@ -114,9 +121,16 @@ public final class IntegrationsCommand extends Subcommand {
   @Option(names = "--overwrite", description = "Replace existing files.")
   private boolean overwrite;
 
+  @Option(
+      names = "--server-version",
+      paramLabel = "VERSION",
+      description =
+          "Version of the database servers, for ProxySQL, such as 8.4.6 or 10.11.6-MariaDB"
+              + " (default: ask the servers).")
+  private Optional<String> serverVersion = Optional.empty();
+
   @Override
   public Integer call() {
-
     if (outputDirectory.isEmpty()) {
       FILE_DESCRIPTIONS.forEach((name, description) -> printLine("%-21s %s", name, description));
       printLine("To generate these files from %s, run: mpp config integrations --out DIR", config);
@@ -129,8 +143,9 @@ public final class IntegrationsCommand extends Subcommand {
       ConfigReport.print(System.err, e);
       return CliFailure.USAGE;
     }
+    List<ServiceConfig> services = selectServices(loadedConfig);
     try {
-      write(renderFiles(loadedConfig, selectServices(loadedConfig)), outputDirectory.get());
+      write(renderFiles(loadedConfig, services, findVersion(services)), outputDirectory.get());
     } catch (IOException e) {
       throw CliFailure.refused("cannot write to " + outputDirectory.get() + ": " + e);
     }
@@ -138,6 +153,40 @@ public final class IntegrationsCommand extends Subcommand {
       printLine("Skipped the resolver files: %s has no dns section", config);
     }
     return 0;
+  }
+
+  /** Returns the oldest version of the services' servers, or explains why there is none. */
+  private Optional<ServerVersion> findVersion(List<ServiceConfig> services) {
+    if (serverVersion.isPresent()) {
+      ServerVersion given = ServerVersion.parse(serverVersion.get());
+      // MariaDB's numbers without its name would be taken for a future MySQL.
+      if (given.isTooOld() || (!given.mariaDb() && given.major() >= 10 && given.major() <= 12)) {
+        throw CliFailure.usage(
+            "--server-version needs the result of SELECT VERSION() on a supported server, such as"
+                + " 8.4.6 or 10.11.6-MariaDB");
+      }
+      return Optional.of(given);
+    }
+    List<CompletableFuture<Optional<ServerVersion>>> probes =
+        services.stream()
+            .flatMap(service -> ProxySqlScript.serversOf(service).stream())
+            .map(
+                server ->
+                    CompletableFuture.supplyAsync(
+                        () -> VersionProbe.read(server, GREETING_TIMEOUT),
+                        Thread::startVirtualThread))
+            .toList();
+    List<ServerVersion> versions = probes.stream().flatMap(probe -> probe.join().stream()).toList();
+    if (versions.stream().map(ServerVersion::mariaDb).distinct().count() == 1) {
+      return versions.stream().min(ServerVersion.OLDEST_FIRST);
+    }
+    printLine(
+        "%s does not set mysql-server_version: %s",
+        ProxySqlScript.FILE_NAME,
+        versions.isEmpty()
+            ? "no server answered; if you use ProxySQL, add --server-version"
+            : "MySQL and MariaDB need separate ProxySQL instances; select services with --service");
+    return Optional.empty();
   }
 
   private List<ServiceConfig> selectServices(MppConfig loadedConfig) {
@@ -184,7 +233,8 @@ public final class IntegrationsCommand extends Subcommand {
   }
 
   /** Returns the generated contents by file name for the given services. */
-  static Map<String, String> renderFiles(MppConfig config, List<ServiceConfig> services) {
+  static Map<String, String> renderFiles(
+      MppConfig config, List<ServiceConfig> services, Optional<ServerVersion> version) {
     List<ServerAddress> nodes = new ArrayList<>();
     for (SiteConfig site : config.sites()) {
       int port = site.ports().http();
@@ -205,6 +255,8 @@ public final class IntegrationsCommand extends Subcommand {
             files.put(name.replace("SITE", site.id().name()), file.render());
           }
         }
+      } else if (name.equals(ProxySqlScript.FILE_NAME)) {
+        files.put(name, new ProxySqlScript(config, services, version).render());
       } else if (!RESOLVER_FILES.contains(name)) {
         files.put(name, new Template(name, "", nodes, services, Optional.empty()).render());
       } else if (config.dns().isPresent()) {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -32,6 +33,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class IntegrationsCommandIT {
   private static final Path EXAMPLE = Path.of("../../deploy/dist/mpp.example.yml");
   private static final Path CHECKED_IN_DIR = Path.of("../../deploy/integrations");
+
+  /** With a version, the command does not contact the example addresses. */
+  private static final String GENERATE = "config integrations --server-version 8.0.40";
 
   /** Three sites and two services, one of which has two servers per site and an IPv6 address. */
   private static final String LARGE_CONFIG =
@@ -80,7 +84,8 @@ final class IntegrationsCommandIT {
   @Test
   void checkedInFilesMatchExampleOutput() throws Exception {
     MppConfig config = ConfigFile.load(example, Optional.empty()).config();
-    Map<String, String> files = IntegrationsCommand.renderFiles(config, config.services());
+    Map<String, String> files =
+        IntegrationsCommand.renderFiles(config, config.services(), Optional.empty());
     for (Map.Entry<String, String> file : files.entrySet()) {
       assertEquals(
           Files.readString(CHECKED_IN_DIR.resolve(file.getKey())), file.getValue(), file.getKey());
@@ -101,7 +106,7 @@ final class IntegrationsCommandIT {
   @Test
   void includesEverySiteServerAndService() throws IOException {
     Path out = folder.resolve("out");
-    mpp("config integrations --config %s --out %s", large, out).assertExit(0);
+    mpp(GENERATE + " --config %s --out %s", large, out).assertExit(0);
     String proxy = Files.readString(out.resolve("haproxy.cfg"));
     for (String line :
         List.of(
@@ -126,13 +131,59 @@ final class IntegrationsCommandIT {
   }
 
   @Test
+  void proxySqlScriptLeavesPublishedServiceToItsPublisher() throws IOException {
+    Files.writeString(
+        large,
+        LARGE_CONFIG
+            + """
+            publish:
+              - {name: p, kind: proxysql, service: users.sql.shop.test, address: "10.7.0.9:6032",
+                 writer-hostgroup: 3306, reader-hostgroup: 20, user: mpp, password-file: secrets/mpp}
+            """);
+    mpp(GENERATE + " --config %s --out %s", large, folder).assertExit(0);
+    assertEquals(
+        List.of(
+            "INSERT INTO mysql_replication_hostgroups VALUES (3326, 3327, 'read_only', 'orders.sql.shop.test');"),
+        readLines("proxysql.sql", "INSERT INTO mysql_replication_hostgroups.*"));
+    String script = Files.readString(folder.resolve("proxysql.sql"));
+    assertTrue(script.contains("VALUES (3327, '2001:db8::8', 3307, 10);"), script);
+    assertTrue(script.contains("VALUES (20, '10.9.0.1', 3316, 0);"), script);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10.11.6-MariaDB-log, 5.5.5-10.11.6-MariaDB, 10",
+    "11.4.2-MariaDB, 11.4.2-MariaDB, 10",
+    "8.0.40-31, 8.0.40, 10",
+    "8.4.6, 8.4.6, 0"
+  })
+  void proxySqlScriptSuitsServerVersion(String version, String announced, int lagLimit)
+      throws IOException {
+    mpp("config integrations --server-version %s --config %s --out %s", version, example, folder)
+        .assertExit(0);
+    String script = Files.readString(folder.resolve("proxysql.sql"));
+    assertTrue(script.contains("\nSET mysql-server_version='" + announced + "';"), script);
+    assertTrue(script.contains("'10.2.0.1', 3306, " + lagLimit + ");"), script);
+  }
+
+  @Test
+  void explainsUnknownServerVersion() throws IOException {
+    Files.writeString(
+        large, LARGE_CONFIG.replaceAll("primary:10(\\.\\d\\.0\\.1):3316", "primary:127$1:1"));
+    String command = "config integrations --service users.sql.shop.test --config %s --out %s";
+    mpp(command, large, folder).assertExit(0).assertOutContains("add --server-version");
+    assertEquals(List.of(), readLines("proxysql.sql", "SET mysql-server_version.*"));
+    mpp(command + " --server-version 10.11.6", large, folder).assertExit(2);
+  }
+
+  @Test
   void siteDirectorUsesItsDnsAddressAndOnlyLocalServers() throws IOException {
     Files.writeString(
         large,
         LARGE_CONFIG
             .replace("paris, addresses: servers", "paris, addresses: [10.7.0.100]")
             .replace("rome, addresses: servers", "rome, addresses: [\"2001:db8::100\"]"));
-    mpp("config integrations --config %s --out %s", large, folder).assertExit(0);
+    mpp(GENERATE + " --config %s --out %s", large, folder).assertExit(0);
     assertEquals(
         List.of(
             "virtual_server 10.7.0.100 3306 {",
@@ -155,7 +206,7 @@ final class IntegrationsCommandIT {
 
   @Test
   void givesEachServiceItsOwnVirtualRouterAndAddress() throws IOException {
-    mpp("config integrations --config %s --out %s", large, folder).assertExit(0);
+    mpp(GENERATE + " --config %s --out %s", large, folder).assertExit(0);
     assertEquals(
         List.of(
             "vrrp_instance orders.sql.shop.test {",
@@ -238,7 +289,7 @@ final class IntegrationsCommandIT {
     }
     for (Path config : List.of(example, large)) {
       Path out = folder.resolve(config.getFileName() + ".out");
-      mpp("config integrations --config %s --out %s", config, out).assertExit(0);
+      mpp(GENERATE + " --config %s --out %s", config, out).assertExit(0);
       args.set(args.size() - 1, out.resolve(command.substring(command.lastIndexOf(' ') + 1)) + "");
       Path outputFile = folder.resolve("said");
       Process process =

@@ -1509,7 +1509,7 @@ final class SchemaKeys {
                 new Range(Unit.INTEGER, "0", "999999999"),
                 NoDefault.REQUIRED,
                 Restart.NO,
-                "the hostgroup from which MPP copies a new writer's settings")
+                "the hostgroup for reads, from which MPP also copies a new writer's settings")
             .onlyFor("proxysql"),
         key(
                 "publish[].key",

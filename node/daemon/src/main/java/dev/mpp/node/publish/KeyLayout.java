@@ -11,14 +11,14 @@ import java.util.stream.Stream;
 
 /**
  * The keys of one service in a key-value store: those that the failover tool orchestrator also
- * writes, the list of all writers, and the {@link RoutingMark}.
+ * writes, the lists of all writers and of the fit readers, and the {@link RoutingMark}.
  */
 record KeyLayout(String key, String separator) {
   /** Longer than any value that MPP writes, so a truncated value always counts as different. */
   static final int MAX_VALUE_LENGTH = RoutingMark.MAX_LENGTH + 1;
 
   private static final List<String> SUFFIXES =
-      List.of("hostname", "port", "ipv4", "ipv6", "writers", "mpp");
+      List.of("hostname", "port", "ipv4", "ipv6", "writers", "readers", "mpp");
 
   /** Writes keys atomically. */
   @FunctionalInterface
@@ -78,6 +78,20 @@ record KeyLayout(String key, String separator) {
         Map<String, String> changes = findChanges(stored, next.writers());
         changes.put(markKey(), next.text());
         return store.write(changes);
+      }
+
+      @Override
+      public boolean needsReaderUpdate(ReaderVerdicts verdicts) {
+        return !nextReaders(verdicts).equals(stored.get(child("readers")));
+      }
+
+      @Override
+      public boolean routeReads(ReaderVerdicts verdicts) throws IOException {
+        return store.write(Map.of(child("readers"), nextReaders(verdicts), markKey(), mark()));
+      }
+
+      private String nextReaders(ReaderVerdicts verdicts) {
+        return verdicts.applyTo(stored.getOrDefault(child("readers"), ""));
       }
     };
   }

@@ -1,6 +1,7 @@
 package dev.mpp.node.publish;
 
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,17 @@ import java.util.Optional;
 interface PublishTarget {
   /** Reads the target without changing it. */
   State read() throws IOException;
+
+  /**
+   * Returns the target's settings that endanger writes, each with its remedy. Changes nothing.
+   *
+   * @param version the version of the service's servers; empty if unknown
+   * @param servers the servers to which the target must be able to route
+   */
+  default List<String> findUnsafeSettings(
+      Optional<ServerVersion> version, List<ServerAddress> servers) throws IOException {
+    return List.of();
+  }
 
   /** The state of the target at one read, and the updates that are based on that state. */
   interface State {
@@ -29,6 +41,21 @@ interface PublishTarget {
      *     read
      */
     boolean route(RoutingMark next) throws IOException;
+
+    /** Returns whether {@link #routeReads} would change anything. */
+    default boolean needsReaderUpdate(ReaderVerdicts verdicts) {
+      return false;
+    }
+
+    /**
+     * Adds the fit servers to the readers and removes the unfit ones.
+     *
+     * @return false if the target rejected the update because the stored mark has changed since the
+     *     read
+     */
+    default boolean routeReads(ReaderVerdicts verdicts) throws IOException {
+      return true;
+    }
 
     /** Returns a reason, with its remedy, why no update can make the target route correctly. */
     default Optional<String> findProblem(List<ServerAddress> writers) {

@@ -1,10 +1,12 @@
 package dev.mpp.node.publish;
 
 import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.PublishConfig;
+import dev.mpp.node.http.LoadBalancerCheck;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.routing.RouterRegistry;
@@ -68,12 +70,14 @@ public final class Publishers implements AutoCloseable {
     return publishers().map(RoutingPublisher::statusLine).toList();
   }
 
-  /** Returns the warnings about targets that are out of date or cannot hold traffic. */
+  /** Returns the warnings about targets that are out of date, unsafe or unable to hold traffic. */
   public List<NodeWarning> warnings() {
     return publishers()
         .flatMap(
             publisher ->
-                Stream.concat(publisher.warning().stream(), publisher.drainWarning().stream()))
+                Stream.of(
+                    publisher.warning(), publisher.settingsWarning(), publisher.drainWarning()))
+        .flatMap(Optional::stream)
         .toList();
   }
 
@@ -105,6 +109,35 @@ public final class Publishers implements AutoCloseable {
     return managed ? routing : Optional.empty();
   }
 
+  private Optional<ReaderVerdicts> evaluateReaders(ServiceName name) {
+    NodeSnapshot snapshot = node.snapshot();
+    if (snapshot == null) {
+      return Optional.empty();
+    }
+    var check =
+        new LoadBalancerCheck(node.config().lease().duration(), () -> node.config().readLagLimit());
+    return snapshot
+        .findService(name)
+        .filter(service -> !snapshot.isObserveOnly(service))
+        .map(service -> ReaderVerdicts.evaluate(check, snapshot, service, node.nanos()));
+  }
+
+  /** Returns the oldest version that any site has reported for the service's servers. */
+  private Optional<ServerVersion> findServerVersion(ServiceName name) {
+    NodeSnapshot snapshot = node.snapshot();
+    if (snapshot == null) {
+      return Optional.empty();
+    }
+    return snapshot.findService(name).stream()
+        .flatMap(service -> service.addresses().stream())
+        .flatMap(site -> snapshot.lastKnownPool(site.site(), name).stream())
+        .flatMap(pool -> pool.servers().stream())
+        .flatMap(server -> server.facts().stream())
+        .map(facts -> ServerVersion.parse(facts.version()))
+        .filter(version -> !version.isTooOld())
+        .min(ServerVersion.OLDEST_FIRST);
+  }
+
   private final class RunningPublisher {
     private final PublishConfig config;
     private final RoutingPublisher publisher;
@@ -118,6 +151,8 @@ public final class Publishers implements AutoCloseable {
               new RoutingPublisher.NodeLink(
                   node.config().site(),
                   () -> managedRouting(config.service()),
+                  () -> evaluateReaders(config.service()),
+                  () -> findServerVersion(config.service()),
                   this::acknowledge,
                   node::nanos,
                   node::journal));

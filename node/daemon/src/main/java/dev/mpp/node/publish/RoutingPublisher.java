@@ -4,6 +4,8 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.PublishConfig;
 import dev.mpp.node.metrics.MetricSamples;
@@ -13,6 +15,7 @@ import dev.mpp.node.reconcile.Reconciler;
 import dev.mpp.node.routing.Routing;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -22,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes one service's routing and traffic holds to one target, on its own thread.
+ * Publishes one service's routing, readers and traffic holds to one target, on its own thread.
  *
  * <p>All nodes publish to the same target and coordinate only through the {@link RoutingMark} and
  * {@link HoldMark} stored there. Any node can therefore finish the work of a node that has died.
@@ -36,17 +39,24 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
 
   private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(25);
 
+  /** ProxySQL rebuilds its table of all variables for each query of that table. */
+  private static final Duration SETTINGS_CHECK_INTERVAL = Duration.ofSeconds(10);
+
   /**
    * The publisher's connection to its node. None of the functions may block.
    *
    * @param routing supplies the current routing; empty if it is unknown or the service is in
    *     observe mode
+   * @param readers supplies the current verdicts; empty whenever the routing is
+   * @param serverVersion supplies the version of the service's servers; empty if unknown
    * @param acknowledge tells the switchover not to wait for this publisher any longer, given the
    *     hold's ID
    */
   record NodeLink(
       SiteId site,
       Supplier<Optional<Routing>> routing,
+      Supplier<Optional<ReaderVerdicts>> readers,
+      Supplier<Optional<ServerVersion>> serverVersion,
       Consumer<String> acknowledge,
       LongSupplier nanoClock,
       Consumer<AppendJournal> journal) {}
@@ -58,6 +68,8 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
   private final HoldTracker holds;
   private volatile boolean mayBeHeld;
   private volatile Optional<String> holdObstacle = Optional.empty();
+  private volatile List<String> unsafeSettings = List.of();
+  private long nextSettingsCheckNanos;
   private String drainedHoldId = "";
 
   /** Whether the next attempt follows quickly, to check a drain or to verify a release. */
@@ -70,6 +82,7 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
     connector = new TargetConnector(config);
     target = createTarget(config.settings(), connector);
     holds = new HoldTracker(node.routing());
+    nextSettingsCheckNanos = node.nanoClock().getAsLong();
   }
 
   static PublishTarget createTarget(PublishConfig.Settings settings, TargetConnector connector) {
@@ -126,9 +139,22 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
       if (!desiredMark(view).equals(desired)) {
         return Outcome.OVERTAKEN;
       }
-      return state instanceof ProxyState proxy
-          ? reconcileProxy(proxy, view)
-          : reconcileRouting(state, view);
+      Outcome outcome =
+          state instanceof ProxyState proxy
+              ? reconcileProxy(proxy, view)
+              : reconcileRouting(state, view);
+      // Writes come first. The rest also needs a state that this attempt has not changed.
+      if (outcome.result() == Result.ACCEPTED
+          || outcome.result() == Result.OVERTAKEN
+          || recheckSoon
+          || view.hold().isPresent()) {
+        return outcome;
+      }
+      Optional<Outcome> readerUpdate = reconcileReaders(state);
+      if (readerUpdate.isEmpty() && desired.isPresent()) {
+        checkSettingsIfDue();
+      }
+      return readerUpdate.orElse(outcome);
     } finally {
       acknowledgeIfUnreachable();
     }
@@ -190,6 +216,39 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
         .orElseGet(() -> new Outcome(Result.CONFIRMED, next.text()));
   }
 
+  /**
+   * Publishes the readers, also while no server is writable. Returns empty if no update was sent.
+   */
+  private Optional<Outcome> reconcileReaders(State state) throws IOException {
+    ReaderVerdicts verdicts = node.readers().get().orElse(null);
+    if (verdicts == null
+        || verdicts.isUndecided()
+        || RoutingMark.parse(state.mark()).filter(m -> m.epoch() <= verdicts.epoch()).isEmpty()
+        || !state.needsReaderUpdate(verdicts)) {
+      return Optional.empty();
+    }
+    if (!connector.call(() -> state.routeReads(verdicts))) {
+      return Optional.of(Outcome.OVERTAKEN);
+    }
+    journal(verdicts.epoch(), "", "updated the readers; " + verdicts.describe());
+    return Optional.of(Outcome.ACCEPTED);
+  }
+
+  private void checkSettingsIfDue() throws IOException {
+    long nowNanos = node.nanoClock().getAsLong();
+    if (nowNanos - nextSettingsCheckNanos >= 0) {
+      List<ServerAddress> servers =
+          node.readers()
+              .get()
+              .filter(_ -> config.routeTo() == PublishConfig.RouteTo.SERVERS)
+              .map(verdicts -> List.copyOf(verdicts.answers().keySet()))
+              .orElse(List.of());
+      unsafeSettings =
+          connector.call(() -> target.findUnsafeSettings(node.serverVersion().get(), servers));
+      nextSettingsCheckNanos = nowNanos + SETTINGS_CHECK_INTERVAL.toNanos();
+    }
+  }
+
   /** Places the hold, and acknowledges it once the proxy is idle or waiting would be useless. */
   private void drain(ProxyState proxy, Routing.Hold hold, long epoch) throws IOException {
     long nowNanos = node.nanoClock().getAsLong();
@@ -249,6 +308,18 @@ final class RoutingPublisher extends Reconciler<RoutingMark> {
                 FaultCode.TARGET_CANNOT_HOLD,
                 warningSubject(),
                 config.name() + " cannot hold traffic during a switchover: " + reason));
+  }
+
+  /** Returns a warning if the target's own settings endanger writes. Thread-safe. */
+  Optional<NodeWarning> settingsWarning() {
+    List<String> found = unsafeSettings;
+    return found.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new NodeWarning(
+                FaultCode.TARGET_UNSAFE_SETTINGS,
+                warningSubject(),
+                config.name() + " has unsafe settings: " + String.join("; ", found)));
   }
 
   @Override

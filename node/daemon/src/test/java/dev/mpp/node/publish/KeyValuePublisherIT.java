@@ -82,6 +82,25 @@ final class KeyValuePublisherIT {
 
   @ParameterizedTest
   @EnumSource
+  void listsFitReadersAndKeepsThoseWithoutVerdict(Software software) throws Exception {
+    start(software);
+    node.route(7, 1, FIRST).checkReaders("c=UP", "b=UP", "a=UNKNOWN").confirm();
+    assertEquals("b:3306,c:3306", server.get(key + "/readers"));
+    node.checkReaders("c=DOWN", "b=UNKNOWN", "a=UNKNOWN").confirm();
+    assertEquals("b:3306", server.get(key + "/readers"));
+
+    var stale = new PublishingNode(directory, "site2", server.configKeys());
+    stale.route(6, 1, SECOND).checkReaders("c=UP", "b=DOWN").run();
+    assertEquals("b:3306", server.get(key + "/readers"), "older epoch");
+    node.loseContact().checkReaders("c=DOWN", "b=DOWN").recheck();
+    assertEquals("", server.get(key + "/readers"), "no writable server");
+    node.route(7, 1, FIRST).checkReaders("c=UP", "b=DOWN").confirm();
+    assertEquals("c:3306", server.get(key + "/readers"));
+    assertEquals(FIRST, server.get(key));
+  }
+
+  @ParameterizedTest
+  @EnumSource
   void reportsOutageAndRestoresKeysAfterRestartOrEdit(Software software) throws Exception {
     start(software);
     node.route(7, 1, FIRST).confirm();

@@ -27,7 +27,8 @@ import javax.net.ssl.SSLSocket;
 /**
  * Imitates the admin interface of ProxySQL 2.7, for which the supported distributions have no
  * package. Like ProxySQL, it speaks the MySQL protocol and runs statements in SQLite, so it rejects
- * a driver's usual set-up queries. It routes no traffic.
+ * a driver's usual set-up queries. It routes no traffic. Its monitor runs on request and, like the
+ * real one, changes only {@code runtime_mysql_servers}.
  */
 final class ProxySqlStandIn implements AutoCloseable {
   static final String PASSWORD = "admin-password";
@@ -53,7 +54,57 @@ final class ProxySqlStandIn implements AutoCloseable {
     execute("CREATE TABLE mysql_servers " + SERVER_COLUMNS);
     execute("CREATE TABLE runtime_mysql_servers " + SERVER_COLUMNS);
     execute("CREATE TABLE stats_mysql_connection_pool (hostgroup INT, ConnUsed INT)");
+    execute(
+        "CREATE TABLE runtime_mysql_replication_hostgroups (writer_hostgroup, reader_hostgroup)");
+    execute("CREATE TABLE runtime_mysql_hostgroup_attributes (hostgroup_id, hostgroup_settings)");
+    execute(
+        "CREATE TABLE runtime_mysql_query_rules (rule_id, destination_hostgroup, retries, timeout)");
+    execute("CREATE TABLE mysql_server_ping_log (hostname, port, time_start_us, ping_error)");
+    execute("CREATE TABLE runtime_global_variables (variable_name PRIMARY KEY, variable_value)");
+    setVariable("mysql-query_retries_on_failure", "1");
+    setVariable("mysql-kill_backend_connection_when_disconnect", "true");
+    setVariable("mysql-default_query_timeout", "86400000");
+    setVariable("mysql-monitor_slave_lag_when_null", "60");
+    setVariable("mysql-server_version", "8.0.11");
     Thread.startVirtualThread(this::accept);
+  }
+
+  void setVariable(String name, String value) throws SQLException {
+    execute("REPLACE INTO runtime_global_variables VALUES ('%s', '%s')".formatted(name, value));
+  }
+
+  /** Imitates a ping. A failure shuns the server, but a success does not end the shun. */
+  void ping(String host, boolean answers) throws SQLException {
+    execute(
+        "INSERT INTO mysql_server_ping_log SELECT '%s', 3306, COUNT(*), %s FROM mysql_server_ping_log"
+            .formatted(host, answers ? "NULL" : "'timeout'"));
+    if (!answers) {
+      shun(host, "1");
+    }
+  }
+
+  /** Imitates the lag check of a server whose replication channel is stopped. */
+  void checkStoppedChannel(String host) throws SQLException {
+    shun(host, "max_replication_lag BETWEEN 1 AND 59");
+  }
+
+  private void shun(String host, String condition) throws SQLException {
+    execute(
+        "UPDATE runtime_mysql_servers SET status = 'SHUNNED' WHERE status = 'ONLINE' AND hostname = '%s' AND %s"
+            .formatted(host, condition));
+  }
+
+  /** Imitates the {@code read_only} check, which moves servers within replication hostgroups. */
+  void checkReadOnly(String host, boolean readOnly) throws SQLException {
+    execute(
+        """
+        UPDATE OR REPLACE runtime_mysql_servers SET hostgroup_id = %s
+          FROM runtime_mysql_replication_hostgroups WHERE hostgroup_id = %s AND hostname = '%s'
+        """
+            .formatted(
+                readOnly ? "reader_hostgroup" : "writer_hostgroup",
+                readOnly ? "writer_hostgroup" : "reader_hostgroup",
+                host));
   }
 
   int port() {

@@ -2,15 +2,20 @@ package dev.mpp.node.publish;
 
 import static dev.mpp.TextAssertions.assertContains;
 
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.PublishConfig;
+import dev.mpp.node.http.LoadBalancerCheck.Answer;
 import dev.mpp.node.routing.Routing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -28,6 +33,8 @@ final class PublishingNode {
   final RoutingPublisher publisher;
   final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
   private volatile Optional<Routing> routing = Optional.empty();
+  private volatile Optional<ReaderVerdicts> readers = Optional.empty();
+  private volatile ServerVersion serverVersion = ServerVersion.parse("10.11.6-MariaDB");
   private volatile long nowNanos;
 
   /** Creates a publisher from the keys of one {@code publish} entry, in YAML flow style. */
@@ -41,7 +48,13 @@ final class PublishingNode {
         new RoutingPublisher(
             config,
             new RoutingPublisher.NodeLink(
-                new SiteId(site), () -> routing, acknowledged::add, () -> nowNanos, _ -> {}));
+                new SiteId(site),
+                () -> routing,
+                () -> readers,
+                () -> Optional.of(serverVersion),
+                acknowledged::add,
+                () -> nowNanos,
+                _ -> {}));
   }
 
   /** Reports writable servers, and ends any hold. */
@@ -52,6 +65,28 @@ final class PublishingNode {
         Stream.of(writers).map(ServerAddress::parse).toList(),
         true,
         Optional.empty());
+  }
+
+  /** Sets the answers of {@code /check/ro}, each in the form {@code HOST=ANSWER}. */
+  PublishingNode checkReaders(String... answers) {
+    Map<ServerAddress, Answer> parsed = new LinkedHashMap<>();
+    for (String answer : answers) {
+      String[] parts = answer.split("=", -1);
+      parsed.put(ServerAddress.parse(parts[0]), Answer.valueOf(parts[1]));
+    }
+    readers = Optional.of(new ReaderVerdicts(routing.orElseThrow().epoch(), parsed));
+    return this;
+  }
+
+  PublishingNode withServerVersion(String version) {
+    serverVersion = ServerVersion.parse(version);
+    return this;
+  }
+
+  /** Runs the next check of the target's settings, and returns the warning or an empty string. */
+  String recheckSettings() {
+    advance(Duration.ofSeconds(10)).run();
+    return publisher.settingsWarning().map(NodeWarning::message).orElse("");
   }
 
   PublishingNode startDrain(String id) {

@@ -187,7 +187,6 @@ public enum OperatorCommand {
       Argument.SERVICE),
   TAKEOVER(AccessRole.ADMIN, true, "Force the contacted site to take over a service."),
   SET_SERVER(null, true, "Override a server's state, status, type or weight."),
-  PREPARE_STOP(null, false, "Prepare a server for being stopped."),
   UNSET_SERVER(
       "server unset",
       null,
@@ -300,7 +299,8 @@ public enum OperatorCommand {
         mpp service allow-async db.example.com --reason "site2 is down until Monday"
       """,
       Argument.SERVICE),
-  ANNOUNCE_REJOIN(null, true, "Record the deletion of binary logs by mpp rejoin.");
+  ANNOUNCE_REJOIN(null, true, "Record the deletion of binary logs by mpp rejoin."),
+  PREPARE_STOP(null, false, "Prepare a server for being stopped.");
 
   /**
    * A command-line argument and the request field that it sets.

@@ -20,6 +20,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.RoleRule;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -72,7 +73,10 @@ final class PlannedStopTest extends ControllerFixture {
     apply(takeProposals(LeaseCommand.Handover.class).getFirst());
     assertNo(SiteCommand.StartReplication.class, "its ACKs would soon be missing");
     assertFalse(mayStop());
-    makeActive(nextOriginOfB());
+    claim(nextOriginOfB());
+    apply(
+        new LeaseCommand.ConfirmActive(
+            nextOriginOfB(), SERVICE, leaseEntry().epoch(), Optional.of(REMOTE_SERVER)));
     assertTrue(mayStop());
   }
 

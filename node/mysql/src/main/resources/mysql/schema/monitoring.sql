@@ -48,7 +48,6 @@ END */;;
 --      evidence if an operator skips a transaction between two polls.
 --   'disk': the age in seconds of each disk-full error.
 --   'binlog bytes': the bytes written to the binary log, which also increase during a large commit.
---   'largest write': the most rows that an open transaction has changed.
 --   'backup locks': the sessions that hold the backup lock.
 --   'table locks': the sessions that lock a table on which another session waits for a flush or a lock.
 --   'text': the definition and schedule of the dead-man event.
@@ -80,8 +79,6 @@ BEGIN
     WHEN 'binlog bytes' THEN
       SELECT SUM_NUMBER_OF_BYTES_WRITE AS written FROM performance_schema.file_summary_by_event_name
         WHERE EVENT_NAME = 'wait/io/file/sql/binlog';
-    WHEN 'largest write' THEN
-      SELECT COALESCE(MAX(trx_rows_modified), 0) AS modified FROM information_schema.INNODB_TRX;
     WHEN 'backup locks' THEN
       SELECT t.PROCESSLIST_ID AS id
       FROM performance_schema.metadata_locks AS l JOIN performance_schema.threads AS t ON t.THREAD_ID = l.OWNER_THREAD_ID

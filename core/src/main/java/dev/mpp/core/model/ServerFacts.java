@@ -756,7 +756,14 @@ public record ServerFacts(
 
     /** Creates vitals with no known login or write problem. */
     public Vitals(int connections, int connectionLimit, CommitProbe commitProbe) {
-      this(connections, connectionLimit, commitProbe, LoginProbeResult.WORKS, "", false, ServerActivity.NONE);
+      this(
+          connections,
+          connectionLimit,
+          commitProbe,
+          LoginProbeResult.WORKS,
+          "",
+          false,
+          ServerActivity.NONE);
     }
 
     public Vitals withCommitProbe(CommitProbe other) {
@@ -782,13 +789,7 @@ public record ServerFacts(
 
     public Vitals withActivity(ServerActivity other) {
       return new Vitals(
-          connections,
-          connectionLimit,
-          commitProbe,
-          login,
-          unwritableReason,
-          offlineMode,
-          other);
+          connections, connectionLimit, commitProbe, login, unwritableReason, offlineMode, other);
     }
 
     /**

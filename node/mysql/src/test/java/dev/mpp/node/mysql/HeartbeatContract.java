@@ -334,7 +334,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
 
   @Test
   void listsDdlDumpsAndPreparedXaAsRunningWork() throws Exception {
-    db.executeUnlogged("CREATE TABLE app.work (v INT)");
+    db.execute("CREATE TABLE app.work (v INT)");
     try (Connection transaction = db.connectAsApp();
         Connection dump = db.connectAsApp();
         Connection migration = db.connectAsRoot()) {
@@ -359,7 +359,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
   @Test
   @Tag("nightly")
   void namesSessionThatBlocksFlushAndWriters() throws Exception {
-    db.executeUnlogged("CREATE TABLE app.queue (v INT); INSERT INTO app.queue VALUES (1)");
+    db.execute("CREATE TABLE app.queue (v INT); INSERT INTO app.queue VALUES (1)");
     try (Connection report = db.connectAsApp();
         Connection dump = db.connectAsRoot();
         Connection writer = db.connectAsApp()) {

@@ -44,9 +44,8 @@ import org.jspecify.annotations.Nullable;
  * the server commits again or is read-only.
  *
  * <p>On every server a second thread checks the access to {@code mpp.canary} at the same interval,
- * and reads occasionally the connection count.
- * This is separate from the poll so that a locked table cannot fail the server. Results may be read
- * from any thread.
+ * and reads occasionally the connection count. This is separate from the poll so that a locked
+ * table cannot fail the server. Results may be read from any thread.
  */
 final class CommitHeartbeat {
   private static final long STALL_THRESHOLD_MILLIS = 1500;

@@ -12,6 +12,8 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: lists the objects that are compared between servers'
 BEGIN
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_server'); END IF;
+  -- Keeps the caller out of the slow query log, as mpp.show_status does.
+  /*!80000 SET SESSION min_examined_row_limit = 4294967295; */
   SELECT 'SETTING' AS kind, 'time_zone_names' AS name,
     IF(EXISTS (SELECT 1 FROM mysql.time_zone_name), 'loaded', 'missing') AS value;
   SELECT 'PLUGIN' AS kind, name, 'function' AS value FROM mysql.func ORDER BY 2 LIMIT 3000;

@@ -84,6 +84,22 @@ abstract class ServerProfileContract extends RealServerTestBase {
   }
 
   @Test
+  void writesNothingToSlowLogThatRecordsQueriesWithoutIndex() throws Exception {
+    ServerProcess server = startPrepared(1);
+    server.execute(
+        "SET GLOBAL log_output = 'TABLE', GLOBAL log_queries_not_using_indexes = ON,"
+            + " GLOBAL slow_query_log = ON");
+
+    readProfile(server);
+
+    server.execute("SELECT 'control' FROM information_schema.PROCESSLIST");
+    assertTrue(server.countRows("mysql.slow_log WHERE sql_text LIKE '%control%'") > 0);
+    assertEquals(
+        List.of(),
+        server.queryRows("SELECT sql_text FROM mysql.slow_log WHERE user_host LIKE 'mpp%'"));
+  }
+
+  @Test
   void comparesOnlyVisibleDataWithoutProcedure() throws Exception {
     ServerProcess server = startPrepared(1);
     server.executeLocally("DROP PROCEDURE mpp.describe_server");

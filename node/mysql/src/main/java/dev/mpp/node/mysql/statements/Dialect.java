@@ -60,7 +60,7 @@ public record Dialect(String name, boolean mariaDb) {
    * server's global defaults. The dead-man switch sets its own variables in dead-man-event.sql.
    * {@code min_examined_row_limit} keeps the session out of the slow query log, which every poll
    * would enter under {@code log_queries_not_using_indexes}. MySQL requires a privilege for that
-   * variable, so {@code mpp.show_status} sets it there.
+   * variable, so {@code mpp.show_status} and {@code mpp.describe_server} set it there.
    */
   public String sessionSetupSql() {
     return "SET SESSION wait_timeout = 31536000, lock_wait_timeout = 31536000,"

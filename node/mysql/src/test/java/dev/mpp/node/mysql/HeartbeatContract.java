@@ -412,6 +412,16 @@ abstract class HeartbeatContract extends RealServerTestBase {
         facts -> Stream.of(expected).allMatch(text.apply(facts.vitals().activity())::contains));
   }
 
+  @Test
+  void doesNotReportFailingCommitsWhileReaderLocksRowsOfCanary() throws Exception {
+    try (Connection reader = db.connectAsRoot()) {
+      Rows.query(reader, "BEGIN; SELECT * FROM mpp.canary LOCK IN SHARE MODE");
+
+      assertContains(server.awaitCommits(Outcome.UNKNOWN).detail(), "locked rows of mpp.canary");
+    }
+    server.awaitCommits(Outcome.DONE);
+  }
+
   /**
    * This can happen after an upgrade or a manual cleanup and must not count as a server failure.
    */

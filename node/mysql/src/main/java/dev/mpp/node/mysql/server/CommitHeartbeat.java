@@ -50,6 +50,17 @@ import org.jspecify.annotations.Nullable;
 final class CommitHeartbeat {
   private static final long STALL_THRESHOLD_MILLIS = 1500;
 
+  /** Longer than a row lock timeout of one second, which MySQL checks only once a second. */
+  private static final long ROW_LOCK_WAIT_MILLIS = 3000;
+
+  /** Any account that may read the table can lock its rows, which blocks no application's write. */
+  private static final CommitProbe ROWS_LOCKED =
+      new CommitProbe(
+          Outcome.UNKNOWN,
+          0,
+          "another transaction has locked rows of mpp.canary, so MPP cannot test commits: find it in"
+              + " information_schema.INNODB_TRX, and KILL its session");
+
   private static final long NEVER = Long.MIN_VALUE;
   private static final int READ_TIMEOUT_MILLIS =
       (int) LoginProgress.FROZEN_SERVER_TIMEOUT.toMillis();
@@ -245,10 +256,16 @@ final class CommitHeartbeat {
       } else if (context.reachable) {
         // Connecting takes time, so the heartbeat waits for the next renewal.
         context.loginLimiter.runReserveLogin(
-            () -> session.set(context.connector.connect(READ_TIMEOUT_MILLIS, dialect -> "")));
+            () ->
+                session.set(
+                    context.connector.connect(
+                        READ_TIMEOUT_MILLIS, _ -> ", innodb_lock_wait_timeout = 1")));
       }
     } catch (ServerCallException e) {
-      if (e.kind() == ServerCallException.Kind.SQL) {
+      if (ServerError.LOCK_WAIT_TIMEOUT.matches(e.errorCode())) {
+        // An earlier heartbeat that is still stalled also locks the row.
+        lastResult = unresolvedStall.equals(CommitProbe.NONE) ? ROWS_LOCKED : CommitProbe.NONE;
+      } else if (e.kind() == ServerCallException.Kind.SQL) {
         recordResult(resultOfError(e));
       } else {
         disconnect(); // Polls and the tripwire report connection failures.
@@ -299,7 +316,8 @@ final class CommitHeartbeat {
           return;
         }
         long elapsedMillis = (context.clock.getAsLong() - startNanos) / 1_000_000;
-        if (elapsedMillis >= STALL_THRESHOLD_MILLIS) {
+        if (elapsedMillis
+            >= (lastResult.equals(ROWS_LOCKED) ? ROW_LOCK_WAIT_MILLIS : STALL_THRESHOLD_MILLIS)) {
           CommitProbe stall = inspector.inspect(elapsedMillis, polledProgress);
           if (!commit.isDone() && !latency.isUsual(elapsedMillis)) {
             recordResult(stall);

@@ -231,6 +231,7 @@ nav:
           - decisions/0066-untrusted-hosts.md
           - decisions/0067-rollback-detection.md
           - decisions/0068-harmless-heartbeats.md
+          - decisions/0069-rejoin-history.md
           - decisions/0070-outside-channels.md
           - decisions/0071-readers-and-proxysql.md
           - decisions/0072-planned-stops.md

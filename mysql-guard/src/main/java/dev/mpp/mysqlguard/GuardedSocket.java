@@ -44,6 +44,11 @@ final class GuardedSocket extends Socket {
     timedInput.onLoginComplete();
   }
 
+  /** Returns the decrypted input without validation. */
+  InputStream unbufferedInput() {
+    return new UnbufferedResponse(validatedInput.source(), timedInput);
+  }
+
   boolean isEncrypted() {
     return certificate != null;
   }

@@ -105,6 +105,10 @@ final class ValidatingPacketStream extends InputStream {
     return new ValidatingPacketStream(tls, timedInput, maxResponseBytes, expected, endsWithOk);
   }
 
+  InputStream source() {
+    return in;
+  }
+
   /**
    * Starts accounting for a new response.
    *

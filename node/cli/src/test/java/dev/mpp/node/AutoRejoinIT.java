@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.TestProcesses;
 import dev.mpp.cli.CliRunner;
+import dev.mpp.node.mysql.BackupFixture;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -31,6 +32,8 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
 
   private Path config;
   private NodeProcess node;
+  private ServerProcess successor;
+  private BackupFixture backup;
 
   /** Without {@code init-rpl-role}, recovery keeps a commit that may have been acknowledged. */
   @Test
@@ -65,7 +68,13 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     node = startNode();
     awaitOk();
     ServerProcess old = isWritable(first) ? first : second;
-    ServerProcess successor = old == first ? second : first;
+    successor = old == first ? second : first;
+
+    backup = new BackupFixture(dir, old);
+    old.execute("INSERT INTO app.t (v) VALUES (1)");
+    awaitCondition(TIMEOUT, "the row arrives", () -> successor.countRows("app.t") == 1);
+    BackupFixture.purgeBinaryLogs(successor);
+    old.execute("INSERT INTO app.t (v) VALUES (2)");
 
     crashDuringCommit(old, successor);
     awaitCondition(TIMEOUT, "the failover", () -> isWritable(successor));
@@ -98,6 +107,15 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
       assertTrue(status().contains(saved.getFileName().toString()), status());
     }
     assertFalse(cliAt("a").run("journal --kind data-loss").out().contains("correction"));
+
+    successor.execute("INSERT INTO app.t (v) VALUES (3)");
+    try (Stream<Path> files = Files.walk(dir)) {
+      Path archived =
+          BackupFixture.onlyEntryOf(
+              files.filter(file -> file.endsWith("binlog-archive")).findFirst().orElseThrow());
+      assertTrue(journal().contains(archived.getFileName().toString()), journal());
+      backup.assertRecovers(archived, successor, "t");
+    }
   }
 
   /** Kills the ACTIVE server while a commit that the replica never receives waits for its ACK. */

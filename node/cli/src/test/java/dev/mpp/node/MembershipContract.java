@@ -249,7 +249,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
             mysql: {user: mpp, password-file: secret}
             replication: managed
             replication-account: {user: repl, password-file: repl}
-            auto-rejoin: {user: mpp_rejoin, password-file: secret, delete-binary-logs: true}
+            auto-rejoin: {user: mpp_rejoin, password-file: secret}
             sites:
         """
             .formatted(site, nameServerAddress, SERVICE));

@@ -154,7 +154,7 @@ public record LabTopology(
       return withSetting(REJOIN, "manual");
     }
     String yaml =
-        "    auto-rejoin: {user: %s, password-file: ../secrets/root, delete-binary-logs: true}";
+        "    auto-rejoin: {user: %s, password-file: ../secrets/root}";
     return withExtraConfig(yaml.formatted(RejoinOperator.ADMIN)).withSetting(REJOIN, AUTOMATIC);
   }
 

@@ -3,7 +3,11 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.ErrantGtidSet;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.admin.BinlogArchive;
+import dev.mpp.node.mysql.admin.BinlogHistory;
 import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
@@ -22,6 +26,7 @@ import dev.mpp.proto.v1.OperatorRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -46,8 +51,8 @@ import picocli.CommandLine.Parameters;
           + " exports them and reverts their row changes. Run mpp rejoin for each affected"
           + " server, in any order. If rows still differ from the ACTIVE server, the"
           + " server is held out of service.",
-      "Reverting and reseeding delete all binary logs of the server. Archive them first if"
-          + " point-in-time recovery relies on them.",
+      "Reverting and reseeding delete all binary logs of the server. Files that the ACTIVE"
+          + " server's binary logs do not cover are archived first, for point-in-time recovery.",
       "If reverting is impossible (DDL, purged binary logs), or with --reseed, the"
           + " server is reseeded from a healthy standby or the ACTIVE server. The site's node"
           + " holds the server out of service meanwhile and journals the discarded GTIDs.",
@@ -126,6 +131,24 @@ public final class RejoinCommand extends ReplicaCommand {
               + " Also keep the accompanying FILE.binlog.")
   private @Nullable Path exportFile;
 
+  @Option(
+      names = "--archive-dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "Where to archive the binary logs that the ACTIVE server's do not cover (default:"
+              + " binlog-archive in the data directory of this host's node). Only the default"
+              + " directory is cleaned up automatically.")
+  private @Nullable Path archiveDirectory;
+
+  @Option(
+      names = "--no-archive",
+      description =
+          "Delete the binary logs without an archive. Older backups may then not be"
+              + " recoverable to the present.")
+  private boolean noArchive;
+
+  private BinlogArchive archive = new BinlogArchive(Path.of(""));
+
   @Override
   int run() throws InvalidSelectionException, IOException {
     Server server = servers.selectPoolServer(serverAddress);
@@ -138,7 +161,14 @@ public final class RejoinCommand extends ReplicaCommand {
           "--same-rows needs --admin USER and cannot be combined with"
               + " --discard-errant, --out or --reseed");
     }
+    if (noArchive && archiveDirectory != null) {
+      throw new InvalidSelectionException("--no-archive cannot be combined with --archive-dir");
+    }
     validateReplicationOptions();
+    archive =
+        archiveDirectory == null
+            ? BinlogArchive.inDataDirectory(servers.loadConfig().dataDir())
+            : new BinlogArchive(archiveDirectory.toAbsolutePath());
     if (isStoppedByInterruptedCopy(server)) {
       return reseedStoppedServer(server, HoldPurpose.RESEED);
     }
@@ -242,7 +272,8 @@ public final class RejoinCommand extends ReplicaCommand {
       String warning =
           "MPP cannot verify that the tables are identical. Any differences will"
               + " remain undetected. ";
-      if (!confirmChange(divergence, warning, adminSession.isMariaDb())) {
+      if (!confirmChange(
+          divergence, warning, adminSession.isMariaDb() ? LogDeletion.REVERT : LogDeletion.NONE)) {
         return refuse("not confirmed; nothing was done");
       }
       HarmlessErrantTransactions.resolve(adminSession, active, divergence.errant());
@@ -306,7 +337,7 @@ public final class RejoinCommand extends ReplicaCommand {
     if (!plan.deletesBinaryLogs()) {
       requireUnchanged(divergence);
     } else if (plan.isAlreadyReverted()) {
-      if (!confirmChange(divergence, "", true)) {
+      if (!confirmChange(divergence, "", LogDeletion.REVERT)) {
         return refuse("not confirmed; nothing was done");
       }
     } else if (!exportAndConfirm(divergence, plan.firstTransaction(), "")) {
@@ -382,38 +413,55 @@ public final class RejoinCommand extends ReplicaCommand {
       return false;
     }
     String lossWarning = "These transactions will be discarded; review " + exportFile + " first. ";
-    boolean reverts = first.isPresent(); // A reseed has already listed its own consequences.
-    return confirmChange(
-        divergence, (divergence.errant().isEmpty() ? "" : lossWarning) + extraWarning, reverts);
+    String warning = (divergence.errant().isEmpty() ? "" : lossWarning) + extraWarning;
+    try {
+      return confirmChange(
+          divergence, warning, first.isPresent() ? LogDeletion.REVERT : LogDeletion.RESEED);
+    } catch (IOException e) {
+      deleteExport(divergence);
+      throw e;
+    }
+  }
+
+  /** The operation that deletes the server's binary logs. */
+  private enum LogDeletion {
+    NONE,
+    REVERT,
+    /** Also possible if the logs are damaged. */
+    RESEED
   }
 
   /**
-   * Asks for confirmation unless {@code --yes} is given, and verifies that the servers have not
-   * changed meanwhile.
-   *
-   * @param deletesBinaryLogs whether to show and journal the deletion of the server's binary logs
+   * Asks for confirmation unless {@code --yes} is given, archives the binary logs that recovery
+   * needs, and verifies that the servers have not changed meanwhile.
    */
-  private boolean confirmChange(Divergence divergence, String warning, boolean deletesBinaryLogs)
+  private boolean confirmChange(Divergence divergence, String warning, LogDeletion deletion)
       throws IOException {
-    String files = deletesBinaryLogs ? describeBinaryLogs(divergence) : "";
-    if (deletesBinaryLogs) {
-      printAndFlush(
-          ("All binary logs of %s will be deleted (%s). If point-in-time recovery"
-                  + " relies on them, archive them first or take a new backup afterwards.")
-              .formatted(divergence.address(), files));
-    }
+    Optional<BinlogHistory> history =
+        deletion == LogDeletion.NONE ? Optional.empty() : inspectBinaryLogs(divergence);
     if (!yes && !confirmByAddress(divergence, warning)) {
       return false;
     }
+    String note = "deleting the binary logs without an archive: take a new backup";
+    if (history.isPresent() && history.get().needsArchive() && !noArchive) {
+      try (var _ = ProgressPrinter.start(out(), () -> "archiving binary logs")) {
+        note =
+            history.get().preserve(archive, deletion == LogDeletion.RESEED, Instant.now())
+                + "; the archive is on the host where mpp rejoin ran";
+      }
+    } else if (history.isPresent()) {
+      note = history.get().describeDeletion();
+    }
     requireUnchanged(divergence);
-    if (deletesBinaryLogs) {
+    if (deletion != LogDeletion.NONE) {
+      printAndFlush(note);
       var server =
           OperatorRequest.ServerTarget.newBuilder().setServer(divergence.address().toString());
       try {
         cli()
             .executeRequest(
                 OperatorRequest.newBuilder().setAnnounceRejoin(server),
-                "mpp rejoin is deleting the binary logs " + files);
+                PlainText.sanitizeLine(note, ReseedSupport.MAX_REASON_LENGTH - 1));
       } catch (CliFailure e) {
         printAndFlush("the deletion could not be recorded in the journal: " + e.getMessage());
       }
@@ -421,13 +469,28 @@ public final class RejoinCommand extends ReplicaCommand {
     return true;
   }
 
-  private String describeBinaryLogs(Divergence divergence) throws IOException {
-    return BinlogReader.describeFiles(
+  /** Prints what will be deleted and archived. Returns empty if {@code --no-archive} must do. */
+  private Optional<BinlogHistory> inspectBinaryLogs(Divergence divergence) throws IOException {
+    Credentials account =
         administrator.isSpecified()
-            ? ErrantTransactionReverter.runWithRetry(
-                adminSessionFactory(divergence, divergence.address()),
-                session -> BinlogReader.listFiles(session.connection()))
-            : divergence.session().query(BinlogReader::listFiles));
+            ? administrator.credentialsFor(divergence.server(), terminal())
+            : divergence.server().mppCredentials();
+    try (ServerSession active = open(divergence.active().address(), account)) {
+      BinlogHistory history =
+          BinlogHistory.inspect(
+              () -> open(divergence.address(), account), active, divergence.errant());
+      printAndFlush(history.describePlan() + (noArchive ? " MPP archives nothing." : ""));
+      return Optional.of(history);
+    } catch (IOException e) {
+      if (!noArchive) {
+        throw new IOException(
+            "the binary logs cannot be checked before they are deleted: %s; fix that, or add --no-archive"
+                .formatted(e.getMessage()),
+            e);
+      }
+      printAndFlush("All binary logs of " + divergence.address() + " will be deleted unchecked.");
+      return Optional.empty();
+    }
   }
 
   /**
@@ -486,7 +549,7 @@ public final class RejoinCommand extends ReplicaCommand {
     if (harmless.isPresent()) {
       printAndFlush(
           "the errant transactions change no rows, so no reseed is needed: " + harmless.get());
-      if (server.isMariaDb() && !confirmChange(divergence, "", true)) {
+      if (server.isMariaDb() && !confirmChange(divergence, "", LogDeletion.REVERT)) {
         throw new IOException("not confirmed; nothing was done");
       }
       HarmlessErrantTransactions.resolve(server, active, errant);
@@ -528,16 +591,16 @@ public final class RejoinCommand extends ReplicaCommand {
     }
   }
 
-  /**
-   * Deletes the export file so that the same command can be run again, and reports that the
-   * operator did not confirm.
-   *
-   * @return the exit status for a refused command
-   */
-  private int abortUnconfirmed(Divergence divergence) throws IOException {
+  /** Deletes the export file so that the same command can be run again. */
+  private void deleteExport(Divergence divergence) throws IOException {
     if (exportFile != null && !divergence.errant().isEmpty()) {
       ErrantTransactionExport.delete(exportFile);
     }
+  }
+
+  /** Reports that the operator did not confirm, and returns the exit status. */
+  private int abortUnconfirmed(Divergence divergence) throws IOException {
+    deleteExport(divergence);
     return refuse("not confirmed; the server's data is unchanged");
   }
 }

@@ -43,7 +43,7 @@ final class ReseedSupport {
   /** Leaves room for a prefix within the journal's 500-character limit for reasons. */
   private static final int MAX_GTID_TEXT_LENGTH = 380;
 
-  private static final int MAX_REASON_LENGTH = 500;
+  static final int MAX_REASON_LENGTH = 500;
   private static final Duration REASSIGNMENT_TIMEOUT = Duration.ofSeconds(15);
 
   @Option(
@@ -177,8 +177,7 @@ final class ReseedSupport {
         donorAddress, server.address(), method);
     List<String> lines = new ArrayList<>();
     lines.add("all data and accounts on " + server.address() + " are replaced");
-    lines.add(
-        "all its binary logs are deleted: archive them first if point-in-time recovery or its replicas need them");
+    lines.add("all its binary logs are deleted");
     boolean restarts = hasSeedCommand() || !active.isMariaDb();
     lines.add(
         "it "

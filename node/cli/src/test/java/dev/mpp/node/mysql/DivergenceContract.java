@@ -26,6 +26,7 @@ import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
+import dev.mpp.node.mysql.admin.BinlogHistory;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
@@ -327,24 +328,11 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     mpp.run(withRootAndYes(rejoin))
         .assertExit(1)
         .assertErrContains("does not apply to recent errant transactions");
-    purgeBinlogsOfFirst();
+    BackupFixture.purgeBinaryLogs(first);
     mpp.runAsRoot(rejoin).assertExit(1).assertErrContains("not confirmed");
     assertNotEquals("", errantGtids());
     runWithSimulatedNode(withRootAndYes(rejoin)).assertExit(0);
     assertReplicatesWithSameRows("t");
-  }
-
-  private void purgeBinlogsOfFirst() throws Exception {
-    first.executeLocally("FLUSH LOCAL BINARY LOGS");
-    await(
-        "the first file is purged",
-        () -> {
-          first.execute(
-              "PURGE BINARY LOGS TO '"
-                  + first.queryRows("SHOW BINARY LOGS").getLast().get("Log_name")
-                  + "'");
-          return first.queryRows("SHOW BINARY LOGS").size() == 1;
-        });
   }
 
   private CliResult rejoinWithSnapshot(UnaryOperator<NodeSnapshot> snapshotChange, String seconds)
@@ -408,7 +396,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   @Test
   void refusesNonInteractiveDiscardOfPurgedTransactions() throws Exception {
     diverge();
-    purgeBinlogsOfFirst();
+    BackupFixture.purgeBinaryLogs(first);
     mpp.run(
             MppCliFixture.appendArgs(
                 startFakeNode(new FakeNodeControl()), withRootAndYes(discardErrantArgs())))
@@ -446,7 +434,8 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     CliResult result =
         runWithSimulatedNode(withRootAndYes(discardErrantArgs()))
             .assertExit(0)
-            .assertOutContains("errant transactions reverted");
+            .assertOutContains("errant transactions reverted", "recovery finds the same history");
+    assertFalse(Files.exists(mpp.file("data/a/binlog-archive")));
     assertTrue(result.out().matches("(?s).*compared with .*: all \\d\\d checked rows match.*"));
     assertContains(
         Files.readString(mpp.file("discarded.sql")),
@@ -456,6 +445,84 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     assertReplicatesWithSameRows("t", "locks", "kinds", "nokey", "hidden");
     assertTrue(first.isReadOnly());
     assertActiveHasNoErrantRows();
+  }
+
+  /** The archive has an event that needs two packets, and ends with errant transactions. */
+  @Test
+  @Tag("nightly")
+  void backupIsRecoverableWhenActiveLogsStartLater() throws Exception {
+    first.execute("SET GLOBAL max_allowed_packet = 67108864");
+    second.execute("SET GLOBAL max_allowed_packet = 67108864");
+    var backup = new BackupFixture(dir, first);
+    first.execute("CREATE TABLE app.big (id INT PRIMARY KEY, v LONGBLOB)");
+    first.execute("INSERT INTO app.big VALUES (1, REPEAT('x', 17000000))");
+    first.execute("FLUSH LOCAL BINARY LOGS");
+    first.execute("UPDATE app.locks SET v = v + 1");
+    catchUpSecondAndStopReplication();
+    BackupFixture.purgeBinaryLogs(second);
+    first.execute("INSERT INTO app.t (v) VALUES (2)");
+    catchUpSecondAndStopReplication();
+    diverge();
+    String[] rejoin = withRootAndYes(discardErrantArgs());
+    mpp.run(MppCliFixture.appendArgs(rejoin, "--archive-dir", dir + "/missing/archive"))
+        .assertExit(1)
+        .assertErrContains("must be archived", "--no-archive");
+    assertEquals(expectedErrantGtids, errantGtids(), "nothing was done");
+    assertEquals(1, first.countRows("app.t WHERE v = 100"));
+
+    runWithSimulatedNode(rejoin).assertExit(0).assertOutContains("start later", "binlog-archive");
+    assertReplicatesWithSameRows("t", "locks");
+    backup.assertRecovers(
+        BackupFixture.onlyEntryOf(mpp.file("data/a/binlog-archive")), second, "t", "locks", "big");
+  }
+
+  /** A restored MariaDB server does not record that its binary logs lack the earlier history. */
+  @Test
+  @Tag("nightly")
+  void archiveIsNeededAfterRestoreOfActiveServerAndCanBeWaived() throws Exception {
+    if (mariaDb) {
+      second.execute("RESET MASTER");
+    } else {
+      BackupFixture.purgeBinaryLogs(second);
+    }
+    first.execute("INSERT INTO app.t (v) VALUES (2)");
+    catchUpSecondAndStopReplication();
+    diverge();
+    runWithSimulatedNode(
+            MppCliFixture.appendArgs(withRootAndYes(discardErrantArgs()), "--no-archive"))
+        .assertExit(0)
+        .assertOutContains("without an archive of binlog.", "take a new backup");
+    assertFalse(Files.exists(mpp.file("data/a/binlog-archive")));
+  }
+
+  @Test
+  @Tag("nightly")
+  void reseedArchivesWhatIsReadableWhenActiveLogsExpireSooner() throws Exception {
+    first.execute("SET GLOBAL binlog_expire_logs_seconds = 864000");
+    second.execute("SET GLOBAL binlog_expire_logs_seconds = 86400");
+    String lost = first.queryRows("SHOW BINARY LOGS").getLast().get("Log_name");
+    first.execute("FLUSH LOCAL BINARY LOGS");
+    first.execute("INSERT INTO app.t (v) VALUES (2)");
+    String readable = first.queryRows("SHOW BINARY LOGS").getLast().get("Log_name");
+    catchUpSecondAndStopReplication();
+    Files.delete(Path.of(first.queryValue("SELECT @@datadir"), lost));
+    diverge();
+    runWithSimulatedNode(reseedArgs(first))
+        .assertExit(0)
+        .assertOutContains("expire sooner", "kept for up to 10 days", "DAMAGED on the server");
+    Path archived = BackupFixture.onlyEntryOf(mpp.file("data/a/binlog-archive"));
+    String events = Files.readString(archived.resolve(readable), StandardCharsets.ISO_8859_1);
+    assertContains(events, "VALUES (2)");
+    assertFalse(events.contains("VALUES (100)"), "the discarded transactions are omitted");
+    assertContains(Files.readString(archived.resolve("CONTENTS")), "Z " + readable);
+  }
+
+  private String[] reseedArgs(ServerProcess server) throws Exception {
+    Path out = mpp.file(server.address().port() + "-" + System.nanoTime() + ".sql");
+    return MppCliFixture.appendArgs(
+        MppCliFixture.appendArgs(
+            startFakeNode(new FakeNodeControl()), withRootAndYes(discardErrantArgs(server, out))),
+        "--reseed");
   }
 
   /**
@@ -918,8 +985,9 @@ abstract class DivergenceContract extends RealServerPairTestBase {
             mpp.file("saved.sql"),
             new UnattendedRejoin.Safeguards() {
               @Override
-              public void releaseBinaryLogs(List<String> files) {
+              public void releaseBinaryLogs(List<String> files, BinlogHistory history) {
                 assertFalse(files.isEmpty());
+                assertFalse(history.needsArchive(), history::describePlan);
               }
 
               @Override

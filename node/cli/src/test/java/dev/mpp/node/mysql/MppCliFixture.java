@@ -47,6 +47,7 @@ public final class MppCliFixture {
     this.config = dir.resolve("mpp.yml");
     Files.writeString(dir.resolve("password"), ServerProcess.MANAGER.password().get() + "\n");
     Files.writeString(dir.resolve("root"), "\n");
+    Files.createDirectories(dir.resolve("data/a"));
     Files.writeString(dir.resolve("repl"), "repl\n");
     ServerProcess.trustServers(dir, List.of(first, second));
     ServerProcess.trustServers(dir, List.of(localReplicas));

@@ -27,7 +27,7 @@ final class RejoinAccountIT {
       var mpp =
           new MppCliFixture(
               dir,
-              "auto-rejoin: {user: mpp_rejoin, password-file: rejoin, delete-binary-logs: true}",
+              "auto-rejoin: {user: mpp_rejoin, password-file: rejoin}",
               db.address(),
               new ServerAddress("127.0.0.1", 1));
       for (String password : List.of("first-secret", "second-secret")) {

@@ -796,14 +796,7 @@ final class SchemaKeys {
             SecretType.SECRET,
             NoDefault.REQUIRED,
             Restart.YES,
-            "the password of the auto-rejoin account"),
-        key(
-            "services[].auto-rejoin.delete-binary-logs",
-            Format.FLAG,
-            new Literal("false"),
-            Restart.YES,
-            "allows automatic rejoin to delete the server's binary logs without an archive, which"
-                + " breaks point-in-time recovery from them; required unless an `archive-binary-logs` hook applies"));
+            "the password of the auto-rejoin account"));
   }
 
   private static List<Key> fenceKeys() {

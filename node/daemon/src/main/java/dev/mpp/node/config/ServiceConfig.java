@@ -176,15 +176,9 @@ public record ServiceConfig(
       @ConfigKey("timeout") Duration timeout,
       @ConfigKey("fast-crash-detection") boolean fastCrashDetection) {}
 
-  /**
-   * The account with which MPP reverts errant transactions.
-   *
-   * @param deleteBinaryLogs whether binary logs may be deleted when no archive hook applies
-   */
+  /** The account with which MPP reverts errant transactions. */
   public record AutoRejoin(
-      @ConfigKey("user") String user,
-      @ConfigKey("password") Secret password,
-      @ConfigKey("delete-binary-logs") boolean deleteBinaryLogs) {}
+      @ConfigKey("user") String user, @ConfigKey("password") Secret password) {}
 
   /**
    * The probes of the service addresses.

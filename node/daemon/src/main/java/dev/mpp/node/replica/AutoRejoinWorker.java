@@ -18,6 +18,8 @@ import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.admin.BinlogArchive;
+import dev.mpp.node.mysql.admin.BinlogHistory;
 import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
@@ -33,6 +35,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +45,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Inspects the errant transactions of this site's servers for the ACTIVE site's loss report, and
@@ -50,6 +55,8 @@ import java.util.concurrent.TimeoutException;
  * own thread. See ADRs 75 and 76.
  */
 public final class AutoRejoinWorker extends PeriodicWorker {
+  private static final Logger LOG = LoggerFactory.getLogger(AutoRejoinWorker.class);
+  private static final int RUNS_PER_CLEANUP = 600;
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(15);
@@ -72,6 +79,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
   private final NodeStore store;
   private final BinaryLogArchiver archiver;
   private final Map<LossReport, Attempt> attempts = new ConcurrentHashMap<>();
+  private int runsUntilCleanup;
 
   public AutoRejoinWorker(RunningNode node, NodeStore store, BinaryLogArchiver archiver) {
     super(Thread.ofVirtual().name("auto-rejoin"));
@@ -96,6 +104,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
 
   @Override
   protected Duration runOnce() {
+    deleteExpiredArchives();
     List<Job> jobs = findJobs();
     attempts.keySet().retainAll(jobs.stream().map(Job::report).toList());
     for (Job job : jobs) {
@@ -112,6 +121,27 @@ public final class AutoRejoinWorker extends PeriodicWorker {
       }
     }
     return INTERVAL;
+  }
+
+  /** Also covers the archives of {@code mpp rejoin}, so it runs without {@code auto-rejoin}. */
+  private void deleteExpiredArchives() {
+    if (runsUntilCleanup-- == 0) {
+      runsUntilCleanup = RUNS_PER_CLEANUP;
+      try {
+        archive().deleteExpired(now());
+      } catch (IOException | UncheckedIOException e) {
+        LOG.warn(
+            "expired binary logs in {} could not be deleted: {}", archive().root(), e.toString());
+      }
+    }
+  }
+
+  private BinlogArchive archive() {
+    return BinlogArchive.inDataDirectory(node.config().dataDir());
+  }
+
+  private Instant now() {
+    return Instant.ofEpochMilli(node.time().wallMillis());
   }
 
   private List<Job> findJobs() {
@@ -242,19 +272,14 @@ public final class AutoRejoinWorker extends PeriodicWorker {
     }
 
     @Override
-    public void releaseBinaryLogs(List<String> files) throws IOException {
-      boolean archived = archiver.archive(job.service().name(), job.report().server(), files);
-      if (!archived && !job.service().autoRejoin().orElseThrow().deleteBinaryLogs()) {
-        throw new IOException(
-            "deleting its binary logs needs an archive-binary-logs hook or delete-binary-logs: true");
-      }
+    public void releaseBinaryLogs(List<String> files, BinlogHistory history) throws IOException {
+      boolean hookRan = archiver.archive(job.service().name(), job.report().server(), files);
       deletionNote =
           Optional.of(
-              "deleting the binary logs "
-                  + BinlogReader.describeFiles(files)
-                  + (archived
-                      ? ", which the hook has archived"
-                      : " without an archive (delete-binary-logs: true); take a new backup if point-in-time recovery relies on them"));
+              history.preserve(archive(), false, now())
+                  + (hookRan
+                      ? "; the hook has archived " + BinlogReader.describeFiles(files)
+                      : ""));
     }
 
     @Override

@@ -112,10 +112,9 @@ class ConfigProblemsTest {
           mysql: {user|fence: {offline-mode: yes}\\n    mysql: {user|services[0].fence.offline-mode is "yes"; write true or false
           mysql: {user|rpo: availability\\n    semi-sync-strict: true\\n    mysql: {user|services[0].semi-sync-strict needs "rpo: zero"
           mysql: {user|rpo: availability\\n    failsafe: true\\n    mysql: {user|services[0].failsafe needs "logic: failover", "rpo: zero"
-          mysql: {user|rpo: availability\\n    auto-rejoin: {user: rejoin, delete-binary-logs: true, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin needs "rpo: zero"
-          mysql: {user|auto-rejoin: {user: mpp, delete-binary-logs: true, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin uses the account of mysql.user
-          mysql: {user|auto-rejoin: {user: root, delete-binary-logs: true, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin uses root
-          mysql: {user|auto-rejoin: {user: rejoin, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin deletes the binary logs
+          mysql: {user|rpo: availability\\n    auto-rejoin: {user: rejoin, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin needs "rpo: zero"
+          mysql: {user|auto-rejoin: {user: mpp, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin uses the account of mysql.user
+          mysql: {user|auto-rejoin: {user: root, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin uses root
           mysql: {user|rpo: half\\n    mysql: {user|services[0].rpo is "half"; choose one of zero, bounded, availability
           mysql: {user|rpo: bounded\\n    mysql: {user|services[0].rpo is "bounded", but no limit is set; set one or both limits: rpo: {bounded: {seconds: 10, transactions: 1000}}
           mysql: {user|rpo: {bounded: {}}\\n    mysql: {user|services[0].rpo is "bounded", but no limit is set; set one or both limits: rpo: {bounded:

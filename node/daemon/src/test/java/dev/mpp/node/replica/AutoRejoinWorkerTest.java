@@ -49,7 +49,7 @@ final class AutoRejoinWorkerTest {
         ConfigFixtures.edit(
             ConfigFixtures.minimal(),
             "mysql: {user",
-            "auto-rejoin: {user: rejoin, delete-binary-logs: true, password-env: PATH}\n    mysql: {user");
+            "auto-rejoin: {user: rejoin, password-env: PATH}\n    mysql: {user");
     config =
         with(
             ConfigFixtures.config(dir, text).services().getFirst(),

@@ -135,12 +135,6 @@ enum ConfigRule {
       "auto-rejoin",
       "@ uses root or the replication account, but MPP creates, changes and drops the rejoin account",
       "choose a dedicated user, such as mpp_rejoin"),
-  REJOIN_BINARY_LOGS(
-      "auto-rejoin",
-      "@ deletes the binary logs of the server that it rejoins, which breaks point-in-time"
-          + " recovery from them",
-      "add a hook with \"when: archive-binary-logs\", or accept the deletion with"
-          + " \"delete-binary-logs: true\" (docs/how-to/automatic-rejoin.md)"),
   RPO_ZERO_NEEDS_MANAGED_REPLICATION(
       "sites",
       "@ has more than two servers with \"rpo: zero\", but MPP cannot choose the"

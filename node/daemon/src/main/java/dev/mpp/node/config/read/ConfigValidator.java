@@ -12,7 +12,6 @@ import dev.mpp.node.config.CheckpointSpecResolver;
 import dev.mpp.node.config.CheckpointsConfig;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.DnsConfig;
-import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MppConfig.Mode;
 import dev.mpp.node.config.MySqlConfig;
@@ -361,10 +360,6 @@ final class ConfigValidator {
             || service.replication().filter(account -> account.user().equals(user)).isPresent(),
         block,
         ConfigRule.REJOIN_SHARED_ACCOUNT);
-    boolean archived =
-        config.messages().hooks().stream()
-            .anyMatch(hook -> hook.appliesTo(HookConfig.When.ARCHIVE_BINARY_LOGS, service.name()));
-    reportIf(!archived && !rejoin.deleteBinaryLogs(), block, ConfigRule.REJOIN_BINARY_LOGS);
   }
 
   private void validateService(ServiceConfig s) {

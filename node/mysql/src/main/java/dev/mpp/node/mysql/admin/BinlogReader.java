@@ -31,6 +31,14 @@ public final class BinlogReader {
   /** Events per query. Limited because the server blocks commits while it reads its newest file. */
   private static final int PAGE_SIZE = 2_000;
 
+  /** MySQL adds this to an encrypted file. */
+  private static final int ENCRYPTION_HEADER_BYTES = 512;
+
+  static final int EE_FILENOTFOUND = 29;
+  private static final int ER_ERROR_WHEN_EXECUTING_COMMAND = 1220;
+  private static final Set<Integer> DAMAGE_ERRORS =
+      Set.of(EE_FILENOTFOUND, ER_ERROR_WHEN_EXECUTING_COMMAND);
+
   private static final Pattern GTID = Pattern.compile("GTID(?:_NEXT=)? '?([^\\s']+)");
 
   /** Matches event types that are not part of a GTID transaction. */
@@ -89,11 +97,36 @@ public final class BinlogReader {
                 false, () -> !Rows.query(connection, sql).isEmpty()));
   }
 
+  /**
+   * A binary log file.
+   *
+   * @param bytes the size of its events and magic number; 0 or less if the file is missing
+   */
+  record LogFile(String name, long bytes) {}
+
   /** Returns the binary log file names, oldest first. */
   public static List<String> listFiles(Connection connection) throws SQLException {
-    return Rows.queryRows(connection, "SHOW BINARY LOGS").stream()
-        .map(row -> Rows.text(row, "Log_name"))
-        .toList();
+    return listFilesWithSizes(connection).stream().map(LogFile::name).toList();
+  }
+
+  /** Returns the binary log files, oldest first. Their names are safe to use as paths. */
+  static List<LogFile> listFilesWithSizes(Connection connection) throws SQLException {
+    List<LogFile> files = new ArrayList<>();
+    for (Map<String, String> row : Rows.queryRows(connection, "SHOW BINARY LOGS")) {
+      String name = Rows.text(row, "Log_name");
+      if (!SAFE_FILE_NAME.matcher(name).matches()) {
+        throw new SQLException(
+            "\"" + PlainText.sanitizeLine(name, 80) + "\" is not a valid binary log file name");
+      }
+      long header = Rows.text(row, "Encrypted").equals("Yes") ? ENCRYPTION_HEADER_BYTES : 0;
+      files.add(new LogFile(name, Rows.number(row, "File_size") - header));
+    }
+    return files;
+  }
+
+  /** Returns whether {@link #read} failed because a file is missing or damaged on the server. */
+  static boolean isDamage(IOException failure) {
+    return failure.getCause() instanceof SQLException e && DAMAGE_ERRORS.contains(e.getErrorCode());
   }
 
   /**
@@ -141,12 +174,6 @@ public final class BinlogReader {
     Connection connection = server.connection();
     try {
       List<String> files = listFiles(connection);
-      for (String file : files) {
-        if (!SAFE_FILE_NAME.matcher(file).matches()) {
-          throw new SQLException(
-              "\"" + PlainText.sanitizeLine(file, 80) + "\" is not a valid binary log file name");
-        }
-      }
       // Find the newest file that starts before all wanted transactions; -1 if there is none.
       int firstFileIndex = files.size() - 1;
       while (firstFileIndex >= 0
@@ -183,7 +210,7 @@ public final class BinlogReader {
   }
 
   /** Returns the GTIDs executed before the file started, as recorded in its second event. */
-  private static GtidSet previousGtids(Connection connection, String file) throws SQLException {
+  static GtidSet previousGtids(Connection connection, String file) throws SQLException {
     return previousGtids(readEvents(connection, file, 4, 5));
   }
 
@@ -195,7 +222,8 @@ public final class BinlogReader {
         return GtidSet.parse(Rows.text(event, "Info").replaceAll("[\\[\\]\\s]", ""));
       }
     }
-    throw new SQLException("a file does not begin with a list of GTIDs");
+    throw new SQLException(
+        "a file does not begin with a list of GTIDs", "HY000", ER_ERROR_WHEN_EXECUTING_COMMAND);
   }
 
   /** Formats a non-empty result of {@link #listFiles} for operators. */

@@ -56,6 +56,10 @@ public final class BinlogRowChanges {
    */
   private static final int MAX_EVENT_BYTES = 8 << 20;
 
+  /** Announces a client that understands checksums and MariaDB's GTID events. */
+  static final String DUMP_SESSION_SQL =
+      "SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE', @mariadb_slave_capability = 4";
+
   private static final int HEADER_BYTES = 19;
   private static final int CRC_BYTES = 4;
 
@@ -124,12 +128,10 @@ public final class BinlogRowChanges {
     BinlogRowChanges rows = new BinlogRowChanges(wanted);
     try (server) {
       Connection connection = server.connection();
-      Rows.query(
-          connection,
-          "SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE', @mariadb_slave_capability = 4");
+      Rows.query(connection, DUMP_SESSION_SQL);
       var protocol =
           ((NativeSession) connection.unwrap(MysqlConnection.class).getSession()).getProtocol();
-      byte[] dumpCommand = buildDumpCommand(from);
+      byte[] dumpCommand = buildDumpCommand(from.file(), from.position(), 0);
       NativePacketPayload command = new NativePacketPayload(dumpCommand);
       command.setPosition(dumpCommand.length);
       var unused = protocol.sendCommand(command, true, 0);
@@ -168,13 +170,13 @@ public final class BinlogRowChanges {
    * Builds a COM_BINLOG_DUMP packet that stops at the end of the log (BINLOG_DUMP_NON_BLOCK) and
    * uses no replica server ID.
    */
-  private static byte[] buildDumpCommand(Transaction from) {
-    byte[] file = from.file().getBytes(StandardCharsets.UTF_8);
+  static byte[] buildDumpCommand(String fileName, long position, int extraFlags) {
+    byte[] file = fileName.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(11 + file.length)
         .order(ByteOrder.LITTLE_ENDIAN)
         .put((byte) 18)
-        .putInt((int) from.position())
-        .putShort((short) 1)
+        .putInt((int) position)
+        .putShort((short) (1 | extraFlags))
         .putInt(0)
         .put(file)
         .array();

@@ -42,11 +42,11 @@ public final class UnattendedRejoin {
   /** The caller's part of a rejoin. An exception stops the rejoin before any data changes. */
   public interface Safeguards {
     /**
-     * Archives the binary logs that will be deleted, or checks the consent to lose them.
+     * Archives what point-in-time recovery needs of the binary logs that will be deleted.
      *
      * @param files the closed binary logs, oldest first; at least one
      */
-    void releaseBinaryLogs(List<String> files) throws IOException;
+    void releaseBinaryLogs(List<String> files, BinlogHistory history) throws IOException;
 
     /**
      * Called immediately before the first change, to check that the rejoin is still allowed.
@@ -97,8 +97,10 @@ public final class UnattendedRejoin {
           plan.revertBlocker().isEmpty(),
           "it has to be reseeded, because " + plan.revertBlocker().orElse(""));
       if (plan.deletesBinaryLogs()) {
+        List<String> files =
+            ErrantTransactionReverter.runWithRetry(sessions, UnattendedRejoin::closeBinaryLogs);
         safeguards.releaseBinaryLogs(
-            ErrantTransactionReverter.runWithRetry(sessions, UnattendedRejoin::closeBinaryLogs));
+            files, BinlogHistory.inspect(sessions, source, comparison.errant()));
       }
       var export =
           new ErrantTransactionExport(

@@ -1,4 +1,4 @@
--- Procedures that reset the binary log or the relay log.
+-- Procedures that repair the binary log or the relay log.
 
 DELIMITER ;;
 
@@ -13,6 +13,35 @@ BEGIN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is writable, or its binary log is not empty';
   END IF;
   SET GLOBAL gtid_binlog_state = p_state;
+END */;;
+
+-- MariaDB: makes sure that no later transaction in a domain gets p_seq_no or a lower number, which a rejoin
+-- has discarded. The margin keeps the statement in order if clients commit in the domain meanwhile.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.skip_gtids(
+  IN p_domain INT UNSIGNED, IN p_seq_no BIGINT)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: skips the GTID sequence numbers of discarded transactions'
+BEGIN
+  DECLARE own_domain BIGINT UNSIGNED DEFAULT @@SESSION.gtid_domain_id;
+  DECLARE seq_no BIGINT UNSIGNED;
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+    SET SESSION gtid_domain_id = own_domain;
+    RESIGNAL;
+  END;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('skip_gtids'); END IF;
+  CALL mpp.read_last_seq_no(p_domain, seq_no);
+  IF seq_no < p_seq_no THEN
+    SET SESSION gtid_domain_id = p_domain;
+    SET SESSION gtid_seq_no = p_seq_no + 1000000;
+    CREATE DATABASE IF NOT EXISTS mpp;
+    SET SESSION gtid_domain_id = own_domain;
+    CALL mpp.read_last_seq_no(p_domain, seq_no);
+    IF seq_no < p_seq_no THEN
+      SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT =
+        'the GTIDs could not be skipped: check sql_log_bin and the binlog_ filters';
+    END IF;
+  END IF;
 END */;;
 
 -- Resets a relay log that was renamed or lost; replication then resumes by GTID. Orphaned relay log files

@@ -467,6 +467,12 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "run mpp dns keygen, and copy the new keys to every site"),
+  EXTERNAL_REPLICA_DIVERGED(
+      "external-replica-diverged",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "reload the data of HOST:PORT, then run mpp recover HOST:PORT --reseeded"),
   EXTERNAL_REPLICA_FAILING(
       "external-replica-failing",
       WARNING,

@@ -61,6 +61,8 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
             "mysql prepare --all --admin root --admin-password-file %s --config %s",
             dir.resolve("root"), config)
         .assertExit(0);
+    String unreachable = "external-replicas: [\"127.0.0.1:1\"], ";
+    Files.writeString(config, Files.readString(config).replace("pool: ", unreachable + "pool: "));
     // Each server has a rejoin account for its own address, so the accounts differ.
     try (ServerSession admin = first.openAdminSession()) {
       admin.runMaintenance(List.of("CREATE USER mpp_rejoin@'192.0.2.1'"));
@@ -95,7 +97,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     Files.createDirectory(dir.resolve("archive"));
     resources.remove(node);
     node.close();
-    startNode();
+    node = startNode();
     awaitCondition(TIMEOUT, "the revert is reported", () -> status().contains("Last rejoin:"));
     awaitOk();
     assertEquals(0, old.countRows("app.t WHERE v = 4711"));
@@ -114,8 +116,19 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
           BackupFixture.onlyEntryOf(
               files.filter(file -> file.endsWith("binlog-archive")).findFirst().orElseThrow());
       assertTrue(journal().contains(archived.getFileName().toString()), journal());
-      backup.assertRecovers(archived, successor, "t");
+      backup.assertRecovers(Optional.of(archived), successor, "t");
     }
+    assertWarningAboutExternalReplicaLastsUntilEnded();
+  }
+
+  private void assertWarningAboutExternalReplicaLastsUntilEnded() throws Exception {
+    resources.remove(node);
+    node.close();
+    startNode();
+    awaitCondition(TIMEOUT, "the warning", () -> status().contains("external-replica-diverged"));
+    cliAt("a").run("recover 127.0.0.1:1 --reseeded").assertExit(0);
+    awaitCondition(
+        TIMEOUT, "the warning ends", () -> !status().contains("external-replica-diverged"));
   }
 
   /** Kills the ACTIVE server while a commit that the replica never receives waits for its ACK. */

@@ -299,7 +299,7 @@ public enum OperatorCommand {
         mpp service allow-async db.example.com --reason "site2 is down until Monday"
       """,
       Argument.SERVICE),
-  ANNOUNCE_REJOIN(null, true, "Record the deletion of binary logs by mpp rejoin."),
+  ANNOUNCE_REJOIN(null, true, "Record what mpp rejoin discards."),
   PREPARE_STOP(null, false, "Prepare a server for being stopped.");
 
   /**

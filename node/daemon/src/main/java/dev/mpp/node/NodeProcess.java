@@ -57,6 +57,7 @@ import dev.mpp.node.publish.Publishers;
 import dev.mpp.node.reload.ConfigReloader;
 import dev.mpp.node.reload.LocalServerRegistry;
 import dev.mpp.node.replica.AutoRejoinWorker;
+import dev.mpp.node.replica.DivergedReplicaWarnings;
 import dev.mpp.node.replica.ExternalReplicaMonitor;
 import dev.mpp.node.snapshot.FailsafeWarnings;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -369,8 +370,10 @@ final class NodeProcess implements AutoCloseable {
     }
     ExternalReplicaMonitor externalReplicas = registerForClose(new ExternalReplicaMonitor(node));
     externalReplicas.start();
+    DivergedReplicaWarnings divergedReplicas = new DivergedReplicaWarnings(node, store);
     AutoRejoinWorker rejoins =
-        registerForClose(new AutoRejoinWorker(node, store, hooks::archiveBinaryLogs));
+        registerForClose(
+            new AutoRejoinWorker(node, store, hooks::archiveBinaryLogs, divergedReplicas));
     rejoins.start();
     registerForClose(
             new ServiceAddressProber(
@@ -402,6 +405,7 @@ final class NodeProcess implements AutoCloseable {
         () -> {
           List<NodeWarning> all = new ArrayList<>(leaseStore.warnings());
           all.addAll(externalReplicas.warnings());
+          all.addAll(divergedReplicas.warnings());
           all.addAll(rejoins.warnings());
           all.addAll(notifier.warnings());
           all.addAll(hooks.warnings());
@@ -427,6 +431,7 @@ final class NodeProcess implements AutoCloseable {
             checkpoints,
             timingRecorder,
             warnings,
+            divergedReplicas,
             () ->
                 Stream.concat(
                         publishers.statusLines().stream(),

@@ -153,8 +153,7 @@ public record LabTopology(
     if (!automatic) {
       return withSetting(REJOIN, "manual");
     }
-    String yaml =
-        "    auto-rejoin: {user: %s, password-file: ../secrets/root}";
+    String yaml = "    auto-rejoin: {user: %s, password-file: ../secrets/root}";
     return withExtraConfig(yaml.formatted(RejoinOperator.ADMIN)).withSetting(REJOIN, AUTOMATIC);
   }
 

@@ -3,7 +3,11 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.config.HookConfig;
+import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogArchive;
@@ -13,6 +17,7 @@ import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionExport;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
+import dev.mpp.node.mysql.admin.GtidReservation;
 import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.admin.OutsideTransactions;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
@@ -28,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -143,11 +149,9 @@ public final class RejoinCommand extends ReplicaCommand {
   @Option(
       names = "--no-archive",
       description =
-          "Delete the binary logs without an archive. Older backups may then not be"
+          "Delete the binary logs without an archive or hook. Older backups may then not be"
               + " recoverable to the present.")
   private boolean noArchive;
-
-  private BinlogArchive archive = new BinlogArchive(Path.of(""));
 
   @Override
   int run() throws InvalidSelectionException, IOException {
@@ -165,10 +169,6 @@ public final class RejoinCommand extends ReplicaCommand {
       throw new InvalidSelectionException("--no-archive cannot be combined with --archive-dir");
     }
     validateReplicationOptions();
-    archive =
-        archiveDirectory == null
-            ? BinlogArchive.inDataDirectory(servers.loadConfig().dataDir())
-            : new BinlogArchive(archiveDirectory.toAbsolutePath());
     if (isStoppedByInterruptedCopy(server)) {
       return reseedStoppedServer(server, HoldPurpose.RESEED);
     }
@@ -352,7 +352,8 @@ public final class RejoinCommand extends ReplicaCommand {
         .forEach(other -> others.put(other, adminSessionFactory(divergence, other)));
     others.remove(active);
     try (ServerSession activeSession = adminSessionFactory(divergence, active).open()) {
-      Map<ServerAddress, String> awaited = plan.revert(activeSession, others);
+      Map<ServerAddress, String> awaited =
+          plan.revert(activeSession, others, divergedReplicaCheck(divergence.server()));
       printAndFlush("errant transactions reverted; the affected rows have their previous values");
       if (!awaited.isEmpty()) {
         awaited.forEach((other, reason) -> printAndFlush(other + " " + reason));
@@ -442,8 +443,15 @@ public final class RejoinCommand extends ReplicaCommand {
     if (!yes && !confirmByAddress(divergence, warning)) {
       return false;
     }
+    if (history.isPresent() && !noArchive) {
+      runArchiveHooks(divergence);
+    }
     String note = "deleting the binary logs without an archive: take a new backup";
     if (history.isPresent() && history.get().needsArchive() && !noArchive) {
+      BinlogArchive archive =
+          archiveDirectory == null
+              ? BinlogArchive.inDataDirectory(config().dataDir())
+              : new BinlogArchive(archiveDirectory.toAbsolutePath());
       try (var _ = ProgressPrinter.start(out(), () -> "archiving binary logs")) {
         note =
             history.get().preserve(archive, deletion == LogDeletion.RESEED, Instant.now())
@@ -456,7 +464,7 @@ public final class RejoinCommand extends ReplicaCommand {
     if (deletion != LogDeletion.NONE) {
       printAndFlush(note);
       var server =
-          OperatorRequest.ServerTarget.newBuilder().setServer(divergence.address().toString());
+          OperatorRequest.AnnounceRejoin.newBuilder().setServer(divergence.address().toString());
       try {
         cli()
             .executeRequest(
@@ -469,12 +477,42 @@ public final class RejoinCommand extends ReplicaCommand {
     return true;
   }
 
+  /** Runs the {@code archive-binary-logs} hooks in this process. */
+  private void runArchiveHooks(Divergence divergence) throws IOException {
+    ServiceName service = divergence.server().service().name();
+    List<HookConfig> hooks = config().messages().hooks();
+    if (hooks.stream().noneMatch(h -> h.appliesTo(HookConfig.When.ARCHIVE_BINARY_LOGS, service))) {
+      return;
+    }
+    try {
+      List<String> files =
+          ErrantTransactionReverter.runWithRetry(
+              () ->
+                  open(
+                      divergence.address(),
+                      administrator.credentialsOrMppAccount(divergence.server(), terminal())),
+              BinlogHistory::closeBinaryLogs);
+      new RoleHooks(config().site(), hooks, () -> null, entry -> printAndFlush(entry.reason()))
+          .archiveBinaryLogs(service, divergence.address(), files);
+    } catch (IOException e) {
+      throw new IOException(
+          "the archive-binary-logs hook did not succeed; fix it, or add --no-archive: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  private MppConfig config() throws IOException {
+    try {
+      return servers.loadConfig();
+    } catch (InvalidSelectionException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
   /** Prints what will be deleted and archived. Returns empty if {@code --no-archive} must do. */
   private Optional<BinlogHistory> inspectBinaryLogs(Divergence divergence) throws IOException {
-    Credentials account =
-        administrator.isSpecified()
-            ? administrator.credentialsFor(divergence.server(), terminal())
-            : divergence.server().mppCredentials();
+    Credentials account = administrator.credentialsOrMppAccount(divergence.server(), terminal());
     try (ServerSession active = open(divergence.active().address(), account)) {
       BinlogHistory history =
           BinlogHistory.inspect(
@@ -551,6 +589,11 @@ public final class RejoinCommand extends ReplicaCommand {
           "the errant transactions change no rows, so no reseed is needed: " + harmless.get());
       if (server.isMariaDb() && !confirmChange(divergence, "", LogDeletion.REVERT)) {
         throw new IOException("not confirmed; nothing was done");
+      }
+      if (errant instanceof ErrantGtidSet.OfMariaDb set) {
+        new GtidReservation(
+                active, Map.of(), divergedReplicaCheck(divergence.server()).withoutReplicas())
+            .skipSequenceNumbers(server, set.ranges());
       }
       HarmlessErrantTransactions.resolve(server, active, errant);
       if (server.isMariaDb()) {

@@ -4,11 +4,14 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
+import dev.mpp.node.mysql.admin.DivergedReplicaCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
+import dev.mpp.node.mysql.admin.ReseedReservation;
 import dev.mpp.node.mysql.admin.ServerReseeder;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
@@ -133,6 +136,13 @@ abstract class ReplicaCommand extends DirectSqlCommand {
       ServerSession recipientSession,
       HoldPurpose purpose)
       throws IOException {
+    reseedReservation(divergence.server())
+        .beforeCopy(
+            divergence.errant(),
+            recipientSession,
+            divergence.active().address(),
+            reseeder.donor(),
+            purpose != HoldPurpose.RESEED);
     divergence.session().close();
     return reseedAndReplicate(
         divergence.server(),
@@ -174,10 +184,22 @@ abstract class ReplicaCommand extends DirectSqlCommand {
       requireNoErrantTransactions(
           reseededSession, source, "reseeding failed; check the server's error log");
       afterCopy(divergence);
+      ReseedReservation reservation = reseedReservation(server);
+      Optional<ReseedReservation.Pending> pending = Optional.empty();
+      if (!source.isMariaDb()) {
+        try (var _ = ProgressPrinter.start(out(), () -> "reserving the discarded GTIDs")) {
+          pending =
+              Optional.of(reservation.afterCopy(source.address()))
+                  .filter(p -> !p.reusable().isEmpty());
+        }
+      }
       int status = configureAndAwaitReplication(divergence, reseededSession, true);
       // Without skip_replica_start, a clone starts to replicate from the donor's former source.
       requireNoErrantTransactions(
           reseededSession, source, "it replicated from another server; run the command again");
+      if (pending.isPresent()) {
+        reservation.keepUnpromotable(pending.get().reusable());
+      }
       if (status == 0) {
         String stillHeldMessage =
             ("%s is replicating but remains out of service. If mpp status shows no"
@@ -196,8 +218,51 @@ abstract class ReplicaCommand extends DirectSqlCommand {
         }
         returnToService(divergence.address(), restoreOverrides);
       }
+      if (pending.isPresent()) {
+        pending.get().awaited().forEach((other, reason) -> printAndFlush(other + " " + reason));
+        return refuse(
+            ("%s has its new data, but counts as errant until the discarded GTIDs are reserved."
+                    + " Run mpp rejoin for each server listed above, then mpp rejoin %1$s"
+                    + " --discard-errant (without --reseed) if needed. Remove permanently lost"
+                    + " servers from mpp.yml")
+                .formatted(divergence.address()));
+      }
       return status;
     }
+  }
+
+  private ReseedReservation reseedReservation(Server server) {
+    return new ReseedReservation(
+        server.address(),
+        List.copyOf(server.service().servers()),
+        address -> () -> open(address, administrator.credentialsFor(server, terminal())),
+        divergedReplicaCheck(server));
+  }
+
+  /** Returns the check that records its findings at the node of the server's site. */
+  final DivergedReplicaCheck divergedReplicaCheck(Server server) {
+    return new DivergedReplicaCheck(
+        server.service().externalReplicas(),
+        server.mppCredentials(),
+        servers.connectTimeout(),
+        (replica, finding) -> {
+          printAndFlush("WARNING: external replica " + replica + " " + finding);
+          var announcement =
+              OperatorRequest.AnnounceRejoin.newBuilder()
+                  .setServer(server.address().toString())
+                  .setDivergedReplica(replica.toString());
+          try {
+            cli()
+                .executeRequest(
+                    OperatorRequest.newBuilder().setAnnounceRejoin(announcement),
+                    PlainText.sanitizeLine(finding, ReseedSupport.MAX_REASON_LENGTH - 1));
+          } catch (CliFailure e) {
+            throw new IOException(
+                "the warning about %s could not be recorded (%s); start the node of %s, then run the command again"
+                    .formatted(replica, e.getMessage(), server.address()),
+                e);
+          }
+        });
   }
 
   /** Lifts the hold of a copy, and clears the consistency risks of the server's old data. */

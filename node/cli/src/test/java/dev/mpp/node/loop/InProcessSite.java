@@ -36,6 +36,7 @@ import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.ServerPollTask;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.probe.RunningCheckpoints;
+import dev.mpp.node.replica.DivergedReplicaWarnings;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.store.StoreFixtures;
@@ -233,6 +234,7 @@ public final class InProcessSite implements AutoCloseable {
             new RunningCheckpoints(new CheckpointWiring(config), new SplittableRandom(7), r -> {}),
             times,
             List::of,
+            new DivergedReplicaWarnings(node, store),
             List::of,
             new RaftMembershipManager(
                 config.site(),

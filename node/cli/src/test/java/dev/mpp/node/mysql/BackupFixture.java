@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -59,23 +60,21 @@ public final class BackupFixture {
     }
   }
 
-  /** Restores the dump, replays the archive and then the ACTIVE server's logs, and compares. */
-  public void assertRecovers(Path archived, ServerProcess active, String... tables)
+  /** Restores the dump, replays any archive and then the ACTIVE server's logs, and compares. */
+  public void assertRecovers(Optional<Path> archived, ServerProcess active, String... tables)
       throws Exception {
     try (ServerProcess target =
         mariaDb ? MariaDbProcess.startUnprepared(99) : MySqlProcess.startUnprepared(99)) {
       target.execute("SET GLOBAL read_only = 0, GLOBAL max_allowed_packet = 268435456");
       target.execute(mariaDb ? "SET GLOBAL gtid_strict_mode = 0" : "DO 0");
       load(target, dump);
-      List<String> files = new ArrayList<>();
-      try (Stream<Path> entries = Files.list(archived)) {
-        entries
-            .map(Path::toString)
-            .filter(f -> !f.endsWith("CONTENTS"))
-            .sorted()
-            .forEach(files::add);
+      if (archived.isPresent()) {
+        try (Stream<Path> entries = Files.list(archived.get())) {
+          List<String> files =
+              entries.map(Path::toString).filter(f -> !f.endsWith("CONTENTS")).sorted().toList();
+          replay(target, files, dump);
+        }
       }
-      replay(target, files, dump, "gtid_slave_pos='([^']*)'");
       Path data = Path.of(active.queryValue("SELECT @@datadir"));
       active.execute("FLUSH LOCAL BINARY LOGS");
       List<String> activeFiles =
@@ -85,8 +84,7 @@ public final class BackupFixture {
       replay(
           target,
           activeFiles.subList(0, activeFiles.size() - 1),
-          archived.resolve("CONTENTS"),
-          "end-position (.*)");
+          archived.map(directory -> directory.resolve("CONTENTS")).orElse(dump));
       for (String table : tables) {
         String sum = "CHECKSUM TABLE app." + table;
         assertEquals(active.queryRows(sum), target.queryRows(sum), table);
@@ -95,7 +93,7 @@ public final class BackupFixture {
   }
 
   /** MySQL skips the GTIDs that it has. MariaDB needs the position that a file names. */
-  private void replay(ServerProcess target, List<String> files, Path positionFile, String pattern)
+  private void replay(ServerProcess target, List<String> files, Path positionFile)
       throws Exception {
     Path sql = dir.resolve("replay.dump");
     List<String> command =
@@ -106,6 +104,7 @@ public final class BackupFixture {
                 "--verify-binlog-checksum",
                 "--result-file=" + sql));
     if (mariaDb) {
+      String pattern = positionFile.equals(dump) ? "gtid_slave_pos='([^']*)'" : "end-position (.*)";
       Matcher position = Pattern.compile(pattern).matcher(Files.readString(positionFile));
       assertTrue(position.find(), positionFile::toString);
       command.add("--start-position=" + position.group(1));

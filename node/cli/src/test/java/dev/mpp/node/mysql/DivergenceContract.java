@@ -26,7 +26,9 @@ import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
+import dev.mpp.node.mysql.admin.BinlogArchive;
 import dev.mpp.node.mysql.admin.BinlogHistory;
+import dev.mpp.node.mysql.admin.DivergedReplicaCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
@@ -48,16 +50,21 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a former ACTIVE server that returns with errant transactions. They must be detected and
@@ -473,7 +480,33 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     runWithSimulatedNode(rejoin).assertExit(0).assertOutContains("start later", "binlog-archive");
     assertReplicatesWithSameRows("t", "locks");
     backup.assertRecovers(
-        BackupFixture.onlyEntryOf(mpp.file("data/a/binlog-archive")), second, "t", "locks", "big");
+        Optional.of(BackupFixture.onlyEntryOf(mpp.file("data/a/binlog-archive"))),
+        second,
+        "t",
+        "locks",
+        "big");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("nightly")
+  void backupIsRecoverableAfterUnattendedRejoin(boolean activeLogsStartLater) throws Exception {
+    var backup = new BackupFixture(dir, first);
+    first.execute("UPDATE app.locks SET v = v + 1");
+    catchUpSecondAndStopReplication();
+    if (activeLogsStartLater) {
+      BackupFixture.purgeBinaryLogs(second);
+    }
+    diverge();
+    rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED);
+
+    Path archive = dir.resolve("binlog-archive");
+    assertEquals(activeLogsStartLater, Files.exists(archive));
+    backup.assertRecovers(
+        activeLogsStartLater ? Optional.of(BackupFixture.onlyEntryOf(archive)) : Optional.empty(),
+        second,
+        "t",
+        "locks");
   }
 
   /** A restored MariaDB server does not record that its binary logs lack the earlier history. */
@@ -515,6 +548,90 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     assertContains(events, "VALUES (2)");
     assertFalse(events.contains("VALUES (100)"), "the discarded transactions are omitted");
     assertContains(Files.readString(archived.resolve("CONTENTS")), "Z " + readable);
+  }
+
+  /** Asserts that the ACTIVE server has used up GTIDs, which are ranges as MPP prints them. */
+  private void assertReserved(String gtids) throws Exception {
+    if (!mariaDb) {
+      assertTrue(secondManaged.executedGtids().contains(GtidSet.parse(gtids)), gtids);
+      return;
+    }
+    String position = second.queryValue("SELECT @@gtid_binlog_pos");
+    for (String range : gtids.split(", ?")) {
+      String[] numbers = range.split("\\D+");
+      Matcher last = Pattern.compile("\\b" + numbers[0] + "-\\d+-(\\d+)").matcher(position);
+      assertTrue(
+          last.find()
+              && Long.parseLong(last.group(1)) > Long.parseLong(numbers[numbers.length - 1]),
+          range + " at " + position);
+    }
+  }
+
+  /** A MariaDB promotion skips only a million numbers, and only in the default domain. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("nightly")
+  void reservesGtidsAndWarnsAboutExternalReplicaThatHasTheRows(boolean reseeds) throws Exception {
+    ServerProcess external = startPrepared(3, serverOption());
+    ServerProcess.trustServers(dir, List.of(external.address()));
+    external.configureSource(first);
+    external.executeInDialect("START SLAVE");
+    Path config = mpp.file("mpp.yml");
+    Files.writeString(
+        config,
+        Files.readString(config)
+                .replace(
+                    "pool: \"name:pool_b",
+                    "external-replicas: [\"%s\"], pool: \"name:pool_b".formatted(external.name()))
+            + "hooks: [{when: archive-binary-logs, command: [/usr/bin/touch, %s]}]\n"
+                .formatted(mpp.file("hook-ran")));
+    String insert = "INSERT INTO app.t (v) VALUES (102)";
+    diverge(
+        byFlavor("SET gtid_domain_id = 7; ", "") + insert,
+        byFlavor("SET gtid_seq_no = 5000000; ", "") + insert);
+    await("the replica has the rows", () -> external.countRows("app.t WHERE v = 102") == 2);
+    external.executeInDialect("STOP SLAVE"); // The node stops a replica with errant transactions.
+
+    runWithSimulatedNode(
+            reseeds
+                ? reseedArgs(first)
+                : MppCliFixture.appendArgs(
+                    startFakeNode(new FakeNodeControl()), withRootAndYes(discardErrantArgs())))
+        .assertExit(0)
+        .assertOutContains("external replica " + external + " has discarded transactions");
+    assertTrue(Files.exists(mpp.file("hook-ran")));
+    assertReserved(expectedErrantGtids);
+    assertReplicatesWithSameRows("t", "locks");
+  }
+
+  @Test
+  @Tag("nightly")
+  void reseedReservesNothingWhileAnotherServerHasTheRows() throws Exception {
+    assumeTrue(!mariaDb, "the other server still looks errant after a skip on MariaDB");
+    ServerProcess third = startPrepared(3, serverOption());
+    ManagedServerFixture thirdManaged = manage(third);
+    mpp =
+        new MppCliFixture(
+            dir,
+            MppCliFixture.MANAGED_REPLICATION,
+            first.address(),
+            second.address(),
+            third.address());
+    third.configureSource(first);
+    thirdManaged.awaitReachable().startReplication();
+    diverge();
+    thirdManaged.awaitCaughtUpWith(firstManaged);
+
+    runWithSimulatedNode(MppCliFixture.appendArgs(reseedArgs(first), "--donor", second.name()))
+        .assertExit(1)
+        .assertOutContains(third + " also has these transactions");
+    assertEquals(0, first.countRows("app.t WHERE v = 100"));
+    await("the reseeded server keeps the GTIDs", () -> errantGtids().equals(expectedErrantGtids));
+
+    rejoin(third, mpp.file("third.sql"), List.of(firstManaged, thirdManaged)).assertExit(0);
+    assertReserved(expectedErrantGtids);
+    assertEquals(0, third.countRows("app.t WHERE v = 100"));
+    assertReplicatesWithSameRows("t", "locks");
   }
 
   private String[] reseedArgs(ServerProcess server) throws Exception {
@@ -754,6 +871,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     // The dead-man switch counts as present once it has been seen to run, which it does every
     // second.
     await("the dead-man came with the data", () -> firstManaged.facts().deadManWorking());
+    assertReserved(expectedErrantGtids);
 
     assertActiveHasNoErrantRows();
   }
@@ -985,9 +1103,15 @@ abstract class DivergenceContract extends RealServerPairTestBase {
             mpp.file("saved.sql"),
             new UnattendedRejoin.Safeguards() {
               @Override
-              public void releaseBinaryLogs(List<String> files, BinlogHistory history) {
+              public void releaseBinaryLogs(List<String> files, BinlogHistory history)
+                  throws IOException {
                 assertFalse(files.isEmpty());
-                assertFalse(history.needsArchive(), history::describePlan);
+                var _ = history.preserve(BinlogArchive.inDataDirectory(dir), false, Instant.now());
+              }
+
+              @Override
+              public DivergedReplicaCheck externalReplicas() {
+                return new DivergedReplicaCheck(List.of(), MANAGER, DEFAULT_TIMEOUT, (_, _) -> {});
               }
 
               @Override

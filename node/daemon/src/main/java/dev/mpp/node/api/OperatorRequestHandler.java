@@ -158,7 +158,7 @@ final class OperatorRequestHandler {
               targets.resolveService(operatorRequest.getCancelSwitchover().getService()));
       case PAUSE -> setPaused(operatorRequest.getPause(), true);
       case RESUME -> setPaused(operatorRequest.getResume(), false);
-      case RECOVER -> submitToController(toRecoverEvent(operatorRequest.getRecover()));
+      case RECOVER -> recover(operatorRequest.getRecover());
       case ACTIVATE_PRIMARY ->
           activatePrimary(
               targets.resolvePool(operatorRequest.getActivatePrimary().getPool()).service());
@@ -211,6 +211,13 @@ final class OperatorRequestHandler {
       case ANNOUNCE_REJOIN -> {
         var arguments = operatorRequest.getAnnounceRejoin();
         var server = targets.resolveServer(arguments.getServer(), arguments.getPool());
+        if (!arguments.getDivergedReplica().isEmpty()) {
+          yield awaitController(
+              control.recordDivergedReplica(
+                  server.service(),
+                  TargetResolver.parseServer(arguments.getDivergedReplica()),
+                  reason));
+        }
         control.announceRejoin(server.service(), server.address(), reason, user);
         yield List.of(OperatorResult.done("recorded in the journal"));
       }
@@ -409,6 +416,19 @@ final class OperatorRequestHandler {
             () ->
                 submitToController(
                     new SiteEvent.OperatorActivate(service, Optional.empty(), user, reason)));
+  }
+
+  /** The controller is unaware of external replicas, so their warning is ended here. */
+  private List<OperatorResult> recover(OperatorRequest.Recover arguments) {
+    if (arguments.getReseeded()
+        && !arguments.getServer().isEmpty()
+        && control.clearDivergedReplica(
+            TargetResolver.parseServer(arguments.getServer()), dryRun, reason, user)) {
+      return List.of(
+          OperatorResult.done(
+              "the warning about external replica " + arguments.getServer() + " ends"));
+    }
+    return submitToController(toRecoverEvent(arguments));
   }
 
   /**

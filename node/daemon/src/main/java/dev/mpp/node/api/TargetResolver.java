@@ -82,13 +82,7 @@ record TargetResolver(NodeSnapshot snapshot) {
    * @param pool a pool or service name; empty for all pools
    */
   List<LocalServerTarget> resolveServerInAllPools(String text, String pool) {
-    ServerAddress address;
-    try {
-      address = ServerAddress.parse(text);
-    } catch (IllegalArgumentException e) {
-      String message = e.getMessage() + "; write HOST:PORT as mpp list prints it";
-      throw Status.INVALID_ARGUMENT.withDescription(message).asRuntimeException();
-    }
+    ServerAddress address = parseServer(text);
     List<PoolView> containingPools =
         snapshot.localView().pools().stream().filter(p -> containsServer(p, address)).toList();
     if (containingPools.isEmpty()) {
@@ -101,6 +95,15 @@ record TargetResolver(NodeSnapshot snapshot) {
         matches.isEmpty(),
         address + " is not a server of pool " + pool + "; it is in " + poolNames);
     return matches.stream().map(p -> new LocalServerTarget(p.service(), address)).toList();
+  }
+
+  static ServerAddress parseServer(String text) {
+    try {
+      return ServerAddress.parse(text);
+    } catch (IllegalArgumentException e) {
+      String message = e.getMessage() + "; write HOST:PORT as mpp list prints it";
+      throw Status.INVALID_ARGUMENT.withDescription(message).asRuntimeException();
+    }
   }
 
   /** Resolves a pool or service name, which may be empty if the site has only one pool. */

@@ -241,7 +241,7 @@ public final class RoleHooks extends PeriodicWorker {
     for (HookConfig hook : commands) {
       if (runHook(hook, service, env).isPresent()) {
         throw new IOException(
-            "the hook %s could not archive its binary logs (mpp journal --kind hook)"
+            "the hook %s could not archive its binary logs (for a hook that the node ran, see mpp journal --kind hook)"
                 .formatted(hook.command().getFirst()));
       }
     }

@@ -24,6 +24,7 @@ import dev.mpp.node.loop.FailoverTimingRecorder;
 import dev.mpp.node.loop.LoopOutputDispatcher;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.notify.Notifier;
+import dev.mpp.node.replica.DivergedReplicaWarnings;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory;
 import dev.mpp.node.store.NodeStore;
@@ -63,6 +64,7 @@ public record LocalNodeControl(
     CheckpointControl checkpoints,
     FailoverTimingRecorder timings,
     Supplier<List<NodeWarning>> otherWarnings,
+    DivergedReplicaWarnings divergedReplicas,
     Supplier<List<String>> publishers,
     RaftMembershipManager membership,
     ShutdownCoordinator shutdown,
@@ -302,6 +304,22 @@ public record LocalNodeControl(
             0,
             reason,
             user));
+  }
+
+  @Override
+  public CompletableFuture<List<OperatorResult>> recordDivergedReplica(
+      ServiceName service, ServerAddress replica, String finding) {
+    return divergedReplicas
+        .record(service, replica, finding)
+        .thenApply(_ -> List.of(OperatorResult.done("the warning is recorded")));
+  }
+
+  @Override
+  public boolean clearDivergedReplica(
+      ServerAddress replica, boolean dryRun, String reason, String user) {
+    return dryRun
+        ? divergedReplicas.contains(replica)
+        : divergedReplicas.clear(replica, reason, user);
   }
 
   @Override

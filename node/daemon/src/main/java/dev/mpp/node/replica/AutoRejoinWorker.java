@@ -21,6 +21,7 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogArchive;
 import dev.mpp.node.mysql.admin.BinlogHistory;
 import dev.mpp.node.mysql.admin.BinlogReader;
+import dev.mpp.node.mysql.admin.DivergedReplicaCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.UnattendedRejoin;
@@ -78,14 +79,20 @@ public final class AutoRejoinWorker extends PeriodicWorker {
   private final RunningNode node;
   private final NodeStore store;
   private final BinaryLogArchiver archiver;
+  private final DivergedReplicaWarnings divergedReplicas;
   private final Map<LossReport, Attempt> attempts = new ConcurrentHashMap<>();
   private int runsUntilCleanup;
 
-  public AutoRejoinWorker(RunningNode node, NodeStore store, BinaryLogArchiver archiver) {
+  public AutoRejoinWorker(
+      RunningNode node,
+      NodeStore store,
+      BinaryLogArchiver archiver,
+      DivergedReplicaWarnings divergedReplicas) {
     super(Thread.ofVirtual().name("auto-rejoin"));
     this.node = node;
     this.store = store;
     this.archiver = archiver;
+    this.divergedReplicas = divergedReplicas;
   }
 
   /** Returns the reasons for failed rejoins, for {@code mpp status}. Thread-safe. */
@@ -280,6 +287,16 @@ public final class AutoRejoinWorker extends PeriodicWorker {
                   + (hookRan
                       ? "; the hook has archived " + BinlogReader.describeFiles(files)
                       : ""));
+    }
+
+    @Override
+    public DivergedReplicaCheck externalReplicas() {
+      return new DivergedReplicaCheck(
+          job.service().externalReplicas(),
+          ServiceWiring.mppCredentials(job.service().mysql()),
+          CONNECT_TIMEOUT,
+          (replica, finding) ->
+              await(divergedReplicas.record(job.service().name(), replica, finding)));
     }
 
     @Override

@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.awaitility.Awaitility;
@@ -245,6 +246,22 @@ public final class FakeNodeControl implements NodeControl {
   @Override
   public void announceRejoin(
       ServiceName service, ServerAddress server, String reason, String user) {}
+
+  /** The findings about external replicas. */
+  public final Map<ServerAddress, String> divergedReplicas = new ConcurrentHashMap<>();
+
+  @Override
+  public CompletableFuture<List<OperatorResult>> recordDivergedReplica(
+      ServiceName service, ServerAddress replica, String finding) {
+    divergedReplicas.put(replica, finding);
+    return CompletableFuture.completedFuture(List.of(OperatorResult.done("recorded")));
+  }
+
+  @Override
+  public boolean clearDivergedReplica(
+      ServerAddress replica, boolean dryRun, String reason, String user) {
+    return false;
+  }
 
   @Override
   public void announceDrill(ServiceName service, String message, String reason, String user) {}

@@ -169,6 +169,17 @@ public interface NodeControl {
   /** Journals that {@code mpp rejoin} is deleting the server's binary logs. Never blocks. */
   void announceRejoin(ServiceName service, ServerAddress server, String reason, String user);
 
+  /**
+   * Starts the lasting warning that an external replica may have discarded rows.
+   *
+   * @return completes when the warning is on disk
+   */
+  CompletableFuture<List<OperatorResult>> recordDivergedReplica(
+      ServiceName service, ServerAddress replica, String finding);
+
+  /** Ends that warning, except in a dry run, and returns whether there was one. Never blocks. */
+  boolean clearDivergedReplica(ServerAddress replica, boolean dryRun, String reason, String user);
+
   /** Returns the lease store's voters as known locally. Never blocks. */
   List<RaftVoter> voters();
 

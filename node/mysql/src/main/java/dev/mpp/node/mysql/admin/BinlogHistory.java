@@ -141,6 +141,18 @@ public final class BinlogHistory {
         : Duration.ofSeconds(seconds);
   }
 
+  /** Starts a new binary log, and returns the earlier files, which are now complete. */
+  public static List<String> closeBinaryLogs(ServerSession server) throws SQLException {
+    List<String> files = new ArrayList<>(BinlogReader.listFiles(server.connection()));
+    Rows.query(server.connection(), "FLUSH LOCAL BINARY LOGS");
+    // A rotation also deletes expired files.
+    files.retainAll(BinlogReader.listFiles(server.connection()));
+    if (files.isEmpty()) {
+      throw new SQLException("its binary logs were purged during the rejoin");
+    }
+    return files;
+  }
+
   /** Returns whether any file must be archived before the logs are deleted. */
   public boolean needsArchive() {
     return !needed.isEmpty();

@@ -2,7 +2,6 @@ package dev.mpp.node.mysql.admin;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet.Range;
-import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.ErrantGtidSet;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
@@ -19,7 +18,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,14 +31,9 @@ import java.util.stream.Stream;
  * without a reseed. All rows are reverted in one transaction, which also records the GTIDs in
  * {@code mpp.taken_back}, so an interrupted revert can be repeated. Not thread-safe.
  *
- * <p>The transactions may be local or replicated. After the rows, their GTIDs are resolved:
- *
- * <ul>
- *   <li>MariaDB: the server removes them from its binary log state and replica position.
- *   <li>MySQL: the ACTIVE server commits empty transactions with these GTIDs, so that none is
- *       reused. This waits until every server has reverted them, because a server that still had
- *       the rows would then look consistent.
- * </ul>
+ * <p>The transactions may be local or replicated. After the rows, a {@link GtidReservation} keeps
+ * their GTIDs from being reused. MariaDB then removes them from its binary log state and replica
+ * position.
  *
  * <p>Transactions of a source outside the service are never reverted; see {@link
  * OutsideTransactions}.
@@ -57,6 +50,10 @@ public final class ErrantTransactionReverter {
   private static final Duration ROW_CONVERGENCE_TIMEOUT = Duration.ofSeconds(30);
 
   private static final int MAX_VERIFIED_ROWS = 200;
+
+  static final String CREATE_RECORD_SQL =
+      "CREATE TABLE IF NOT EXISTS mpp.taken_back (gtid VARCHAR(200) PRIMARY KEY,"
+          + " at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB";
 
   private static final String TABLE_PROPERTIES_QUERY =
       "SELECT ENGINE = 'InnoDB' AND TABLE_TYPE = 'BASE TABLE' AS usual,"
@@ -293,9 +290,12 @@ public final class ErrantTransactionReverter {
    *     repeated
    */
   public Map<ServerAddress, String> revert(
-      ServerSession active, Map<ServerAddress, AdminSessionFactory> otherServers)
+      ServerSession active,
+      Map<ServerAddress, AdminSessionFactory> otherServers,
+      DivergedReplicaCheck externalReplicas)
       throws IOException {
-    return runWithRetry(sessions, server -> revert(server, active, otherServers));
+    var reservation = new GtidReservation(active, otherServers, externalReplicas);
+    return runWithRetry(sessions, server -> revert(server, reservation));
   }
 
   /**
@@ -305,11 +305,10 @@ public final class ErrantTransactionReverter {
    * @return the servers that prevent committing empty transactions for the reverted GTIDs, each
    *     with the reason; always empty on MariaDB
    */
-  private Map<ServerAddress, String> revert(
-      ServerSession server,
-      ServerSession active,
-      Map<ServerAddress, AdminSessionFactory> otherServers)
+  private Map<ServerAddress, String> revert(ServerSession server, GtidReservation reservation)
       throws IOException, SQLException {
+    ServerSession active = reservation.active();
+    Map<ServerAddress, AdminSessionFactory> otherServers = reservation.otherServers();
     otherServers.values().forEach(other -> stopIfReplicatingFrom(other, server.address()));
     Connection connection = server.connection();
     StoredProcedures.controlReplication(connection, "stop");
@@ -340,7 +339,10 @@ public final class ErrantTransactionReverter {
       if (deletesBinaryLogs()) {
         purgeBinlogs(connection);
       }
-      return injectEmptyTransactionsIfSafe(errant.set(), active, otherServers);
+      return reservation.commitEmptyTransactions(errant.set());
+    }
+    if (comparison.errant() instanceof ErrantGtidSet.OfMariaDb errant) {
+      reservation.skipSequenceNumbers(server, errant.ranges());
     }
     HarmlessErrantTransactions.resolve(server, active, comparison.errant());
     return Map.of();
@@ -364,70 +366,19 @@ public final class ErrantTransactionReverter {
    * Returns the GTIDs received by the default replication channel, or an empty string if there is
    * no such channel.
    */
-  private static String receivedGtids(ServerSession server) throws SQLException {
+  static String receivedGtids(ServerSession server) throws SQLException {
     return server.defaultChannel().map(ReplicationChannel::receivedGtids).orElse("");
   }
 
-  /**
-   * Commits empty transactions on the ACTIVE server for the reverted GTIDs, including those that
-   * other servers reverted earlier, unless some server may still have their rows.
-   *
-   * @return the servers that prevent this, each with the reason
-   */
-  private static Map<ServerAddress, String> injectEmptyTransactionsIfSafe(
-      MySqlGtidSet revertedHere,
-      ServerSession active,
-      Map<ServerAddress, AdminSessionFactory> otherServers)
-      throws IOException {
-    Map<ServerAddress, String> awaited = new LinkedHashMap<>();
-    Map<ServerAddress, MySqlGtidSet> unrevertedByServer = new LinkedHashMap<>();
-    List<String> revertedSets = new ArrayList<>(List.of(revertedHere.toString()));
-    for (Map.Entry<ServerAddress, AdminSessionFactory> other : otherServers.entrySet()) {
-      try (ServerSession session = other.getValue().open()) {
-        Connection connection = session.connection();
-        MySqlGtidSet reverted = union(List.copyOf(readRevertedGtids(connection)));
-        MySqlGtidSet revertedAndPurged =
-            intersection(
-                reverted, union(List.of(Rows.queryValue(connection, "SELECT @@gtid_purged"))));
-        MySqlGtidSet receivedOrExecuted =
-            union(
-                List.of(
-                    receivedGtids(session),
-                    session.dialect().readExecutedGtids(connection).toString()));
-        MySqlGtidSet errant =
-            receivedOrExecuted.without(active.query(active.dialect()::readExecutedGtids));
-        revertedSets.add(intersection(errant, revertedAndPurged).toString());
-        unrevertedByServer.put(other.getKey(), errant.without(revertedAndPurged));
-      } catch (IOException | SQLException e) {
-        awaited.put(other.getKey(), "may also have these transactions (" + e.getMessage() + ")");
-      }
-    }
-    MySqlGtidSet allReverted = union(revertedSets);
-    unrevertedByServer.values().removeIf(errant -> intersection(errant, allReverted).isEmpty());
-    unrevertedByServer.keySet().forEach(other -> awaited.put(other, "also has these transactions"));
-    if (awaited.isEmpty()) {
-      HarmlessErrantTransactions.resolve(active, active, new ErrantGtidSet.OfMySql(allReverted));
-    }
-    return awaited;
-  }
-
-  /** Parses and merges MySQL GTID sets. */
-  private static MySqlGtidSet union(List<String> parts) {
-    return GtidSet.parse(String.join(",", parts)) instanceof MySqlGtidSet typedSet
-        ? typedSet
-        : new MySqlGtidSet(Map.of());
-  }
-
-  private static MySqlGtidSet intersection(MySqlGtidSet first, MySqlGtidSet other) {
-    return first.without(first.without(other));
+  /** Returns the statement that records a GTID or range as reverted. */
+  static String recordRevertedSql(String gtid) {
+    return "INSERT IGNORE INTO mpp.taken_back (gtid) VALUES (" + SqlQuoting.literal(gtid) + ")";
   }
 
   /** Builds the revert as one transaction, which the server rolls back if the session is lost. */
   private List<String> buildRevertStatements(ServerSession server) {
     List<String> statements = new ArrayList<>();
-    statements.add(
-        "CREATE TABLE IF NOT EXISTS mpp.taken_back (gtid VARCHAR(200) PRIMARY KEY,"
-            + " at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB");
+    statements.add(CREATE_RECORD_SQL);
     if (!changes.isEmpty()) {
       statements.add("BINLOG '" + formatDescriptionEvent + "'");
     }
@@ -443,8 +394,7 @@ public final class ErrantTransactionReverter {
     statements.add("BEGIN");
     Set<String> gtids = new LinkedHashSet<>(comparison.errant().rangeStrings());
     changes.forEach(change -> gtids.add(change.gtid()));
-    String insertPrefix = "INSERT IGNORE INTO mpp.taken_back (gtid) VALUES (";
-    gtids.forEach(gtid -> statements.add(insertPrefix + SqlQuoting.literal(gtid) + ")"));
+    gtids.forEach(gtid -> statements.add(recordRevertedSql(gtid)));
     changes.reversed().forEach(change -> statements.add("BINLOG '" + change.undoEvent() + "'"));
     statements.add("COMMIT");
     return statements;

@@ -3,13 +3,10 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.Rows;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Path;
-import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +44,9 @@ public final class UnattendedRejoin {
      * @param files the closed binary logs, oldest first; at least one
      */
     void releaseBinaryLogs(List<String> files, BinlogHistory history) throws IOException;
+
+    /** Returns the check that runs before the GTIDs are reserved. */
+    DivergedReplicaCheck externalReplicas();
 
     /**
      * Called immediately before the first change, to check that the rejoin is still allowed.
@@ -98,7 +98,7 @@ public final class UnattendedRejoin {
           "it has to be reseeded, because " + plan.revertBlocker().orElse(""));
       if (plan.deletesBinaryLogs()) {
         List<String> files =
-            ErrantTransactionReverter.runWithRetry(sessions, UnattendedRejoin::closeBinaryLogs);
+            ErrantTransactionReverter.runWithRetry(sessions, BinlogHistory::closeBinaryLogs);
         safeguards.releaseBinaryLogs(
             files, BinlogHistory.inspect(sessions, source, comparison.errant()));
       }
@@ -109,20 +109,8 @@ public final class UnattendedRejoin {
           plan.isAlreadyReverted() || export.export(sessions, plan.firstTransaction(), file),
           "its errant transactions could not be saved completely");
       safeguards.beforeChange(plan.changesApplicationRows());
-      return new Reverted(plan, plan.revert(source, others));
+      return new Reverted(plan, plan.revert(source, others, safeguards.externalReplicas()));
     }
-  }
-
-  /** Starts a new binary log, and returns the earlier files, which are now complete. */
-  private static List<String> closeBinaryLogs(ServerSession server) throws SQLException {
-    List<String> files = new ArrayList<>(BinlogReader.listFiles(server.connection()));
-    Rows.query(server.connection(), "FLUSH LOCAL BINARY LOGS");
-    // A rotation also deletes expired files.
-    files.retainAll(BinlogReader.listFiles(server.connection()));
-    if (files.isEmpty()) {
-      throw new SQLException("its binary logs were purged during the rejoin");
-    }
-    return files;
   }
 
   private ErrantTransactionCheck compareAndValidate(ServerSession server, ServerSession source)

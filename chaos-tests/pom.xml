@@ -18,4 +18,19 @@
     <module>testkit</module>
     <module>external-scenarios</module>
   </modules>
+
+  <profiles>
+    <profile>
+      <!-- A build without tests does not download Debezium. -->
+      <id>tested</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <modules>
+        <module>debezium-reader</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

@@ -57,6 +57,12 @@
         </dependency>
         <dependency>
           <groupId>dev.mpp</groupId>
+          <artifactId>mpp-debezium-reader</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.mpp</groupId>
           <artifactId>mpp-mysql</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>

@@ -22,7 +22,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class TcpProxy implements AutoCloseable {
   private final ServerSocket server;
-  private final int targetPort;
+  private volatile int targetPort;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile List<Socket> halfOpenSockets = List.of();
   private volatile int mutedClientPort;
@@ -47,6 +47,14 @@ public final class TcpProxy implements AutoCloseable {
 
   public int acceptedCount() {
     return acceptedCount.get();
+  }
+
+  /** Closes all connections and sends new ones to another port, as a load balancer does. */
+  public void redirectTo(int port) throws IOException {
+    targetPort = port;
+    for (Socket socket : sockets) {
+      socket.close();
+    }
   }
 
   /** Drops all traffic from now on, on both existing and new connections. */

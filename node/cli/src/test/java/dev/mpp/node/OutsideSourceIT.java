@@ -195,7 +195,7 @@ final class OutsideSourceIT extends LoopbackSitesTestBase {
     Path config = configure(strict);
     CliRunner.of()
         .run(
-            "mysql prepare --all --admin root --admin-password-file %s --config %s --site a",
+            "mysql prepare --all --admin root --admin-password-file %s --config %s",
             dir.resolve("root"), config)
         .assertExit(0);
     for (String site : List.of("a", "b")) {
@@ -209,6 +209,7 @@ final class OutsideSourceIT extends LoopbackSitesTestBase {
     TestProcesses.writeSecret(dir.resolve("root"), "\n");
     String service =
         """
+        site: a
         services:
           - name: %s
             rpo: zero

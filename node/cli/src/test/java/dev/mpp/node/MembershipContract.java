@@ -129,7 +129,6 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
                       .run("status")
                       .unwrapped()
                       .assertOutContains("data-rolled-back", "--join", "mpp node replace b"));
-      System.out.println("DEBUG " + cliAt(site).run("status").out());
     }
     member("replace b --wait 1").assertExit(1).assertErrContains("--join");
     nodes.get("b").close();

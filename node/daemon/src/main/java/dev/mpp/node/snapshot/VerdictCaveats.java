@@ -41,7 +41,7 @@ final class VerdictCaveats {
 
   /**
    * Makes a verdict without a fault DEGRADED if a node has a problem. Any other verdict keeps its
-   * headline.
+   * headline, unless a rollback explains why a site is not eligible.
    */
   static ServiceVerdict withNodeFaults(
       ServiceVerdict base, NodeSnapshot snapshot, ServiceName service, long nowNanos) {
@@ -67,13 +67,23 @@ final class VerdictCaveats {
             .sorted(Comparator.comparing(Report::code))
             .toList();
     List<String> descriptions = reports.stream().map(Report::describe).distinct().toList();
-    if (reports.isEmpty() || base.code().isPresent()) {
+    Optional<Report> cause =
+        reports.stream()
+            .filter(
+                report ->
+                    base.code().isEmpty()
+                        || (base.code().get() == FaultCode.SITE_NOT_ELIGIBLE
+                            && report.code() == FaultCode.DATA_ROLLED_BACK))
+            .findFirst();
+    if (cause.isEmpty()) {
       return base.withDetail(String.join("; ", descriptions));
     }
-    Report worst = reports.getFirst();
+    Report worst = cause.get();
+    List<String> others =
+        descriptions.stream().filter(description -> !description.equals(worst.describe())).toList();
     VerdictText text =
         VerdictText.of(worst.describe())
-            .withDetail(String.join("; ", descriptions.subList(1, descriptions.size())))
+            .withDetail(String.join("; ", others))
             .withDetail(base.text().description());
     return new ServiceVerdict(
         Level.DEGRADED,

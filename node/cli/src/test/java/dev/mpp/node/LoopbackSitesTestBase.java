@@ -144,6 +144,11 @@ abstract class LoopbackSitesTestBase {
     return CliRunner.forNodes(operatorAddresses.get(site));
   }
 
+  /** Records that a site's node now runs on another loopback address, with the same ports. */
+  final void moveNode(String site, String address) {
+    operatorAddresses.compute(site, (_, old) -> address + old.substring(old.indexOf(':')));
+  }
+
   final String readLog(String site) throws IOException {
     return Files.readString(dir.resolve(site + ".log"));
   }

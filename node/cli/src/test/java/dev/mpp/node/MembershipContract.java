@@ -98,6 +98,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
 
     member("replace b --wait 1").assertExit(1).assertErrContains("with --join");
     Files.move(dir.resolve("data-b"), dir.resolve("lost-disk"));
+    moveNode("b", "127.0.2.2");
     startNode("b", NodeProcess.StartMode.JOIN);
     member("replace b --wait 40").assertExit(0).assertOutContains("ns.eraser.test. A 127.0.2.2");
     member("replace b --wait 40").assertExit(0).assertOutContains("already votes");

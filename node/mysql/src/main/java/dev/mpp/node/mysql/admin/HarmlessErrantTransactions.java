@@ -260,7 +260,7 @@ public final class HarmlessErrantTransactions {
    * Joins GTIDs so that the newest of each domain comes last, because the server continues from
    * that GTID.
    */
-  private static String joinSorted(List<String> gtids) {
+  static String joinSorted(List<String> gtids) {
     return gtids.stream()
         .filter(gtid -> !gtid.isEmpty())
         .sorted(

@@ -136,7 +136,8 @@ public final class ReplicaSetup {
 
   /**
    * Returns the position plus each GTID of the state that has a lower sequence number in the same
-   * domain.
+   * domain. The newest GTID of each domain comes last; otherwise the server would take an older one
+   * for its position, and reject a replica that asks for the newest.
    */
   static String binlogStateAt(String state, String position) {
     MariaDbGtidSet positionSet = (MariaDbGtidSet) GtidSet.parse(position);
@@ -151,6 +152,7 @@ public final class ReplicaSetup {
         sequences.putIfAbsent(entry.getKey(), entry.getValue());
       }
     }
-    return new MariaDbGtidSet(sequences).toString();
+    return HarmlessErrantTransactions.joinSorted(
+        HarmlessErrantTransactions.splitGtids(new MariaDbGtidSet(sequences).toString()));
   }
 }

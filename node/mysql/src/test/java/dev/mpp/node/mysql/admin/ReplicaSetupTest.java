@@ -10,5 +10,6 @@ class ReplicaSetupTest {
   void derivesGtidsThatPrecedeReseedPosition() {
     assertEquals("0-2-7", ReplicaSetup.binlogStateAt("", "0-2-7"));
     assertEquals("0-1-3,0-2-7", ReplicaSetup.binlogStateAt("0-1-3,0-2-9,0-3-8,1-1-2", "0-2-7"));
+    assertEquals("0-2-3,0-1-7", ReplicaSetup.binlogStateAt("0-2-3,0-1-9", "0-1-7"));
   }
 }

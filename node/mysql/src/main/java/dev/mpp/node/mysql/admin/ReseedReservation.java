@@ -1,7 +1,6 @@
 package dev.mpp.node.mysql.admin;
 
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.ServerAddress;
@@ -24,6 +23,9 @@ import java.util.function.Predicate;
 /**
  * Reserves the GTIDs that a reseed discards; see {@link GtidReservation}. The recipient keeps its
  * UUID or server ID but forgets its GTIDs, and would use them again. Methods block.
+ *
+ * <p>On MySQL this includes heartbeats, because Debezium refuses to start from a position that the
+ * server lacks.
  *
  * <p>MySQL GTIDs are reserved after the copy, when the rows are gone. The command may be
  * interrupted before that, so the table {@code mpp.discarded} of the ACTIVE server and the donor
@@ -72,7 +74,7 @@ public record ReseedReservation(
           instanceof ErrantGtidSet.OfMySql own) {
         MySqlGtidSet discarded =
             select(
-                HeartbeatGtids.without(own.set()),
+                own.set(),
                 source ->
                     !isNewServer
                         || (known instanceof MySqlGtidSet knownSet

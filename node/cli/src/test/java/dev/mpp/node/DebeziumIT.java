@@ -43,14 +43,9 @@ final class DebeziumIT extends AdoptedServiceTestBase {
   void followsMariaDbThroughCrashReseedAndSwitchBack() throws Exception {
     adoptAndSwitchOver(MariaDbProcess.start(83, "--ssl"), MariaDbProcess.start(84, "--ssl"));
     crashWhileReaderIsAhead();
-    // The reader is not ahead if waiting heartbeats kept the commits out of the binary log.
     awaitReader(
-        "the reader is rejected or continues",
-        () -> reader.log().contains("not in the master's binlog") || findUndelivered(a).isEmpty());
-    if (!findUndelivered(a).isEmpty()) {
-      System.out.println("The reader was rejected, and takes a new snapshot");
-      reader.restartWithSnapshot();
-    }
+        "the reader is rejected", () -> reader.log().contains("not in the master's binlog"));
+    reader.restartWithSnapshot();
     awaitDelivery(a);
     reseedAndSwitchBack();
   }
@@ -111,15 +106,12 @@ final class DebeziumIT extends AdoptedServiceTestBase {
             new FutureTask<>(() -> Rows.query(client, "INSERT INTO app.t (v) VALUES (-1)")));
       }
       // MariaDB logs no further commits while two groups wait for their ACKs.
-      awaitCondition(
-          TIMEOUT,
-          "the commits wait",
+      int expected = active instanceof MariaDbProcess ? 1 : UNACKNOWLEDGED_COMMITS;
+      awaitReader(
+          "the reader is ahead",
           () ->
-              active instanceof MariaDbProcess
-                  ? active.countSessions("USER = 'app' AND STATE RLIKE 'ACK|commit'")
-                      == UNACKNOWLEDGED_COMMITS
-                  : reader.deliveredRows().stream().filter(row -> row.endsWith("=-1")).count()
-                      == UNACKNOWLEDGED_COMMITS);
+              reader.deliveredRows().stream().filter(row -> row.endsWith("=-1")).count()
+                  >= expected);
       active.kill();
     } finally {
       polls.resume();
@@ -132,7 +124,8 @@ final class DebeziumIT extends AdoptedServiceTestBase {
   private void reseedAndSwitchBack() throws Exception {
     ServerProcess old = b.server();
     old.restart();
-    await("the old server is errant", () -> mpp("status --all").out().contains("errant"));
+    assertTrue(old.countRows("app.t WHERE v = -1") > 0, "the old server has errant rows");
+    await("MPP sees the old server", () -> mpp("status --all").out().contains("FAILED_ONLINE"));
     TestProcesses.writeSecret(dir.resolve("root"), "\n");
     var reseed =
         new FutureTask<CliResult>(

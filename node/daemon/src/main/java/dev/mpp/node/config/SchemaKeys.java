@@ -784,13 +784,13 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.YES,
             "after a failover, saves and reverts errant transactions unless there is evidence"
-                + " that a client saw them succeed; `mpp init` writes this block (docs/how-to/automatic-rejoin.md)"),
+                + " that a client saw them succeed (docs/how-to/automatic-rejoin.md)"),
         key(
             "services[].auto-rejoin.user",
             Format.TEXT,
             NoDefault.REQUIRED,
             Restart.YES,
-            "a dedicated account, which `mpp mysql prepare` creates; it may write only from a server's own site"),
+            "a dedicated account with all privileges, which `mpp mysql prepare` creates"),
         key(
             "services[].auto-rejoin.password",
             SecretType.SECRET,

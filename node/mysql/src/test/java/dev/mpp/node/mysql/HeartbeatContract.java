@@ -196,7 +196,9 @@ abstract class HeartbeatContract extends RealServerTestBase {
     db.execute("SET GLOBAL slow_query_log = ON");
     int loginEntries;
     try {
-      db.killManagerSessions(); // New sessions inherit the settings.
+      // New sessions inherit the settings.
+      close();
+      promote();
       awaitHeartbeats(3);
       loginEntries = Files.readString(log).length();
       awaitHeartbeats(4);

@@ -97,13 +97,23 @@ public final class LocalPoolState {
     if (server == null || server.polls.facts().isEmpty()) {
       return "";
     }
-    if (server.polls.requireFacts().commitProbe().blocksFence()) {
-      return SwitchoverPrecondition.describeStall(server.address);
+    String stall = describeStall();
+    if (!stall.isEmpty()) {
+      return stall;
     }
     ServerActivity activity = server.polls.requireFacts().vitals().activity();
     return !activity.largeWrite().isEmpty() || activity.runningWork().isEmpty() || interruptsWork
         ? activity.largeWrite()
         : SwitchoverPrecondition.describeRunningWork(activity.runningWork());
+  }
+
+  /** Describes a stall of the ACTIVE server that would block a fence, or returns an empty string. */
+  public String describeStall() {
+    LocalServerState server = activeServer();
+    return server != null
+            && server.polls.facts().filter(facts -> facts.commitProbe().blocksFence()).isPresent()
+        ? SwitchoverPrecondition.describeStall(server.address)
+        : "";
   }
 
   /** Returns whether MPP is trying a switchover because a local server is about to stop. */

@@ -514,7 +514,9 @@ public final class SwitchoverController {
       return Optional.of("a fence hook is still running for a server at another site");
     }
     String fenceObstacle =
-        localPool.describeFenceObstacle(switchover.interruptsWork() || mustLeaveNow());
+        isolation.isUnreachableForClients()
+            ? localPool.describeStall()
+            : localPool.describeFenceObstacle(switchover.interruptsWork() || mustLeaveNow());
     if (!fenceObstacle.isEmpty()) {
       return Optional.of(fenceObstacle);
     }

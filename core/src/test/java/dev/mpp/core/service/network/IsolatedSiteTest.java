@@ -18,6 +18,8 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.Reach;
+import dev.mpp.core.model.ServerActivity;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.TrafficView;
@@ -30,6 +32,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the behaviour of site A when it loses its uplink but still reaches site B. */
@@ -41,6 +44,7 @@ final class IsolatedSiteTest extends ControllerFixture {
   private long lastProbeAtBNanos;
   private SiteView.ViewId viewSeenByB = SiteView.ViewId.NONE;
   private List<NetworkAlert> alertsOfB = List.of();
+  private ServerActivity activity = ServerActivity.NONE;
 
   private void configure(Consumer<SiteSettings.ServiceOptions> overrides) {
     start(overrides, FIRST_SERVER);
@@ -88,7 +92,7 @@ final class IsolatedSiteTest extends ControllerFixture {
       renewAsB();
     }
     if (state() == ServerState.ACTIVE) {
-      poll(FactsBuilder.writable());
+      poll(FactsBuilder.writable().with(ServerFacts.Vitals.NONE.withActivity(activity)));
     }
     dispatch(new SiteEvent.CheckpointResult(EDGE, true, "", nowNanos, 0));
     dispatch(
@@ -173,6 +177,16 @@ final class IsolatedSiteTest extends ControllerFixture {
     assertEquals(
         "a is isolated: 1 of 1 external checkpoints failed, edge router reachable",
         leaseEntry().switchover().orElseThrow().reason());
+  }
+
+  /** Otherwise any application account could keep the role at a site that clients cannot reach. */
+  @ParameterizedTest
+  @CsvSource({"'', ALTER TABLE in session 7", "session 7 has changed 50000 rows, ''"})
+  void leavesWithoutWaitingForClientWork(String largeWrite, String runningWork) {
+    startActive(_ -> {});
+    activity = ServerActivity.ofSessions(largeWrite, runningWork, "");
+    probeRounds(4, false, true);
+    assertEquals("FENCE", view().phase());
   }
 
   @Test

@@ -326,7 +326,7 @@ DO BEGIN
           FETCH clients INTO target_id, is_sleeping;
         END WHILE;
         CLOSE clients;
-        CALL mpp.kill_outside_appliers();
+        CALL mpp.kill_outside_appliers(rounds > 1);
         IF rounds > 1 AND ${read-only} <> 1 THEN
           CALL mpp.kill_disguised_sessions();
         END IF;

@@ -89,8 +89,12 @@ END;;
 -- block a fence. The statement is rolled back, and the next ACTIVE server fetches it again. Commits are left
 -- to mpp.kill_waiting_commits. MariaDB does not show an applier's channel, but the default channel does not
 -- run on an ACTIVE server.
+--
+-- A MariaDB server on which MPP has never started a channel may have one that mpp.yml does not name, or may be
+-- a replica that was made writable. Its appliers are killed only if the fence has already timed out once
+-- (p_overdue), and only while their I/O threads run, because the relay log would otherwise be discarded.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.kill_outside_appliers*/;;
-CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_outside_appliers()
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_outside_appliers(IN p_overdue INT)
 READS SQL DATA
 SQL SECURITY INVOKER
 COMMENT 'MPP: kills appliers that block a fence'
@@ -101,7 +105,8 @@ BEGIN
     /*M! SELECT ID FROM information_schema.PROCESSLIST
     WHERE USER = 'system user' AND COMMAND IN ('Slave_SQL', 'Slave_worker')
       AND STATE NOT REGEXP '^Commit$|semi-sync ACK|has read all|Waiting for (work|prior|room|backup)'
-      AND EXISTS (SELECT 1 FROM mpp.outside_channels)
+      AND (EXISTS (SELECT 1 FROM mpp.outside_channels) OR (p_overdue AND (
+        SELECT SUM(COMMAND = 'Slave_IO') >= SUM(COMMAND = 'Slave_SQL') FROM information_schema.PROCESSLIST)))
       -- The applier could become the leader of a client's group commit just before it is killed.
       AND NOT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
         WHERE USER <> 'system user' AND STATE REGEXP '^Commit$|semi-sync ACK')*/
@@ -127,7 +132,7 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: kills appliers that block a fence'
 BEGIN
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('interrupt_outside_channels'); END IF;
-  CALL mpp.kill_outside_appliers();
+  CALL mpp.kill_outside_appliers(0);
 END;;
 
 DELIMITER ;

@@ -7,8 +7,10 @@ import dev.mpp.node.mysql.account.OutsideChannels;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import java.io.IOException;
+import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
@@ -162,10 +164,7 @@ abstract class OutsideChannelContract extends RealServerTestBase {
   void fencesServerWhoseApplierRunsLongStatement() throws Exception {
     promoteAndConfirm();
     assertRowArrives();
-    source.execute(
-        "SET binlog_format = STATEMENT; INSERT INTO app.feed SELECT 100 + SLEEP(IF(@@port = %d, 900, 0))"
-            .formatted(db.address().port()));
-    awaitSleepingApplier();
+    sendLongStatement();
     managed.fence();
     setRole(false, false);
     pollUntil("the channel stops", this::isStopped);
@@ -177,6 +176,45 @@ abstract class OutsideChannelContract extends RealServerTestBase {
     assertEquals(0, db.countRows("app.feed WHERE id >= 100"));
     assertFalse(
         hasAllTransactionsOfSource(), "the next ACTIVE server must fetch the statement again");
+  }
+
+  @Test
+  @Tag("nightly")
+  void deadManSwitchKillsApplierOfUnlistedChannel() throws Exception {
+    channels = OutsideChannels.NONE;
+    managed.promote(++epoch);
+    managed.awaitDeadMan();
+    db.controlChannel("START", "feed");
+    sendLongStatement();
+    managed.close();
+    await("the dead-man switch fences the server", db::isFenced);
+    assertEquals(List.of(), db.queryRows("SELECT id FROM app.feed"));
+  }
+
+  @Test
+  void listsDdlOfSourceAsRunningWork() throws Exception {
+    promoteAndConfirm();
+    assertRowArrives();
+    try (Connection report = db.connectAsApp()) {
+      Rows.query(report, "BEGIN; SELECT * FROM app.feed");
+      source.execute("ALTER TABLE app.feed ADD COLUMN v INT");
+      managed.awaitFacts(
+          "the statement is listed",
+          facts -> facts.vitals().activity().runningWork().startsWith("ALTER TABLE in session"));
+    }
+    managed.awaitFacts("it is over", facts -> facts.vitals().activity().runningWork().isEmpty());
+  }
+
+  /** Inserts two rows, because MySQL completes a statement that is killed in its last SLEEP(). */
+  private void sendLongStatement() throws Exception {
+    source.execute(
+        """
+        SET binlog_format = STATEMENT;
+        INSERT INTO app.feed SELECT n + SLEEP(IF(@@port = %d, 900, 0))
+        FROM (SELECT 100 AS n UNION ALL SELECT 200) AS two_rows
+        """
+            .formatted(db.address().port()));
+    awaitSleepingApplier();
   }
 
   private boolean hasAllTransactionsOfSource() throws Exception {

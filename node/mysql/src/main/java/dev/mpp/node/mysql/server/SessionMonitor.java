@@ -40,7 +40,7 @@ final class SessionMonitor {
       """
       SELECT ID AS id, USER AS user, COMMAND AS command, TIME AS seconds, STATE AS state, \
       LEFT(INFO, 1000) AS statement FROM information_schema.PROCESSLIST \
-      WHERE USER NOT IN ('system user', 'event_scheduler', 'mppfence', SUBSTRING_INDEX(USER(), '@', 1)) \
+      WHERE USER NOT IN ('event_scheduler', 'mppfence', SUBSTRING_INDEX(USER(), '@', 1)) \
       AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed') \
       AND (COMMAND <> 'Sleep' OR ID IN (%s)) ORDER BY TIME DESC, ID LIMIT 2000\
       """;
@@ -131,7 +131,10 @@ final class SessionMonitor {
         describeLockQueue(connection, sessions));
   }
 
-  /** Returns the busy client sessions and the given idle ones, the longest-running first. */
+  /**
+   * Returns the busy client sessions and the given idle ones, the longest-running first. The
+   * applier of an outside channel counts while it runs DDL, which a fence would kill too.
+   */
   private static List<ClientSession> readSessions(Connection connection, List<Long> idleIds)
       throws SQLException {
     String ids = idleIds.stream().map(id -> ", " + id).collect(Collectors.joining("", "0", ""));
@@ -145,6 +148,7 @@ final class SessionMonitor {
                     Rows.number(row, "seconds"),
                     Rows.text(row, "state"),
                     Rows.text(row, "statement")))
+        .filter(session -> !session.user().equals("system user") || session.isChangingTables())
         .toList();
   }
 

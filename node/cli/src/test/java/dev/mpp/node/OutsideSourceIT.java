@@ -219,7 +219,7 @@ final class OutsideSourceIT extends LoopbackSitesTestBase {
             poll: {interval: 500ms, timeout: 4s}
             mysql: {user: mpp, password-file: secret}
             replication-account: {user: repl, password-file: repl}
-            auto-rejoin: {user: mpp_rejoin, password-file: secret, delete-binary-logs: true}
+            auto-rejoin: {user: mpp_rejoin, password-file: secret}
             outside-channels: [feed]
             sites:
               - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s"}

@@ -107,7 +107,9 @@ public final class LocalPoolState {
         : SwitchoverPrecondition.describeRunningWork(activity.runningWork());
   }
 
-  /** Describes a stall of the ACTIVE server that would block a fence, or returns an empty string. */
+  /**
+   * Describes a stall of the ACTIVE server that would block a fence, or returns an empty string.
+   */
   public String describeStall() {
     LocalServerState server = activeServer();
     return server != null

@@ -2,20 +2,24 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.node.mysql.account.OutsideChannels;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import java.io.IOException;
 import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a server whose channel {@code feed} from an outside source follows the ACTIVE role. */
 abstract class OutsideChannelContract extends RealServerTestBase {
@@ -39,11 +43,13 @@ abstract class OutsideChannelContract extends RealServerTestBase {
     db = startPrepared(1);
     db.defineChannel("feed", source);
     setRole(false, false);
-    managed =
-        manage(
-                ServerOptions.of(db.address(), "orders", MANAGER, seconds(2))
-                    .withOutsideChannels(() -> channels))
-            .awaitReachable();
+    managed = startManager().awaitReachable();
+  }
+
+  private ManagedServerFixture startManager() throws Exception {
+    return manage(
+        ServerOptions.of(db.address(), "orders", MANAGER, seconds(2))
+            .withOutsideChannels(() -> channels));
   }
 
   private void setRole(boolean active, boolean paused) {
@@ -157,6 +163,36 @@ abstract class OutsideChannelContract extends RealServerTestBase {
     managed.perform(ManagedServerFixture.FENCE, seconds(3));
     setRole(false, false);
     pollUntil("no applier is left", () -> db.countSessions("USER = 'system user'") == 0);
+  }
+
+  /** As after a dead-man fence, no poll has seen the read-only server before its STOP blocks. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("nightly")
+  void releasesStoppingApplierWithoutSuccessfulPoll(boolean listed) throws Exception {
+    assumeTrue(db instanceof MariaDbProcess, "only MariaDB's polls wait for the binary log");
+    db.execute("SET GLOBAL slave_parallel_threads = 4");
+    managed.preparePromotion();
+    setRole(true, false);
+    assertRowArrives();
+    managed.setSemiSyncSource(true);
+    source.execute("INSERT INTO app.feed VALUES (100)");
+    pollUntil("the applier waits", () -> db.countSessions(WAITING_APPLIER) > 0);
+    source.execute("INSERT INTO app.feed VALUES (101)");
+    await("a second commit locks the binary log", () -> db.countSessions("STATE = 'Commit'") > 0);
+    managed.close();
+    Thread.startVirtualThread(new FutureTask<>(this::stopChannelAsDefiner));
+    await("STOP blocks", () -> db.countSessions("STATE LIKE 'Killing %'") > 0);
+
+    channels = listed ? new OutsideChannels(List.of("feed"), false, false) : OutsideChannels.NONE;
+    managed = startManager();
+    pollUntil("no applier is left", () -> db.countSessions("USER = 'system user'") == 0);
+  }
+
+  private Object stopChannelAsDefiner() throws IOException {
+    try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
+      return session.query(c -> Rows.query(c, "CALL mpp.control_outside_channel('feed', 'stop')"));
+    }
   }
 
   @Test

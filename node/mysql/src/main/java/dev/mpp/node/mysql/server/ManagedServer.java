@@ -245,6 +245,9 @@ final class ManagedServer implements MySqlServer {
         context.pollSession.disconnect(); // A session keeps the privileges it had at login.
       }
       String hint = pollFailureHint(e, previousSessionId);
+      if (e.failure() == PollFailure.NO_ANSWER && !context.flavor.isKnownMySql()) {
+        outsideChannels.onPollBlocked();
+      }
       HangDiagnosis cause = hangDiagnosis;
       if (e.failure() == PollFailure.NO_ANSWER
           && cause.applierBusy()

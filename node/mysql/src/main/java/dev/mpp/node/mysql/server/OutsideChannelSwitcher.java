@@ -67,6 +67,7 @@ final class OutsideChannelSwitcher {
   private final Runnable wake;
   private final AtomicBoolean interruptRequested = new AtomicBoolean();
   private final AtomicBoolean startRequested = new AtomicBoolean();
+  private final AtomicBoolean pollBlocked = new AtomicBoolean();
   private volatile String problem = "";
 
   /** The promotion to which the two maps refer. All three belong to the switcher's thread. */
@@ -92,6 +93,15 @@ final class OutsideChannelSwitcher {
     if (!context.options.outsideChannels().get().names().isEmpty() || !problem.isEmpty()) {
       wake.run();
     }
+  }
+
+  /**
+   * Schedules a round even without configured channels, because a fence also stops unlisted ones,
+   * and an applier that waits for an ACK can block MariaDB's polls. Never blocks.
+   */
+  void onPollBlocked() {
+    pollBlocked.set(true);
+    wake.run();
   }
 
   /** Schedules a start, because making a server writable stops all of its channels. */
@@ -134,13 +144,15 @@ final class OutsideChannelSwitcher {
   }
 
   private void runRound() {
+    boolean blocked = pollBlocked.getAndSet(false) && !context.isPromoted();
     if (context.options.outsideChannels().get().names().isEmpty()) {
       problem = "";
-      return;
+      if (!blocked) {
+        return;
+      }
     }
-    // A blocked STOP statement can also block the polls.
-    boolean mayWaitForAck = context.isStandby() && context.semiSync.sourceEnabled();
-    if (context.commitsStalled || (!context.reachable && !mayWaitForAck)) {
+    // A blocked STOP statement can also block the polls, whose last results are then outdated.
+    if (context.isPromoted() && (context.commitsStalled || !context.reachable)) {
       return;
     }
     try {
@@ -186,9 +198,7 @@ final class OutsideChannelSwitcher {
    * waits for an ACK that no replica will send. No client waits for that commit.
    */
   private void releaseStoppingApplier(Connection connection) throws SQLException {
-    if (context.semiSync.sourceEnabled()
-        && Rows.exists(connection, ONLY_APPLIER_WAITS_QUERY)
-        && !context.isPromoted()) {
+    if (Rows.exists(connection, ONLY_APPLIER_WAITS_QUERY) && !context.isPromoted()) {
       boolean unused = SemiSyncVariables.configureSource(connection, false);
       log.info(
           "{}: switched semi-sync off, so that its outside channels can stop",

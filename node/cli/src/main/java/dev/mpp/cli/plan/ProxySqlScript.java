@@ -40,6 +40,9 @@ record ProxySqlScript(
       -- Clients that keep their connection drain in a switchover only with the following setting. A separate
       -- SELECT LAST_INSERT_ID() outside a transaction may then return a wrong value.
       --   SET mysql-auto_increment_delay_multiplex=0;
+      -- Java drivers read system variables when they connect, which would tie them to a server connection.
+      INSERT OR IGNORE INTO mysql_query_rules (rule_id, active, match_digest, multiplex, comment)
+        VALUES (0, 1, '^ *SELECT +(@@[^@]+)+$', 2, 'MPP: reading system variables keeps multiplexing');
       -- Drivers choose their set-up queries by the version that ProxySQL announces.
       """;
 
@@ -95,9 +98,11 @@ record ProxySqlScript(
       LOAD MYSQL VARIABLES TO RUNTIME;
       LOAD MYSQL SERVERS TO RUNTIME;
       LOAD MYSQL USERS TO RUNTIME;
+      LOAD MYSQL QUERY RULES TO RUNTIME;
       SAVE MYSQL VARIABLES TO DISK;
       SAVE MYSQL SERVERS TO DISK;
       SAVE MYSQL USERS TO DISK;
+      SAVE MYSQL QUERY RULES TO DISK;
       """;
 
   String render() {

@@ -77,7 +77,8 @@ MODIFIES SQL DATA
 SQL SECURITY INVOKER
 COMMENT 'MPP: commits a heartbeat'
 BEGIN
-  DECLARE row_key VARCHAR(64) DEFAULT CONCAT('#', p_gtid);
+  -- An ASCII value can be compared with the column, whatever its collation is.
+  DECLARE row_key VARCHAR(64) CHARACTER SET ascii DEFAULT CONCAT('#', p_gtid);
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
     ROLLBACK;
     /*M! SET SESSION gtid_domain_id = DEFAULT, server_id = DEFAULT, gtid_seq_no = 0; */

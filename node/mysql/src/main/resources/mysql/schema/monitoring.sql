@@ -61,7 +61,10 @@ BEGIN
   DECLARE stopped TEXT DEFAULT '';
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('show_status'); END IF;
   -- Keeps the caller's later polls out of the slow query log. MPP's account may not set this variable itself.
-  SET SESSION min_examined_row_limit = 4294967295;
+  BEGIN
+    DECLARE CONTINUE HANDLER FOR 1227 BEGIN END; -- the 'dead man' topic reports the missing privilege
+    SET SESSION min_examined_row_limit = 4294967295;
+  END;
   CASE p_topic
     WHEN 'dead man' THEN
       BEGIN

@@ -212,7 +212,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     for (String call :
         byFlavor(
             List.of("arm('')", "advance_gtid('orders', 1, 'a')", "reset_binlog('', '')"),
-            List.of("arm('')", "abort_partial_transaction()"))) {
+            List.of("arm('')", "abort_partial_transaction('')"))) {
       Rows.query(manager, "DO GET_LOCK('mpp_lease', 10)");
       SQLException refusal =
           assertThrows(SQLException.class, () -> Rows.query(manager, "CALL mpp." + call));

@@ -20,6 +20,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -199,6 +200,7 @@ abstract class ReplicationChainContract extends RealServerTestBase {
 
   /** Such a fence occurs when MPP starts at the site or another site takes over. */
   @Test
+  @Tag("safety-deadline") // A fence whose SET is slow kills all sessions.
   void fenceKeepsReadersOfReadOnlyReplica() throws Exception {
     startServers(2);
     promote(1, 1);

@@ -35,6 +35,7 @@ final class BlockingSessionKillerIT {
           Connection waiting = server.connectAs(MANAGER);
           Connection inTransaction = server.connectAsApp();
           Connection idle = server.connectAsApp()) {
+        var _ = context.flavor.detectOrVerify(server.queryValue("SELECT VERSION()"));
         Rows.query(inTransaction, "START TRANSACTION WITH CONSISTENT SNAPSHOT");
         Rows.query(idle, "LOCK TABLES app.t WRITE");
         for (int i = 0; i < 3; i++) {

@@ -27,7 +27,8 @@ END;;
 -- therefore killed last, and only while a SET GLOBAL read_only is pending, which keeps new writes from
 -- joining a group. The pending statement must be the same throughout, because the dead-man event's
 -- attempts time out after one second. A leader that waits for the disk looks like the other members, so
--- the oldest commit is killed last. The leader can also be the applier of an outside channel.
+-- the oldest commit is killed last. The leader can also be the applier of an outside channel. Parallel
+-- appliers are killed like clients, because each of their groups would otherwise wait for an ACK in turn.
 --
 -- Killing the leader increments Rpl_semi_sync_master_no_tx. @mpp_commits_without_ack receives the previous
 -- value, which tells MPP whether any client saw a commit succeed without an ACK. @mpp_fence_query_id
@@ -38,12 +39,14 @@ COMMENT 'MPP: kills commits that wait for a semi-sync ACK'
 BEGIN
   DECLARE fence_query_id BIGINT DEFAULT (SELECT MIN(QUERY_ID) FROM information_schema.PROCESSLIST
     WHERE INFO LIKE 'SET GLOBAL read_only%' AND STATE = 'Waiting for backup lock');
+  DECLARE is_leader_waiting INT DEFAULT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+    WHERE STATE LIKE '%semi-sync ACK%');
   DECLARE commits_without_ack BIGINT UNSIGNED;
   DECLARE CONTINUE HANDLER FOR 1094 SET killed = killed - 1; -- the session has already exited
   FOR client IN (
     SELECT ID, STATE LIKE '%semi-sync ACK%' AS awaits_ack FROM information_schema.PROCESSLIST
     WHERE fence_query_id IS NOT NULL AND ID <> CONNECTION_ID() AND USER <> 'event_scheduler'
-      AND (USER <> 'system user' OR STATE LIKE '%semi-sync ACK%')
+      AND (USER <> 'system user' OR STATE LIKE '%semi-sync ACK%' OR (COMMAND = 'Slave_worker' AND is_leader_waiting))
       AND COMMAND NOT IN ('Binlog Dump', 'Daemon')
       AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
     ORDER BY awaits_ack, STATE = 'Commit', TIME_MS) DO

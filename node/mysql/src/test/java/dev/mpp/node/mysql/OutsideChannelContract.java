@@ -15,6 +15,7 @@ import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -187,6 +188,25 @@ abstract class OutsideChannelContract extends RealServerTestBase {
     channels = listed ? new OutsideChannels(List.of("feed"), false, false) : OutsideChannels.NONE;
     managed = startManager();
     pollUntil("no applier is left", () -> db.countSessions("USER = 'system user'") == 0);
+  }
+
+  @Test
+  @Tag("safety-deadline")
+  void deadManFencesInTimeDespiteParallelAppliersThatWaitForAcks() throws Exception {
+    assumeTrue(db instanceof MariaDbProcess, "KILL does not end a waiting commit on MySQL");
+    db.execute("SET GLOBAL slave_parallel_threads = 16");
+    promoteAndConfirm();
+    assertRowArrives();
+    managed.awaitDeadMan();
+    managed.setSemiSyncSource(true);
+    for (int id = 100; id < 160; id++) {
+      source.execute("INSERT INTO app.feed VALUES (" + id + ")");
+    }
+    pollUntil("the applier waits", () -> db.countSessions(WAITING_APPLIER) > 0);
+    managed.close();
+    Awaitility.await("the dead-man switch fences the server")
+        .atMost(seconds(4))
+        .until(db::isFenced);
   }
 
   private Object stopChannelAsDefiner() throws IOException {

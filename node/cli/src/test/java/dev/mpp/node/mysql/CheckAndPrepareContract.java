@@ -141,10 +141,7 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
         "ALTER TABLE mpp.fence_exemption ENGINE = MyISAM", "mpp.fence_exemption has [engine=myisam]"
       },
       {"DROP TABLE mpp.canary", "mpp.canary is missing"},
-      {
-        db.queryValue(DROP_PROCEDURES),
-        byFlavor("mpp.switch_events missing", "mpp.show_status missing")
-      },
+      {db.queryValue(DROP_PROCEDURES), "mpp.fence_server, mpp."},
       {
         "ALTER DEFINER = mppfence@localhost EVENT mpp.dead_man ON SCHEDULE EVERY 1 HOUR",
         "mpp.dead_man is not currently scheduled to run every second"

@@ -144,7 +144,10 @@ class DeadLoadBalancerIT {
     Awaitility.await()
         .atMost(TIMEOUT)
         .untilAsserted(
-            () -> assertEquals(expected, working.matcher(get("/api/v1/status")).results().count()));
+            () -> {
+              String status = get("/api/v1/status");
+              assertEquals(expected, working.matcher(status).results().count(), status);
+            });
   }
 
   private void awaitResponse(String path, String... expected) {

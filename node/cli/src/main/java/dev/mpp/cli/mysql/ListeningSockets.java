@@ -1,4 +1,4 @@
-package dev.mpp.cli.operator;
+package dev.mpp.cli.mysql;
 
 import dev.mpp.node.mysql.check.LocalHost;
 import java.io.IOException;
@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.Set;
 
 /** The TCP addresses at which a local process listens, from the files of proc(5). */
-record ListeningSockets(List<InetSocketAddress> addresses) {
+public record ListeningSockets(List<InetSocketAddress> addresses) {
   private static final String LISTEN_STATE = "0A";
 
   /** Reads the sockets of a process of the same user or, as root, of any process. */
-  static ListeningSockets ofProcess(long pid) throws IOException {
+  public static ListeningSockets ofProcess(long pid) throws IOException {
     Path process = Path.of("/proc", Long.toString(pid));
     Set<String> openFiles = new HashSet<>();
     try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(process.resolve("fd"))) {
@@ -45,7 +45,7 @@ record ListeningSockets(List<InetSocketAddress> addresses) {
   }
 
   /** Returns whether a connection to this host and port reaches one of the sockets. May block. */
-  boolean accepts(String host, int port) {
+  public boolean accepts(String host, int port) {
     return addresses.stream()
         .filter(socket -> socket.getPort() == port)
         .map(InetSocketAddress::getAddress)

@@ -51,8 +51,7 @@ answers_http() (
   exec 3<>/dev/tcp/127.0.78.1/7480 && printf 'GET /health HTTP/1.0\r\n\r\n' >&3 && read -r -t 30 -u 3
 )
 
-# The cache also covers the code of a failover, which the node runs once after its start.
-until (: </dev/tcp/127.0.78.1/7402 && grep -q 'warm-up finished' log && answers_http) 2>/dev/null; do
+until (: </dev/tcp/127.0.78.1/7402 && answers_http) 2>/dev/null; do
   kill -0 "$node" 2>/dev/null && ((SECONDS < 300)) || fail "the training node did not start"
   sleep 0.5
 done

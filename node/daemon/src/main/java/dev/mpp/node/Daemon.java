@@ -14,7 +14,6 @@ import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.leasestore.LeaseStoreStartException;
 import dev.mpp.node.leasestore.RaftStorageDirectory;
-import dev.mpp.node.loop.FailoverWarmUp;
 import dev.mpp.node.monitor.CertificateMonitor;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.operator.SystemdNotifier;
@@ -67,9 +66,6 @@ public record Daemon(
   private static final int EXIT_FAILED = 1;
   private static final Duration RESTART_DELAY = Duration.ofSeconds(30);
   private static final int EXIT_INVALID_CONFIG = 2;
-
-  /** Leaves the CPU to a restarted node until it has normally resumed its leases. */
-  private static final Duration WARM_UP_DELAY = Duration.ofSeconds(2);
 
   public static StartMode startModeOf(boolean bootstrap, boolean join) {
     return bootstrap ? StartMode.BOOTSTRAP : join ? StartMode.JOIN : StartMode.EXISTING_MEMBER;
@@ -298,26 +294,8 @@ public record Daemon(
         return EXIT_FAILED;
       }
     }
-    if (!config.localSite().witness()) {
-      Thread.ofPlatform().daemon().name("warm-up").start(Daemon::warmUpFailoverCode);
-    }
     ended.await();
     return 0;
-  }
-
-  /** A failed warm-up only makes the first failover slower, so the node keeps running. */
-  private static void warmUpFailoverCode() {
-    try {
-      Thread.sleep(WARM_UP_DELAY);
-      long startNanos = System.nanoTime();
-      var _ = FailoverWarmUp.run();
-      // create-aot-cache.sh waits for this message.
-      LOG.info("warm-up finished in {} ms", (System.nanoTime() - startNanos) / 1_000_000);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException e) {
-      LOG.warn("warm-up finished with an error, so the first role change may be slower", e);
-    }
   }
 
   /** Whether the failure is an expected problem of the host, which needs no stack trace. */

@@ -19,7 +19,7 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.leasestore.LeaseStore;
-import dev.mpp.node.poll.PollClock;
+import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import java.util.ArrayList;
@@ -109,7 +109,7 @@ public final class NodeLoop implements AutoCloseable {
 
   private final SiteController controller;
   private final Output output;
-  private final PollClock time;
+  private final SystemTime time;
   private final Supplier<Map<ServiceName, List<SiteAddress>>> services;
   private final ActiveServerResolver activeServers = new ActiveServerResolver();
   private final Supplier<List<SiteConfig>> peers;
@@ -146,7 +146,7 @@ public final class NodeLoop implements AutoCloseable {
   public NodeLoop(
       SiteController controller,
       Output output,
-      PollClock time,
+      SystemTime time,
       Supplier<Map<ServiceName, List<SiteAddress>>> services,
       Supplier<List<SiteConfig>> peers,
       boolean insecure,
@@ -323,23 +323,6 @@ public final class NodeLoop implements AutoCloseable {
     } catch (RuntimeException | Error e) {
       onFatal.accept(e);
     }
-  }
-
-  /**
-   * Handles one queued event on the calling thread, and takes a snapshot if one is due. Only for a
-   * loop that was never started.
-   *
-   * @return whether there was an event
-   */
-  boolean handleNextEvent() throws InterruptedException {
-    QueuedEvent queued = mailbox.take(0);
-    if (queued != null) {
-      boolean unused = handle(queued);
-    }
-    if (snapshotScheduler.isDue(time.nanos())) {
-      takeSnapshot();
-    }
-    return queued != null;
   }
 
   /**

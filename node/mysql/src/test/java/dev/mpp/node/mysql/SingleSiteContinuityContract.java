@@ -3,9 +3,11 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,26 @@ abstract class SingleSiteContinuityContract extends RealServerTestBase {
 
   @BeforeEach
   void promote() throws Exception {
+    // A run that still waits for the previous test's replica would fence this test's promotion.
+    AtomicLong newestId = new AtomicLong();
+    await(
+        "the server accepts a session",
+        () -> {
+          try {
+            newestId.set(Long.parseLong(source.queryValue("SELECT CONNECTION_ID()")));
+            return true;
+          } catch (SQLException e) {
+            return false; // The previous test's fence may still be killing clients.
+          }
+        });
+    await(
+        "earlier runs of the dead-man event have ended",
+        () ->
+            source.evaluatesTrue(
+                "NOT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence'"
+                    + " AND COMMAND NOT IN ('Query', 'Sleep') AND ID < "
+                    + newestId.get()
+                    + ")"));
     server = manage(source).awaitReachable();
     server.promote(++epoch);
   }

@@ -48,7 +48,7 @@ public final class BinlogHistory {
   /** Consecutive files, so that they can be replayed in one run. */
   private List<LogFile> needed = List.of();
 
-  /** Why files are needed, as a predicate of "the binary logs of the ACTIVE server". */
+  /** Why files must be archived. Completes the phrase "the binary logs of the ACTIVE server". */
   private String reason = "";
 
   private BinlogHistory(

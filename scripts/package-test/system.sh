@@ -5,12 +5,16 @@
 cgroup=$(findmnt -n -o TARGET -t cgroup2 | head -n 1)/mpp-try-package-$$
 init=
 
-# Makes $root the root file system of the new namespaces and runs systemd as PID 1.
+# Makes $root the root file system of the new namespaces and runs systemd as PID 1. The system shares the kernel with
+# this machine, so it must not be able to change the kernel's settings, modules or clock, or to reboot the kernel.
 boot() {
   local node
   mount --bind "$root" "$root"
   cd "$root" || exit
   mount -t proc proc proc
+  for node in proc/sys proc/sysrq-trigger; do
+    [[ ! -e $node ]] || mount --bind -o ro $node $node
+  done
   mount -t sysfs -o ro sysfs sys
   mount -t cgroup2 cgroup2 sys/fs/cgroup
   mount -t tmpfs tmpfs run
@@ -24,7 +28,8 @@ boot() {
   mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
   mkdir -p old
   pivot_root . old
-  exec chroot . /bin/sh -c 'umount -l /old && exec env -i container=mpp /lib/systemd/systemd --unit=multi-user.target'
+  exec chroot . /bin/sh -c 'umount -l /old && exec setpriv --bounding-set -sys_boot,-sys_module,-sys_time,-sys_rawio \
+    env -i container=mpp /lib/systemd/systemd --unit=multi-user.target'
 }
 export -f boot
 export root

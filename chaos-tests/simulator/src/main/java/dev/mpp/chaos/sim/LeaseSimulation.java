@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -107,6 +108,7 @@ public final class LeaseSimulation {
    * @param recoveryFailures the services that were not writable at exactly one site at the end
    * @param acknowledgements how often writes were acknowledged to clients
    * @param promotions how often a server became writable
+   * @param needlessFences the counts of {@link NeedlessFenceCounter} by cause
    * @param steps the number of simulator steps
    * @param seconds the simulated duration
    * @param trace every decision and fault in order; empty unless tracing was requested
@@ -118,6 +120,7 @@ public final class LeaseSimulation {
       List<String> recoveryFailures,
       long acknowledgements,
       long promotions,
+      Map<String, Integer> needlessFences,
       long steps,
       double seconds,
       List<String> trace) {
@@ -184,6 +187,7 @@ public final class LeaseSimulation {
         recoveryFailures,
         world.checker.acknowledgements(),
         world.checker.promotions(),
+        world.needlessFences.counts(),
         world.time.scheduledCount(),
         (world.time.now() - startNanos) / 1e9,
         trace);

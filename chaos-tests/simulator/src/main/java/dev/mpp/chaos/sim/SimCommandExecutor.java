@@ -84,6 +84,7 @@ final class SimCommandExecutor {
         if (world.bugs.isEnabled(InjectedBug.EARLY_RELEASE)) {
           site.releaseNow(f.service());
         }
+        world.needlessFences.onFenceStarted(world.server(f.server()), f.reason());
         fence(f.server(), f.commandId(), f.budgetNanos());
       }
       case SiteCommand.FenceRemoteServer f -> {
@@ -489,6 +490,8 @@ final class SimCommandExecutor {
         world.net.drawDelayNanos(site.index, other),
         () -> {
           if (world.net.canSend(site.index, other)) {
+            world.needlessFences.onFenceStarted(
+                world.server(f.server()), "another site claimed the role");
             fence(f.server(), f.commandId(), f.budgetNanos());
           } else {
             site.after(f.budgetNanos(), () -> reportFenceDone(f.server(), f.commandId(), false));

@@ -81,6 +81,7 @@ final class SimServer {
   boolean up = true;
   boolean frozen;
   private long frozenAtNanos;
+  private long thawedAtNanos;
 
   /**
    * Whether the server was suspended while writable, so that it may serve clients until its own
@@ -330,6 +331,12 @@ final class SimServer {
     return up && !frozen;
   }
 
+  /** Returns whether the server is up, and was neither frozen nor stalled within the duration. */
+  boolean hasBeenHealthyFor(long durationNanos) {
+    return isResponsive()
+        && Math.max(thawedAtNanos, diskHangEndNanos) < world.time.now() - durationNanos;
+  }
+
   // Process lifecycle
 
   void crash() {
@@ -422,6 +429,7 @@ final class SimServer {
       setAcksEnabled(false);
     }
     service.catchUp();
+    thawedAtNanos = world.time.now();
     frozen = false;
     resumedWritable = !readOnly && !world.bugs.isEnabled(InjectedBug.SERVER_FREEZES);
     if (world.time.now() - frozenAtNanos > 1000 * MS) {
@@ -807,6 +815,11 @@ final class SimServer {
   private void selfFence(long boot) {
     if (boot == bootCount && isWritable()) {
       world.log("dead-man switch fences " + address);
+      world.needlessFences.onFenceStarted(
+          this,
+          world.sites[site].isAlive()
+              ? "dead-man switch"
+              : "dead-man switch, while the node was down or frozen");
       fence();
     } else if (frozen) {
       scheduleDeadManEvent(world.time.now());
@@ -880,6 +893,7 @@ final class SimServer {
   /** Makes the server writable, arms its dead-man switch and starts client writes. */
   void promote(long inEpoch) {
     service.catchUp();
+    world.needlessFences.onPromoting(this);
     epoch = inEpoch;
     promotedAtNanos = world.time.now();
     promotedInStrictMode = world.isStrict(this);

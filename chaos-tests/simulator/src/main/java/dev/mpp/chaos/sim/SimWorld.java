@@ -60,6 +60,7 @@ final class SimWorld {
   final @Nullable SimPairLeaseStore pair;
 
   final SimChecker checker;
+  final NeedlessFenceCounter needlessFences = new NeedlessFenceCounter();
 
   /**
    * The node in control of each site, to which operators send their commands. Of two instances,

@@ -126,6 +126,12 @@ public final class SimulateLease implements Callable<Integer> {
       description = "Print the number of seeds in which each pair of features took effect.")
   private boolean printPairs;
 
+  @Option(
+      names = "--fences",
+      description =
+          "Print, by cause, how often a healthy server was fenced and then promoted again.")
+  private boolean printFences;
+
   @Option(names = "--story", description = "Print the trace of the first seed even if it passes.")
   private boolean printTrace;
 
@@ -254,12 +260,16 @@ public final class SimulateLease implements Callable<Integer> {
     List<Result> failures = new ArrayList<>();
     DoubleAdder seconds = new DoubleAdder();
     FeatureCoverage coverage = new FeatureCoverage(sites);
+    Map<String, Integer> needlessFences = new TreeMap<>();
     long before = cpuNanos();
     range.run(
         () -> DecisionListener.NONE,
         (result, _) -> {
           seconds.add(result.seconds());
           coverage.recordRun(result.exercised());
+          result
+              .needlessFences()
+              .forEach((cause, n) -> needlessFences.merge(cause, n, Integer::sum));
           // Report immediately, so that the user need not wait for a long run to finish.
           if (!result.isSuccessful()) {
             failures.add(result);
@@ -282,6 +292,9 @@ public final class SimulateLease implements Callable<Integer> {
     if (printPairs) {
       coverage.counts().forEach((pair, runs) -> out.printf("%-48s %d%n", pair, runs));
     }
+    if (printFences) {
+      printNeedlessFences(needlessFences, out);
+    }
     int pairs = coverage.counts().size();
     out.printf(
         "%d of %d possible feature pairs ran%n", pairs - coverage.missingPairs().size(), pairs);
@@ -290,6 +303,13 @@ public final class SimulateLease implements Callable<Integer> {
         "%d seeds, %.0f simulated hours: %d with a violation, %d not healed; %.0f s"
             + " of CPU time, %.0f simulated hours per minute%n",
         seeds, hours, unsafe, failures.size() - unsafe, cpuSeconds, hours / cpuSeconds * 60);
+  }
+
+  private static void printNeedlessFences(Map<String, Integer> counts, PrintWriter out) {
+    counts.entrySet().stream()
+        .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+        .forEach(count -> out.printf("%6d  %s%n", count.getValue(), count.getKey()));
+    out.printf("%6d  needless fences in total%n", counts.values().stream().mapToInt(n -> n).sum());
   }
 
   private ObjectNode toJson(

@@ -198,6 +198,7 @@ final class SingleSiteSimulation {
         recoveryFailures,
         0,
         world.promotions,
+        Map.of(),
         world.steps,
         world.nowNanos / 1e9,
         trace);

@@ -70,6 +70,16 @@ final class SimulateLeaseTest {
   }
 
   @Test
+  void printsNeedlessFencesByCause() {
+    assertEquals(0, run("--fences", "--seeds", "6", "--minutes", "1"));
+    assertTrue(
+        out.toString()
+            .lines()
+            .anyMatch(line -> line.matches(" +[1-9]\\d*  needless fences in total")),
+        out.toString());
+  }
+
+  @Test
   void explainsWhyFeaturesExcludeEachOther() {
     assertEquals(2, run("--with", "strict-mode,rpo-availability"));
     assertTrue(err.toString().contains("requires rpo: zero"), err.toString());

@@ -236,5 +236,6 @@ nav:
           - decisions/0071-readers-and-proxysql.md
           - decisions/0072-planned-stops.md
           - decisions/0073-running-work.md
+          - decisions/0075-automatic-rejoin-by-default.md
           - decisions/0076-evidence-of-loss.md
           - decisions/0074-takeover-from-a-dead-node.md

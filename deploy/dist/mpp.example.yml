@@ -21,6 +21,7 @@ services:
     rpo: zero # a failover loses no acknowledged commit; alternative: availability
     mysql: {user: mpp, password-file: secrets/mpp}
     replication-account: {user: repl, password-file: secrets/repl} # lets MPP configure replication
+    auto-rejoin: {user: mpp_rejoin, password-file: secrets/rejoin} # reverts unacknowledged transactions
     sites:
       - {site: site1, addresses: servers, pool: "name:site1;primary:10.1.0.1:3306"}
       - {site: site2, addresses: servers, pool: "name:site2;primary:10.2.0.1:3306"}

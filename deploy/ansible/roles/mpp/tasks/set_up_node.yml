@@ -53,7 +53,7 @@
   vars:
     # Only the files that mpp init generates.
     mpp_password_files: >-
-      {{ ['mysql', 'replication-account'] | select('in', mpp_service_config) | map('extract', mpp_service_config)
+      {{ ['mysql', 'replication-account', 'auto-rejoin'] | select('in', mpp_service_config) | map('extract', mpp_service_config)
          | selectattr('password-file', 'defined') | map(attribute='password-file')
          | select('match', 'secrets/[a-z0-9-]+$') | map('regex_replace', '^', '/etc/mpp/') | list }}
 

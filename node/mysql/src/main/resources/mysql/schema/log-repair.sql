@@ -44,6 +44,41 @@ BEGIN
   END IF;
 END */;;
 
+-- MySQL: commits an empty transaction for each GTID from p_source:p_first to p_source:p_last, which a rejoin has
+-- discarded. p_source is a UUID, optionally with a tag. A replica would skip the real transactions, so a
+-- read-only server accepts the call only with a stopped I/O thread, as on an ACTIVE server that strict mode has
+-- suspended. MPP's own account may not call this procedure.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.reserve_gtids*/;;
+/*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.reserve_gtids(
+  IN p_source VARCHAR(100), IN p_first BIGINT UNSIGNED, IN p_last BIGINT UNSIGNED)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: uses up the GTIDs of discarded transactions'
+BEGIN
+  DECLARE next_number BIGINT UNSIGNED DEFAULT p_first;
+  DECLARE receiver_state, received TEXT;
+  CALL mpp.check_caller('reserve_gtids');
+  IF ${read-only} = 1 THEN
+    SELECT MAX(SERVICE_STATE), MAX(RECEIVED_TRANSACTION_SET) INTO receiver_state, received
+    FROM performance_schema.replication_connection_status WHERE CHANNEL_NAME = '';
+    IF receiver_state <> 'OFF' THEN
+      SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this server is a replica, not the ACTIVE server';
+    END IF;
+    -- Polls of a read-only server would report transactions that it executed, but never received, as skipped.
+    IF received <> '' AND GTID_SUBSET(received, @@GLOBAL.gtid_executed) THEN
+      STOP REPLICA SQL_THREAD FOR CHANNEL '';
+      RESET REPLICA FOR CHANNEL '';
+    END IF;
+  END IF;
+  WHILE next_number <= p_last DO
+    SET gtid_next = CONCAT(p_source, ':', next_number);
+    START TRANSACTION;
+    COMMIT;
+    SET gtid_next = 'AUTOMATIC';
+    SET next_number = next_number + 1;
+  END WHILE;
+END*/;;
+
 -- Resets a relay log that was renamed or lost; replication then resumes by GTID. Orphaned relay log files
 -- are not deleted.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.new_relay_log*/;;

@@ -166,8 +166,10 @@ public final class LabMain implements Callable<Integer> {
           "Disable failsafe mode, so that the ACTIVE server fences itself when its MPP node is lost. Implied by --resolvers.")
   private boolean noFailsafe;
 
-  @Option(names = "--auto-rejoin", description = "With soak, enable automatic rejoin.")
-  private boolean autoRejoin;
+  @Option(
+      names = "--no-auto-rejoin",
+      description = "With soak, disable automatic rejoin. Implied by --colocated.")
+  private boolean noAutoRejoin;
 
   @Mixin private LabOptions options = new LabOptions();
 
@@ -187,9 +189,9 @@ public final class LabMain implements Callable<Integer> {
           "list the cases: ./mpp chaos list");
     }
     boolean soak = names.equals(List.of("soak"));
-    if (!soak && (overlap || strict || autoRejoin)) {
+    if (!soak && (overlap || strict || noAutoRejoin)) {
       throw new LabException(
-          "--overlap, --strict and --auto-rejoin apply only to the soak test",
+          "--overlap, --strict and --no-auto-rejoin apply only to the soak test",
           "omit them, or run ./mpp chaos soak");
     }
     List<ChaosCase> chosen =
@@ -266,7 +268,7 @@ public final class LabMain implements Callable<Integer> {
     LabTopology topology =
         (strict ? base.withStrictMode() : base)
             .withServers(servers)
-            .withRejoinAccount(autoRejoin)
+            .withRejoinAccount(!noAutoRejoin && !colocated)
             .withLayout(layout());
     Program node = Program.installed(LabNode.SMALL_JVM_OPTIONS);
     if (!overlap) {

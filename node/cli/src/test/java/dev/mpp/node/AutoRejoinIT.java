@@ -65,7 +65,9 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     Files.writeString(config, Files.readString(config).replace("pool: ", unreachable + "pool: "));
     // Each server has a rejoin account for its own address, so the accounts differ.
     try (ServerSession admin = first.openAdminSession()) {
-      admin.runMaintenance(List.of("CREATE USER mpp_rejoin@'192.0.2.1'"));
+      admin.runMaintenance(
+          List.of(
+              "CREATE USER mpp_rejoin@'192.0.2.1'", "GRANT ALL ON *.* TO mpp_rejoin@'192.0.2.1'"));
     }
     node = startNode();
     awaitOk();

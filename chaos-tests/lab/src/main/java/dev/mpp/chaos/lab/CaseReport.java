@@ -190,7 +190,9 @@ public record CaseReport(
   public String toJson() {
     ObjectNode root = ResultTable.row("script", script).put("server", server).put("sites", sites);
     root.put("verdict", passed() ? "pass" : "fail");
-    root.put("takenBack", totalRepairs().reverted()).put("copied", totalRepairs().reseeded());
+    root.put("takenBack", totalRepairs().reverted())
+        .put("copied", totalRepairs().reseeded())
+        .put("runsWithOperator", totalRepairs().runs());
     ObjectNode spreads = root.putObject("figures");
     metricNames().forEach(name -> spread(name).ifPresent(s -> spreads.putPOJO(name, s)));
     root.putPOJO("counts", countReasons());
@@ -235,7 +237,8 @@ public record CaseReport(
       text.append(" Runs  Reason for not failing over\n");
       reasons.forEach((message, count) -> text.append("%5d  %s%n".formatted(count, message)));
     }
-    if (!totalRepairs().equals(RunResult.Repairs.NONE)) {
+    if (!totalRepairs().equals(RunResult.Repairs.NONE)
+        || runs.stream().anyMatch(run -> run.metrics().containsKey("manualRejoins"))) {
       text.append(totalRepairs().text()).append('\n');
     }
     missedTargets()

@@ -90,6 +90,9 @@ record GuidedInstallation(Lab lab) {
                 "--no-checkpoints",
                 "--no-tls",
                 "--out=" + bundles()));
+    if (!production.hasAutomaticRejoin()) {
+      command.add("--no-auto-rejoin"); // The cases examine the errant transactions themselves.
+    }
     if (lab.dataSites().size() == 2) {
       command.add("--pair"); // The lab's topology supplies the witness, if there is one.
     }
@@ -110,6 +113,7 @@ record GuidedInstallation(Lab lab) {
             .replaceFirst(" +observe: true.*\\n", "")
             .replace("secrets/mpp", "../secrets/mpp, known-servers: ../known-servers")
             .replace("secrets/replication", "../secrets/repl")
+            .replace("secrets/rejoin", draft.resolveSibling("secrets/rejoin").toString())
         + "\n    poll: "
         + LabTopology.POLL
         + "\n    hold-down: "

@@ -147,14 +147,11 @@ public record LabTopology(
   /**
    * Returns a copy whose servers have an administrative account for rejoining.
    *
-   * @param automatic whether the nodes use that account for automatic rejoin
+   * @param automatic whether to keep the automatic rejoin that {@code mpp init} configures, which
+   *     requires the documented layout
    */
   public LabTopology withRejoinAccount(boolean automatic) {
-    if (!automatic) {
-      return withSetting(REJOIN, "manual");
-    }
-    String yaml = "    auto-rejoin: {user: %s, password-file: ../secrets/root}";
-    return withExtraConfig(yaml.formatted(RejoinOperator.ADMIN)).withSetting(REJOIN, AUTOMATIC);
+    return withSetting(REJOIN, automatic ? AUTOMATIC : "manual");
   }
 
   boolean hasRejoinAccount() {

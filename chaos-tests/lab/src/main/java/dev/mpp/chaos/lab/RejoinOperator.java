@@ -37,7 +37,7 @@ final class RejoinOperator {
   private static final int MAX_REJOIN_ATTEMPTS = 3;
 
   /** How long the operator leaves a server to automatic rejoin, if that is enabled. */
-  private static final long AUTOMATIC_REJOIN_MILLIS = 20_000;
+  private static final long AUTOMATIC_REJOIN_MILLIS = 45_000;
 
   private final Lab lab;
   private final Map<String, Long> firstReportedNanos = new TreeMap<>();
@@ -58,7 +58,8 @@ final class RejoinOperator {
     BooleanSupplier allReplicating =
         () -> {
           rejoinReportedServers();
-          trial.repairs = new RunResult.Repairs(reverted.size(), reseeded.size());
+          trial.repairs =
+              new RunResult.Repairs(reverted.size(), reseeded.size(), attempts.isEmpty() ? 0 : 1);
           return trial.load.isSteady();
         };
     boolean inStep = Waits.await(Trial.SYNC_TIMEOUT, Trial.POLL_INTERVAL, allReplicating);

@@ -37,17 +37,18 @@ public record RunResult(
    *
    * @param reverted servers whose transactions were reverted row by row
    * @param reseeded servers that needed a new copy of the data
+   * @param runs the runs in which an operator had to act
    */
-  public record Repairs(int reverted, int reseeded) {
-    static final Repairs NONE = new Repairs(0, 0);
+  public record Repairs(int reverted, int reseeded, int runs) {
+    static final Repairs NONE = new Repairs(0, 0, 0);
 
     Repairs plus(Repairs more) {
-      return new Repairs(reverted + more.reverted, reseeded + more.reseeded);
+      return new Repairs(reverted + more.reverted, reseeded + more.reseeded, runs + more.runs);
     }
 
     String text() {
-      return "Repaired servers: %d by reverting unacknowledged transactions, %d by reseeding"
-          .formatted(reverted, reseeded);
+      return "Runs that needed an operator: %d. Repaired servers: %d by reverting unacknowledged transactions, %d by reseeding"
+          .formatted(runs, reverted, reseeded);
     }
   }
 
@@ -57,9 +58,16 @@ public record RunResult(
         seed, Map.of(), Map.of(), RunFindings.notRun(reason), Repairs.NONE, List.of(), false);
   }
 
-  RunResult withRepairs(Repairs more) {
+  RunResult withReseeds(int servers) {
     return new RunResult(
-        seed, details, metrics, findings, repairs.plus(more), missedTargets, faultInjected);
+        seed,
+        details,
+        metrics,
+        findings,
+        new Repairs(
+            repairs.reverted(), repairs.reseeded() + servers, servers > 0 ? 1 : repairs.runs()),
+        missedTargets,
+        faultInjected);
   }
 
   /** Returns a copy with the given violations appended. */

@@ -80,7 +80,7 @@ public record ScriptRunner(Deployment lab, ChaosScript script, long firstSeed, b
     try {
       return invalidatesDeployment(result)
           ? result
-          : result.withRepairs(new RunResult.Repairs(0, lab.reseedDivergedServers()));
+          : result.withReseeds(lab.reseedDivergedServers());
     } catch (LabException e) {
       return result.withViolations(List.of("could not reseed a server: " + describeFailure(e)));
     }

@@ -82,6 +82,13 @@ public final class DeploymentOptions {
   boolean noDns;
 
   @Option(
+      names = "--no-auto-rejoin",
+      description =
+          "Store no fully privileged database account on the MPP hosts. A former ACTIVE server with"
+              + " errant transactions then waits for mpp rejoin.")
+  boolean noAutoRejoin;
+
+  @Option(
       names = "--dns-port",
       paramLabel = "PORT",
       description = "Port of MPP's DNS server (default: 53).")

@@ -29,6 +29,11 @@ public final class HostBundles {
   /** The path of MPP's database password within a bundle. */
   public static final String MPP_PASSWORD_FILE = "secrets/mpp";
 
+  /** The user of automatic rejoin, and the path of its password within a bundle. */
+  public static final String REJOIN_USER = "mpp_rejoin";
+
+  public static final String REJOIN_PASSWORD_FILE = "secrets/rejoin";
+
   static final String SERVER_CA_FILE = "tls/server-ca.pem";
   private static final String KNOWN_SERVERS_FILE = "known-servers";
 

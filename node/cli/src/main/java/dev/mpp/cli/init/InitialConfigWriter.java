@@ -75,8 +75,9 @@ public final class InitialConfigWriter {
    * A generated configuration.
    *
    * @param hosts the address of each site's node, the primary's site first
+   * @param usesAutoRejoin whether any service has {@code auto-rejoin}
    */
-  public record Result(String text, Map<String, String> hosts) {}
+  public record Result(String text, Map<String, String> hosts, boolean usesAutoRejoin) {}
 
   private InitialConfigWriter(
       TopologySurvey survey, DeploymentOptions options, InitAnswers answers) {
@@ -124,7 +125,8 @@ public final class InitialConfigWriter {
     if (!options.noDns) {
       writeDns();
     }
-    return new Result(out.toString(), hosts);
+    return new Result(
+        out.toString(), hosts, survey.topologies().stream().anyMatch(this::usesAutoRejoin));
   }
 
   private void writeCheckpoints() {
@@ -363,10 +365,25 @@ public final class InitialConfigWriter {
     writeComment("    " + topology.primary().name() + role + followed);
     writeDurabilityPolicy(topology);
     survey.replicationUserOf(topology).ifPresent(account -> writeReplication(topology, account));
+    if (usesAutoRejoin(topology)) {
+      writeComment(
+          "    After a failover, MPP saves and reverts the old server's unacknowledged transactions."
+              + " This account has all privileges on the servers of its own site. Without this"
+              + " line, such a server waits for mpp rejoin (docs/how-to/automatic-rejoin.md).");
+      writeLine(
+          "    auto-rejoin: {user: %s, password-file: %s}"
+              .formatted(HostBundles.REJOIN_USER, HostBundles.REJOIN_PASSWORD_FILE));
+    }
     if (!topology.outsideChannels().isEmpty()) {
       List<String> names = topology.outsideChannels().stream().map(YamlQuoting::scalar).toList();
       writeLine("    outside-channels: [" + String.join(", ", names) + "]");
     }
+  }
+
+  private boolean usesAutoRejoin(SurveyedTopology topology) {
+    return !options.noAutoRejoin
+        && topology.kind().usesFencing()
+        && topology.supportsRpoZero(sites);
   }
 
   /** Writes a YAML list, or nothing if it would be empty. */

@@ -69,6 +69,14 @@ public final class InitCommand extends Subcommand {
   private static final int EXIT_HAS_BLOCKERS = 1;
   private static final int EXIT_FAILED = 2;
 
+  private static final String AUTO_REJOIN_NOTICE =
+      """
+      Automatic rejoin is on. Its account, %s, is as powerful as root on the servers of a
+      node's own site, and can read the other servers. A witness does not get its password.
+      To decline, add --no-auto-rejoin (docs/how-to/automatic-rejoin.md).
+      """
+          .formatted(HostBundles.REJOIN_USER);
+
   @Option(
       names = "--from",
       required = true,
@@ -187,6 +195,14 @@ public final class InitCommand extends Subcommand {
     InitialConfigWriter.Result config = InitialConfigWriter.generate(survey, deployment, answers);
     HostBundles bundles = new HostBundles(directory, survey, deployment, config, force);
     Map<String, String> passwords = choosePasswords(survey, bundles, answers);
+    if (config.usesAutoRejoin()) {
+      // mpp mysql prepare gives an existing account the new password.
+      passwords.put(
+          HostBundles.REJOIN_PASSWORD_FILE,
+          bundles
+              .findPassword(HostBundles.REJOIN_PASSWORD_FILE)
+              .orElseGet(MySqlRotatePasswordCommand::generatePassword));
+    }
     answers.requireComplete();
     Set<String> warnings = bundles.stage(passwords, authority);
     List<String> files = directory.changedFiles();
@@ -203,10 +219,13 @@ public final class InitCommand extends Subcommand {
       }
     }
     if (json) {
-      printJson(survey, files, warnings);
+      printJson(survey, files, warnings, config.usesAutoRejoin());
     } else {
       survey.reportLines().forEach(out()::println);
       warnings.forEach(warning -> printLine("warning: %s", warning));
+      if (config.usesAutoRejoin()) {
+        out().print(AUTO_REJOIN_NOTICE);
+      }
       printResult(config.hosts(), files, survey.kind());
     }
     out().flush();
@@ -341,12 +360,14 @@ public final class InitCommand extends Subcommand {
     }
   }
 
-  private void printJson(TopologySurvey survey, List<String> files, Set<String> warnings) {
+  private void printJson(
+      TopologySurvey survey, List<String> files, Set<String> warnings, boolean autoRejoin) {
     ObjectNode root =
         JsonNodeFactory.instance
             .objectNode()
             .put("directory", outputDirectory.toString())
-            .put("dryRun", dryRun);
+            .put("dryRun", dryRun)
+            .put("autoRejoin", autoRejoin);
     files.forEach(root.putArray("changedFiles")::add);
     warnings.forEach(root.putArray("warnings")::add);
     survey.writeJson(root.put("hasBlockers", survey.hasBlockers()).putObject("found"));

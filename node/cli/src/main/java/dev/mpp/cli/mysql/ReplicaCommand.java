@@ -10,9 +10,11 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.admin.DivergedReplicaCheck;
 import dev.mpp.node.mysql.admin.ErrantTransactionCheck;
+import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
 import dev.mpp.node.mysql.admin.ReseedReservation;
 import dev.mpp.node.mysql.admin.ServerReseeder;
+import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
@@ -75,8 +77,20 @@ abstract class ReplicaCommand extends DirectSqlCommand {
     }
   }
 
-  /** Called when the server has its new data, before replication is configured. */
-  void afterCopy(Divergence divergence) throws IOException {}
+  /**
+   * Called when the server has its new data, before replication is configured. Withdraws the write
+   * privileges that the donor's site had through the account of automatic rejoin.
+   */
+  void afterCopy(Divergence divergence) throws IOException {
+    Server server = divergence.server();
+    if (server.rejoinLogin().isPresent()) {
+      var _ =
+          ErrantTransactionReverter.runWithRetry(
+              () -> open(server.address(), administrator.credentialsFor(server, terminal())),
+              session ->
+                  ServerPreparation.planRejoinAccount(session, server.rejoinLogin().get()).apply());
+    }
+  }
 
   /** Selects the donor, without yet checking that a copy is possible. */
   final ServerReseeder createReseeder(Server server, ServerSession active) throws IOException {

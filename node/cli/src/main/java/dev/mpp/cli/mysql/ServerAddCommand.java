@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -90,6 +91,7 @@ public final class ServerAddCommand extends ReplicaCommand {
           serverAddress + " is not in mpp.yml: first add it to a pool in the file on all hosts");
     }
     Server server = servers.selectPoolServer(serverAddress);
+    Map<ServerAddress, Server> configured = servers.loadAll();
     PoolChange change = PoolChange.ofAddition(cli(), audit, servers.loadConfig(), server);
     Optional<ServerView> member = change.findServer();
     if (member.filter(ServerAddCommand::isEstablished).isPresent()) {
@@ -118,7 +120,7 @@ public final class ServerAddCommand extends ReplicaCommand {
             Divergence.connectToActive(cli(), server, servers.connectTimeout())) {
       return runOrReport(
           CliFailure.REFUSED,
-          () -> add(Divergence.of(server, session, active, out()), change, member));
+          () -> add(Divergence.of(server, session, active, out()), change, member, configured));
     }
   }
 
@@ -135,7 +137,11 @@ public final class ServerAddCommand extends ReplicaCommand {
                 .orElse(member.pollFailure().isEmpty()));
   }
 
-  private int add(Divergence divergence, PoolChange change, Optional<ServerView> member)
+  private int add(
+      Divergence divergence,
+      PoolChange change,
+      Optional<ServerView> member,
+      Map<ServerAddress, Server> configured)
       throws IOException {
     Server server = divergence.server();
     ServerSession session = divergence.session();
@@ -144,7 +150,7 @@ public final class ServerAddCommand extends ReplicaCommand {
     boolean incomplete = resumesCopy || IncompleteCopyMarker.isSet(session);
     ServerReseeder reseeder = createReseeder(server, divergence.active());
     reseeder.acquireRejoinLock(session);
-    List<Server> others = checkOtherServers(divergence);
+    List<Server> others = checkOtherServers(divergence, configured);
     requireUnusedUnlessEmpty(divergence, incomplete);
     checkDataSource(divergence, reseeder, incomplete);
     if (!incomplete) {
@@ -212,7 +218,8 @@ public final class ServerAddCommand extends ReplicaCommand {
    * Checks the administrator's login and the server IDs, and returns the other servers that are
    * running.
    */
-  private List<Server> checkOtherServers(Divergence divergence) throws IOException {
+  private List<Server> checkOtherServers(
+      Divergence divergence, Map<ServerAddress, Server> configured) throws IOException {
     Server server = divergence.server();
     StatusReply status = client().status();
     List<Server> running = new ArrayList<>();
@@ -226,7 +233,7 @@ public final class ServerAddCommand extends ReplicaCommand {
         try (ServerSession other = openAsAdmin(server, address)) {
           new PoolMembership(divergence.session()).requireDistinctFrom(other);
         }
-        running.add(new Server(address, server.service()));
+        running.add(configured.get(address));
       } else {
         printLine(
             "WARNING: %s is unavailable; when it is back, run mpp mysql prepare %1$s", address);
@@ -345,7 +352,7 @@ public final class ServerAddCommand extends ReplicaCommand {
     }
   }
 
-  /** Restores the dynamic settings, which MySQL loses in the restart after a clone. */
+  /** Also restores the dynamic settings, which MySQL loses in the restart after a clone. */
   @Override
   void afterCopy(Divergence divergence) throws IOException {
     try (ServerSession session = openAsAdmin(divergence.server(), divergence.address())) {

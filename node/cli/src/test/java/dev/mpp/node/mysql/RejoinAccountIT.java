@@ -1,15 +1,20 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +46,8 @@ final class RejoinAccountIT {
       }
       mpp.prepare(db).assertExit(0).assertOutOmits("mpp_rejoin");
 
+      assertOtherSiteCannotWrite(db);
+
       try (ServerSession admin = db.openAdminSession()) {
         for (var account : db.queryRows("SELECT Host FROM mysql.user WHERE User = 'mpp_rejoin'")) {
           var _ =
@@ -49,6 +56,46 @@ final class RejoinAccountIT {
         }
       }
       assertEquals(0, db.countRows("mysql.user WHERE User = 'mpp_rejoin'"));
+    }
+  }
+
+  /** A copy from another site's server has given that site all privileges. */
+  private static void assertOtherSiteCannotWrite(ServerProcess db) throws Exception {
+    var own = new Credentials("mpp_rejoin", () -> "second-secret", ServerProcess.TLS);
+    var rejoin =
+        new ServerCheck.RejoinLogin(
+            own, List.of("127.0.0.0/255.0.0.0"), List.of("192.0.2.1"), List.of());
+    try (ServerSession admin = db.openAdminSession()) {
+      admin.runMaintenance(
+          List.of(
+              "CREATE USER mpp_rejoin@'192.0.2.1' IDENTIFIED BY 'second-secret'",
+              "GRANT ALL ON *.* TO mpp_rejoin@'192.0.2.1'"));
+      var _ = ServerPreparation.planRejoinAccount(admin, rejoin).apply();
+      assertEquals(List.of(), ServerPreparation.planRejoinAccount(admin, rejoin).steps());
+      admin.runMaintenance(List.of("RENAME USER mpp_rejoin@'192.0.2.1' TO remote@'%'"));
+      Rows.query(admin.connection(), "SET GLOBAL read_only = 0");
+    }
+    var remote = new Credentials("remote", own.password(), ServerProcess.TLS);
+    try (ServerSession session = ServerSession.open(db.address(), remote, Duration.ofSeconds(30))) {
+      Connection connection = session.connection();
+      for (String sql :
+          List.of(
+              "DELETE FROM app.t",
+              "SET SESSION sql_log_bin = 0",
+              "SET GLOBAL read_only = 0",
+              "CALL mpp.new_relay_log()")) {
+        var refusal = assertThrows(SQLException.class, () -> Rows.query(connection, sql), sql);
+        assertTrue(refusal.getMessage().contains("denied"), refusal.getMessage());
+      }
+      Rows.query(connection, "SELECT * FROM app.t; SHOW BINARY LOGS");
+      String uuid = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
+      Rows.query(
+          connection,
+          session
+              .dialect()
+              .choose("CALL mpp.skip_gtids(7, 5)", "CALL mpp.reserve_gtids('" + uuid + "', 3, 5)"));
+      String gtids = Rows.text(session.readGtidsAndReadOnly(), "state");
+      assertTrue(gtids.contains(session.dialect().choose("7-65-1000005", uuid + ":3-5")), gtids);
     }
   }
 }

@@ -790,7 +790,7 @@ final class SchemaKeys {
             Format.TEXT,
             NoDefault.REQUIRED,
             Restart.YES,
-            "a dedicated account with all privileges, which `mpp mysql prepare` creates"),
+            "a dedicated account with all privileges on the servers of a node's own site, which `mpp mysql prepare` creates"),
         key(
             "services[].auto-rejoin.password",
             SecretType.SECRET,

@@ -52,12 +52,17 @@ public final class ConfiguredServers {
    * A server and its service.
    *
    * @param nodeHosts the hosts from which MPP nodes connect, as host parts of MySQL account names
+   * @param siteHosts those of {@code nodeHosts} that are at the server's own site
    */
-  public record Server(ServerAddress address, ServiceConfig service, List<String> nodeHosts) {
+  public record Server(
+      ServerAddress address,
+      ServiceConfig service,
+      List<String> nodeHosts,
+      List<String> siteHosts) {
 
     /** Creates a server without node hosts, for callers that create no accounts. */
     public Server(ServerAddress address, ServiceConfig service) {
-      this(address, service, List.of());
+      this(address, service, List.of(), List.of());
     }
 
     public Credentials mppCredentials() {
@@ -124,6 +129,22 @@ public final class ConfiguredServers {
       return otherServers;
     }
 
+    /** Returns the account of automatic rejoin; empty if the server needs none. */
+    public Optional<ServerCheck.RejoinLogin> rejoinLogin() {
+      List<String> otherServerHosts =
+          otherServers().stream().map(ServerAddress::host).filter(HostName::isLiteral).toList();
+      return service
+          .autoRejoin()
+          .filter(_ -> !isExternalReplica())
+          .map(
+              rejoin ->
+                  new ServerCheck.RejoinLogin(
+                      new Credentials(rejoin.user(), rejoin.password(), connectionSecurity()),
+                      siteHosts,
+                      nodeHosts.stream().filter(host -> !siteHosts.contains(host)).toList(),
+                      toAccountHosts(otherServerHosts)));
+    }
+
     public ServerCheck.Requirements checkRequirements() {
       return checkRequirements(List.of("%"));
     }
@@ -146,12 +167,7 @@ public final class ConfiguredServers {
                   r ->
                       new ServerCheck.ReplicationLogin(
                           r.credentials().withEncryption(connectionSecurity()), replicaHosts)),
-          service
-              .autoRejoin()
-              .filter(_ -> !isExternalReplica())
-              .map(
-                  rejoin ->
-                      new Credentials(rejoin.user(), rejoin.password(), connectionSecurity())),
+          rejoinLogin(),
           service.kind(),
           Set.copyOf(service.servers()),
           intendedUse(),
@@ -210,12 +226,12 @@ public final class ConfiguredServers {
    * Returns the account hosts from which nodes connect to the server. Includes the server's own
    * address, for a node on the same host. Witnesses never connect.
    */
-  private static List<String> nodeHostsFor(MppConfig config, ServerAddress server) {
+  private static List<String> nodeHostsFor(List<SiteConfig> sites, ServerAddress server) {
     List<String> addresses = new ArrayList<>();
     if (HostName.isLiteral(server.host())) {
       addresses.add(server.host());
     }
-    for (SiteConfig site : config.sites()) {
+    for (SiteConfig site : sites) {
       addresses.addAll(site.witness() ? List.of() : site.allAddresses());
       site.instances().forEach(i -> addresses.add(i.address()));
     }
@@ -247,7 +263,21 @@ public final class ConfiguredServers {
     Map<ServerAddress, Server> servers = new LinkedHashMap<>();
     for (ServiceConfig service : config.services()) {
       for (ServerAddress address : serversAndExternalReplicas(service)) {
-        servers.putIfAbsent(address, new Server(address, service, nodeHostsFor(config, address)));
+        List<SiteConfig> ownSite =
+            config.sites().stream()
+                .filter(
+                    site ->
+                        service.sites().stream()
+                            .anyMatch(
+                                s -> s.site().equals(site.id()) && s.servers().contains(address)))
+                .toList();
+        servers.putIfAbsent(
+            address,
+            new Server(
+                address,
+                service,
+                nodeHostsFor(config.sites(), address),
+                nodeHostsFor(ownSite, address)));
       }
     }
     return servers;

@@ -32,7 +32,7 @@ import java.util.TreeMap;
  *       so. A server that has the rows still looks errant, because they have another server ID.
  * </ul>
  *
- * @param active an administrator's session on the ACTIVE server
+ * @param active a session on the ACTIVE server, of an administrator or of automatic rejoin
  * @param otherServers the pool servers other than the ACTIVE server and the one that is repaired
  */
 public record GtidReservation(

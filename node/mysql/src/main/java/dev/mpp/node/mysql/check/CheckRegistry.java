@@ -33,6 +33,7 @@ final class CheckRegistry {
           register(ExternalReplicaCheck::new, Scope.EXTERNAL_REPLICA),
           register(SchemaObjectCheck::new, Scope.POOL_MEMBER, Scope.EXTERNAL_REPLICA),
           register(AccountCheck::new, Scope.POOL_MEMBER, Scope.EXTERNAL_REPLICA),
+          register(RejoinAccountCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(FenceBypassCheck::new, Scope.POOL_MEMBER),
           register(SchemaAccessCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(LockHolderCheck::new, Scope.POOL_MEMBER),

@@ -85,7 +85,7 @@ final class FenceBypassCheck implements Check {
         Rows.queryRows(context.connection(), holders + query, accounts.managerUser)) {
       if (requirements
           .rejoinAccount()
-          .filter(own -> own.user().equals(Rows.text(row, "user")))
+          .filter(own -> own.account().user().equals(Rows.text(row, "user")))
           .isPresent()) {
         continue;
       }

@@ -1,9 +1,11 @@
 package dev.mpp.node.mysql.check;
 
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerCheck.RejoinLogin;
 import dev.mpp.node.mysql.check.ServerPreparation.Step;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.SqlQuoting;
+import dev.mpp.node.mysql.statements.Dialect;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -12,23 +14,27 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Plans the statements that let every node log in with the account of automatic rejoin. Not
- * thread-safe.
+ * Plans the accounts of automatic rejoin on one server. The server's own site gets all privileges.
+ * Other sites may only read, and reserve GTIDs through a procedure. Not thread-safe. See ADR 75.
  */
 final class RejoinAccountPlanner {
-  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);
 
   /** MySQL shows ALL PRIVILEGES as a list that depends on its version, so these stand for it. */
-  private static final String SAMPLE_GRANT =
-      "GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, EXECUTE, RELOAD, SUPER, REPLICATION SLAVE ON *.* TO ";
+  static final Privileges FULL_PRIVILEGES =
+      Privileges.parse(
+          List.of(
+              "GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, EXECUTE, RELOAD, SUPER, REPLICATION SLAVE ON *.* TO a"));
 
   private final ServerSession server;
+  private final RejoinLogin rejoin;
   private final Credentials login;
   private final ServerAccounts accounts;
 
-  RejoinAccountPlanner(ServerSession administrator, Credentials login) {
+  RejoinAccountPlanner(ServerSession administrator, RejoinLogin rejoin) {
     this.server = administrator;
-    this.login = login;
+    this.rejoin = rejoin;
+    this.login = rejoin.account();
     this.accounts = new ServerAccounts(new CheckContext(administrator), login.user());
   }
 
@@ -38,38 +44,43 @@ final class RejoinAccountPlanner {
    *
    * @param managerHosts the host parts of MPP's own accounts, which can include translated
    *     addresses
+   * @param dropsOthers whether to drop the accounts for all other hosts
+   * @param recreatesProcedures whether earlier steps recreate the procedures, which deletes the
+   *     grants on them
    */
-  List<Step> plan(List<String> managerHosts, ServerPreparation.Choices choices)
+  List<Step> plan(List<String> managerHosts, boolean dropsOthers, boolean recreatesProcedures)
       throws SQLException {
     if (ServerAccounts.isSessionUser(server.connection(), login.user())) {
       return List.of(); // Never lock out the administrator.
     }
     List<String> existing = accounts.accountHosts(login.user());
-    // A fully privileged account admits every host only on request.
-    List<String> needed =
-        Stream.of(
-                choices.managerHosts().stream(),
-                managerHosts.stream().filter(host -> !host.equals("%")),
-                choices.nodeHosts().stream())
-            .flatMap(part -> part)
-            .toList();
+    // A pattern that also admits another site cannot serve the server's own site.
     List<String> hosts =
-        ServerAccounts.mergeHosts(choices.narrow() ? List.of() : existing, List.of(), needed);
+        ServerAccounts.mergeHosts(
+            dropsOthers ? List.of() : existing,
+            rejoin.siteHosts(),
+            Stream.concat(
+                    managerHosts.stream().filter(host -> !host.equals("%")),
+                    rejoin.remoteNodeHosts().stream())
+                .toList());
     boolean passwordRejected = isPasswordRejected();
     List<Step> steps = new ArrayList<>();
     for (String host : hosts) {
       String account = SqlQuoting.account(login.user(), host);
-      if (!existing.contains(host)) {
+      Privileges granted = Privileges.parse(List.of());
+      if (existing.contains(host)) {
+        granted = Privileges.readGranted(server.connection(), account);
+        if (passwordRejected) {
+          steps.add(withPassword("ALTER USER " + account, ""));
+        }
+      } else {
         steps.add(
             withPassword(
                 "CREATE USER IF NOT EXISTS " + account,
                 (server.isEncrypted() ? " REQUIRE SSL" : "") + " PASSWORD EXPIRE NEVER"));
-      } else if (passwordRejected) {
-        steps.add(withPassword("ALTER USER " + account, ""));
       }
-      if (!Privileges.isGranted(server.connection(), SAMPLE_GRANT + account)) {
-        steps.add(withoutPassword("GRANT ALL PRIVILEGES ON *.* TO " + account));
-      }
+      planGrants(host, granted, recreatesProcedures)
+          .forEach(sql -> steps.add(withoutPassword(sql)));
     }
     existing.stream()
         .filter(host -> !hosts.contains(host))
@@ -79,6 +90,38 @@ final class RejoinAccountPlanner {
                     withoutPassword(
                         "DROP USER IF EXISTS " + SqlQuoting.account(login.user(), host))));
     return steps;
+  }
+
+  /**
+   * An account that admits no configured host of another site keeps what an administrator has
+   * granted, because it may be the translated address of this site's node.
+   */
+  private List<String> planGrants(String host, Privileges granted, boolean recreatesProcedures) {
+    String account = SqlQuoting.account(login.user(), host);
+    if (rejoin.siteHosts().contains(host)) {
+      return granted.missing(FULL_PRIVILEGES).isEmpty()
+          ? List.of()
+          : List.of("GRANT ALL PRIVILEGES ON *.* TO " + account);
+    }
+    Dialect dialect = server.dialect();
+    List<String> limited =
+        List.of(
+            "GRANT SELECT, %s ON *.* TO %s"
+                .formatted(
+                    dialect.choose("BINLOG MONITOR, SLAVE MONITOR", "REPLICATION CLIENT"), account),
+            "GRANT EXECUTE ON PROCEDURE mpp.%s TO %s"
+                .formatted(dialect.choose("skip_gtids", "reserve_gtids"), account));
+    Privileges wanted = Privileges.parse(limited);
+    boolean admitsOtherSite =
+        Stream.concat(rejoin.remoteNodeHosts().stream(), rejoin.otherServerHosts().stream())
+            .anyMatch(other -> ServerAccounts.matchesHost(host, other));
+    if (admitsOtherSite
+        && wanted.missing(granted).stream().anyMatch(extra -> !extra.startsWith("USAGE "))) {
+      return Stream.concat(
+              Stream.of("REVOKE ALL PRIVILEGES, GRANT OPTION FROM " + account), limited.stream())
+          .toList();
+    }
+    return recreatesProcedures || !granted.missing(wanted).isEmpty() ? limited : List.of();
   }
 
   /** Returns false if the password cannot be tested from this host. */

@@ -52,7 +52,7 @@ public final class ServerCheck {
       boolean rpoZero,
       boolean blocksAccounts,
       Optional<ReplicationLogin> replication,
-      Optional<Credentials> rejoinAccount,
+      Optional<RejoinLogin> rejoinAccount,
       ServiceKind kind,
       Set<ServerAddress> servers,
       ServerUsage usage,
@@ -101,6 +101,19 @@ public final class ServerCheck {
       return new ReplicationLogin(ServerCheck.masked(account.user()), hosts);
     }
   }
+
+  /**
+   * The account of automatic rejoin on one server. The lists hold host parts of account names.
+   *
+   * @param siteHosts the server's own host and the nodes of its site
+   * @param remoteNodeHosts the nodes of the other sites, except witnesses
+   * @param otherServerHosts the service's other servers, whose accounts a copy can bring along
+   */
+  public record RejoinLogin(
+      Credentials account,
+      List<String> siteHosts,
+      List<String> remoteNodeHosts,
+      List<String> otherServerHosts) {}
 
   /**
    * The identifiers of a server. Server IDs start at 1.

@@ -182,6 +182,20 @@ public final class ServerPreparation {
   }
 
   /**
+   * Plans to give the accounts of automatic rejoin this server's privileges, after a copy has
+   * replaced them with the donor's.
+   */
+  public static ServerPreparation planRejoinAccount(
+      ServerSession administrator, ServerCheck.RejoinLogin rejoin) throws IOException {
+    ServerPreparation preparation = new ServerPreparation(administrator, rejoin.account().user());
+    preparation.sessionSetup.add("SET SESSION sql_log_bin = 0");
+    preparation.objectSteps.addAll(
+        administrator.query(
+            _ -> new RejoinAccountPlanner(administrator, rejoin).plan(List.of(), false, false)));
+    return preparation;
+  }
+
+  /**
    * Plans to drop one of MPP's accounts for exactly this host. The plan is empty if there is none,
    * or if the administrator is that user.
    */
@@ -254,7 +268,7 @@ public final class ServerPreparation {
     if (requirements.rejoinAccount().isPresent()) {
       objectSteps.addAll(
           new RejoinAccountPlanner(server, requirements.rejoinAccount().get())
-              .plan(hosts, choices));
+              .plan(hosts, choices.narrow(), reinstallAll));
     }
     // Require TLS only if it is already in use. Existing accounts are changed only when narrowing.
     for (String host : server.isEncrypted() ? hosts : List.<String>of()) {

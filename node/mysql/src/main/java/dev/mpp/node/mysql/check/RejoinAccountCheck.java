@@ -1,0 +1,97 @@
+package dev.mpp.node.mysql.check;
+
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerCheck.RejoinLogin;
+import dev.mpp.node.mysql.check.ServerCheck.Requirements;
+import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.Rows;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Warns if the account of automatic rejoin would not work, for example after a restore has brought
+ * the accounts of another site's server. A node tests its own login, and an administrator's session
+ * compares the accounts of all sites. One instance per server, confined to one thread.
+ */
+final class RejoinAccountCheck implements Check {
+  private static final CheckId REJOIN_ACCOUNT = new CheckId("REJOIN_ACCOUNT");
+  private static final long LOGIN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** Restoring a dump drops the procedures, and with them the grants of the other sites. */
+  private static final String LOST_PROCEDURE_GRANT_QUERY =
+      """
+      SELECT 1 FROM mysql.user AS u WHERE User = ? AND Super_priv = 'N' AND NOT EXISTS (
+        SELECT 1 FROM mysql.procs_priv AS p WHERE p.User = u.User AND p.Host = u.Host AND p.Db = 'mpp')\
+      """;
+
+  private Optional<Long> passedAtNanos = Optional.empty();
+
+  @Override
+  public CheckId id() {
+    return REJOIN_ACCOUNT;
+  }
+
+  @Override
+  public void run(CheckContext context, Requirements requirements) throws SQLException {
+    RejoinLogin rejoin = requirements.rejoinAccount().orElse(null);
+    if (rejoin == null) {
+      return;
+    }
+    String user = rejoin.account().user();
+    if (context.inspection().isPresent()) {
+      testLogin(context, rejoin.account(), context.requireInspection());
+    } else if (new ServerAccounts(context, user).canListAccounts()) {
+      context.add(
+          new RejoinAccountPlanner(context.session(), rejoin)
+                  .plan(List.of(), false, false)
+                  .isEmpty()
+              ? Finding.passed(REJOIN_ACCOUNT, user + " can write only from the server's own site")
+              : Finding.warning(
+                  REJOIN_ACCOUNT,
+                  "the accounts of %s for automatic rejoin are missing, or have the wrong password or privileges"
+                      .formatted(user),
+                  CheckContext.PREPARE_REMEDY));
+    }
+  }
+
+  private void testLogin(
+      CheckContext context, Credentials account, ServerInspector.Inspection inspection) {
+    if (!inspection.repeatLogins()
+        && passedAtNanos
+            .filter(at -> inspection.nowNanos() - at < LOGIN_INTERVAL_NANOS)
+            .isPresent()) {
+      return;
+    }
+    passedAtNanos = Optional.empty();
+    String problem;
+    try (ServerSession session =
+        ServerSession.open(context.address(), account, RejoinAccountPlanner.LOGIN_TIMEOUT)) {
+      Privileges granted = session.query(connection -> Privileges.readGranted(connection, ""));
+      if (!granted.missing(RejoinAccountPlanner.FULL_PRIVILEGES).isEmpty()) {
+        problem = "lacks privileges from this site's node";
+      } else if (session.query(
+          connection -> Rows.exists(connection, LOST_PROCEDURE_GRANT_QUERY, account.user()))) {
+        problem = "lacks privileges from another site's node";
+      } else {
+        passedAtNanos = Optional.of(inspection.nowNanos());
+        return;
+      }
+    } catch (IOException e) {
+      if (!ServerSession.isRejectedByServer(e)) {
+        return; // The polls report an unreachable server.
+      }
+      problem = "cannot log in from this site's node";
+    }
+    context.add(
+        Finding.warning(
+            REJOIN_ACCOUNT,
+            "%s %s, so a rejoin after a failover would need an operator"
+                .formatted(account.user(), problem),
+            CheckContext.PREPARE_REMEDY));
+  }
+}

@@ -382,7 +382,7 @@ test_cut_off_stops() {
   restore_replication
   check_nothing_was_lost
   start_up "$active"
-  check "$active returns as a standby" until_true 240 is_ok_after_rejoin "$active"
+  check "$active returns as a standby" until_true 240 is_status_ok
 
   active=$(find_active)
   on "$active" systemctl kill --signal=STOP --kill-whom=main mpp
@@ -392,7 +392,7 @@ test_cut_off_stops() {
   restore_replication
   check_nothing_was_lost
   on "$active" systemctl start "$server_unit"
-  check "$active returns as a standby" until_true 240 is_ok_after_rejoin "$active"
+  check "$active returns as a standby" until_true 240 is_status_ok
   start_writer
   check_recovery
 }
@@ -437,16 +437,6 @@ set_up_virtual_ip() {
   done
 }
 
-# A transaction that was waiting for its ACK remains on the old server. The operator's remedy is mpp rejoin.
-is_ok_after_rejoin() {
-  is_status_ok && return
-  if prints errant-transactions on "$1" mpp status; then
-    echo "$admin_password" | on "$1" mpp rejoin "${address[$1]}:3306" --discard-errant --yes --admin dba \
-      --out "/root/discarded-$SRANDOM.sql"
-  fi
-  is_status_ok
-}
-
 # check_virtual_ip_moves FROM
 check_virtual_ip_moves() {
   local start=${EPOCHREALTIME/./}
@@ -459,7 +449,7 @@ check_virtual_ip_moves() {
 check_return() {
   local since=@$EPOCHSECONDS
   forget_failed_writes
-  check "$1 returns as a standby" until_true 120 is_ok_after_rejoin "$1"
+  check "$1 returns as a standby" until_true 180 is_status_ok
   check "$1 has not taken the address" prints_nothing \
     on "$1" sh -c "journalctl -u keepalived --since $since | grep 'Entering MASTER'"
   check "the address stays" is_only_holder "$(other_server "$1")"

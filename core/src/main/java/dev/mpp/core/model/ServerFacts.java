@@ -743,6 +743,7 @@ public record ServerFacts(
    * @param offlineMode whether {@code offline_mode} rejects applications, other than as part of a
    *     fence
    * @param activity what clients are doing on the server
+   * @param bootTimeSeconds when the server started, by its own clock; 0 if unknown
    */
   public record Vitals(
       int connections,
@@ -751,7 +752,8 @@ public record ServerFacts(
       LoginProbeResult login,
       String unwritableReason,
       boolean offlineMode,
-      ServerActivity activity) {
+      ServerActivity activity,
+      long bootTimeSeconds) {
     public static final Vitals NONE = new Vitals(-1, -1, CommitProbe.NONE);
 
     /** Creates vitals with no known login or write problem. */
@@ -763,12 +765,20 @@ public record ServerFacts(
           LoginProbeResult.WORKS,
           "",
           false,
-          ServerActivity.NONE);
+          ServerActivity.NONE,
+          0);
     }
 
     public Vitals withCommitProbe(CommitProbe other) {
       return new Vitals(
-          connections, connectionLimit, other, login, unwritableReason, offlineMode, activity);
+          connections,
+          connectionLimit,
+          other,
+          login,
+          unwritableReason,
+          offlineMode,
+          activity,
+          bootTimeSeconds);
     }
 
     public Vitals withLogin(LoginProbeResult other) {
@@ -779,17 +789,51 @@ public record ServerFacts(
           other,
           unwritableReason,
           offlineMode,
-          activity);
+          activity,
+          bootTimeSeconds);
     }
 
     public Vitals withUnwritableReason(String reason) {
       return new Vitals(
-          connections, connectionLimit, commitProbe, login, reason, offlineMode, activity);
+          connections,
+          connectionLimit,
+          commitProbe,
+          login,
+          reason,
+          offlineMode,
+          activity,
+          bootTimeSeconds);
     }
 
     public Vitals withActivity(ServerActivity other) {
       return new Vitals(
-          connections, connectionLimit, commitProbe, login, unwritableReason, offlineMode, other);
+          connections,
+          connectionLimit,
+          commitProbe,
+          login,
+          unwritableReason,
+          offlineMode,
+          other,
+          bootTimeSeconds);
+    }
+
+    public Vitals withBootTime(long seconds) {
+      return new Vitals(
+          connections,
+          connectionLimit,
+          commitProbe,
+          login,
+          unwritableReason,
+          offlineMode,
+          activity,
+          seconds);
+    }
+
+    /** Returns whether both boot times are known and differ. */
+    public boolean hasRestartedSince(Vitals earlier) {
+      return bootTimeSeconds != 0
+          && earlier.bootTimeSeconds != 0
+          && bootTimeSeconds != earlier.bootTimeSeconds;
     }
 
     /**
@@ -800,7 +844,8 @@ public record ServerFacts(
       String reason = PollFailure.OFFLINE_MODE.description();
       CommitProbe probe =
           writable ? new CommitProbe(CommitProbe.Outcome.FAILED, 0, reason) : commitProbe;
-      return new Vitals(connections, connectionLimit, probe, login, reason, true, activity);
+      return new Vitals(
+          connections, connectionLimit, probe, login, reason, true, activity, bootTimeSeconds);
     }
 
     /**

@@ -101,6 +101,11 @@ public final class CommitAuditor {
         facts.access() == ServerFacts.WriteAccess.ALL && !facts.semiSync().sourceEnabled();
   }
 
+  void onRestart() {
+    missedPoll = true;
+    mayHaveRestarted = true;
+  }
+
   void onFailedPoll(PollFailure failure) {
     missedPoll = true;
     mayHaveRestarted |= failure.indicatesServerDown();

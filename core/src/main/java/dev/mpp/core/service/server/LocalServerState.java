@@ -76,6 +76,14 @@ public final class LocalServerState {
       SiteView.ViewId holderView,
       long nowNanos,
       long wallMillis) {
+    // With systemd's socket activation, a restart fails no poll: the connection waits instead.
+    if (polls
+        .facts()
+        .filter(last -> newFacts.vitals().hasRestartedSince(last.vitals()))
+        .isPresent()) {
+      polls.recordRestart(nowNanos);
+      auditor.onRestart();
+    }
     polls.recordSuccess(newFacts, startedAtNanos, holderView, nowNanos, wallMillis);
     deadMan.onSuccessfulPoll(newFacts.isReadOnly(), nowNanos);
     writability.onSuccessfulPoll();

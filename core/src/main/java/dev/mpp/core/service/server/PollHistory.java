@@ -62,6 +62,13 @@ public final class PollHistory {
     lastWallMillis = wallMillis;
   }
 
+  /** Records a restart since the last successful poll, unless a failed poll has shown it. */
+  void recordRestart(long nowNanos) {
+    if (lastSeenDownAtNanos < factsAtNanos) {
+      lastSeenDownAtNanos = nowNanos;
+    }
+  }
+
   void recordFailureTime(PollFailure failure, long nowNanos, long wallMillis) {
     lastWallMillis = wallMillis;
     if (failure.indicatesServerDown()) {
@@ -104,7 +111,10 @@ public final class PollHistory {
     return factsAtNanos;
   }
 
-  /** When a poll last found the port closed or the server shutting down; NEVER if none has. */
+  /**
+   * When a poll last found the port closed, or the server shutting down or restarted; NEVER if none
+   * has.
+   */
   public long lastSeenDownAtNanos() {
     return lastSeenDownAtNanos;
   }

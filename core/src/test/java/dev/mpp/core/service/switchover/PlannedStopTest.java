@@ -98,6 +98,20 @@ final class PlannedStopTest extends ControllerFixture {
   }
 
   @Test
+  void endsWithRestartThatFailsNoPoll() {
+    becomeActive();
+    requestStop();
+    completePendingFences(true);
+    pollAfter(1, stopped("0-1-12").with(ServerFacts.Vitals.NONE.withBootTime(100)));
+
+    for (int i = 0; i < 10 && take(SiteCommand.PreparePromotion.class).isEmpty(); i++) {
+      assertTrue(i < 9, this::journalReasons);
+      pollAfter(500, stopped("0-1-12").with(ServerFacts.Vitals.NONE.withBootTime(200)));
+      commit();
+    }
+  }
+
+  @Test
   void duringPauseOnlyFences() {
     startWithSuccessor(writable());
     sendOperatorCommand(new SiteEvent.OperatorPause(SERVICE, true, "ann", "work"));

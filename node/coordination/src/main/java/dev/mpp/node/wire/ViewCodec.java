@@ -650,6 +650,7 @@ public final class ViewCodec {
           .setCommitDelay(COMMIT_DELAYS.encode(vitals.commitProbe().delay()))
           .setWriteBlocker(vitals.unwritableReason())
           .setOfflineMode(vitals.offlineMode())
+          .setBootTimeSeconds(vitals.bootTimeSeconds())
           .setLargeWrite(vitals.activity().largeWrite())
           .setRunningWork(vitals.activity().runningWork())
           .setLockQueue(vitals.activity().lockQueue())
@@ -794,7 +795,8 @@ public final class ViewCodec {
             vitals.getRunningWork(),
             vitals.getLockQueue(),
             vitals.getPreparedXa(),
-            vitals.getXaCommittedWhileReadOnly()));
+            vitals.getXaCommittedWhileReadOnly()),
+        vitals.getBootTimeSeconds());
   }
 
   private static ReplicationStatus decode(dev.mpp.proto.v1.ReplicationStatus r) {

@@ -226,7 +226,8 @@ final class ManagedServer implements MySqlServer {
               .vitals()
               .withLogin(mostUrgentLoginStatus(loginProbe.lastResult()))
               .withUnwritableReason(writeProblem)
-              .withActivity(xa.addTo(sessions.activity()));
+              .withActivity(xa.addTo(sessions.activity()))
+              .withBootTime(context.flavor.poller().bootEpochSeconds());
       return new PollResult.Answered(
           loginBlocker.annotateFacts(facts, vitals),
           errantRepair.takeJournalNote() + tripwire.takeJournalNote());

@@ -192,6 +192,10 @@ public final class ReplicaIntegrityMonitor {
     connected = false;
   }
 
+  long bootEpochSeconds() {
+    return bootEpochSeconds;
+  }
+
   boolean hasNoBinlogFilters() {
     return binlogFilters.isEmpty();
   }

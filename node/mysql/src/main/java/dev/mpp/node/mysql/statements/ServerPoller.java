@@ -392,6 +392,11 @@ public final class ServerPoller {
     return integrityMonitor.binlogGapReason;
   }
 
+  /** Returns when the server started, by its own clock; 0 before the first poll. */
+  public long bootEpochSeconds() {
+    return integrityMonitor.bootEpochSeconds();
+  }
+
   /** Resets skip detection, because a reseed moves the position without skipping anything. */
   public void onReseed() {
     integrityMonitor.skipDetector.reset();

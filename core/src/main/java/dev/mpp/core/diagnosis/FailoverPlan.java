@@ -185,7 +185,7 @@ public record FailoverPlan(
    * without its leading "if". Empty unless failsafe mode is configured and its heartbeats are
    * fresh.
    */
-  public static Optional<String> describeNodeFailure(PlanSettings settings, KnownState known) {
+  private static Optional<String> describeNodeFailure(PlanSettings settings, KnownState known) {
     OptionalLong delayNanos = settings.failsafeTakeoverDelayNanos();
     return known
         .activeSite()

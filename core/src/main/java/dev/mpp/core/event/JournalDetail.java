@@ -1,6 +1,5 @@
 package dev.mpp.core.event;
 
-import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.OperatorResult;
 import java.util.List;
 import java.util.Optional;
@@ -12,9 +11,6 @@ import java.util.Optional;
 public sealed interface JournalDetail {
   /** The message stands alone. */
   record None() implements JournalDetail {}
-
-  /** The health of a server whose state changed. The message is the cause of the change. */
-  record ServerHealth(HealthLevel level, int consecutiveFailures) implements JournalDetail {}
 
   /** The fault code and runbook for the fault that the message describes. */
   record Runbook(String reference) implements JournalDetail {}
@@ -39,8 +35,6 @@ public sealed interface JournalDetail {
   default String describe(String message) {
     return switch (this) {
       case None _ -> message;
-      case ServerHealth health ->
-          message + ", " + health.level() + "/" + health.consecutiveFailures();
       case Runbook runbook -> message + " " + runbook.reference();
       case Command command ->
           command.reason()
@@ -52,7 +46,7 @@ public sealed interface JournalDetail {
   /** Returns a shorter text for event lists, or empty if they should show the full text. */
   default Optional<String> summarize(String message) {
     return switch (this) {
-      case None _, ServerHealth _ -> Optional.empty();
+      case None _ -> Optional.empty();
       case Runbook _ -> Optional.of(message);
       case Command command ->
           Optional.of(

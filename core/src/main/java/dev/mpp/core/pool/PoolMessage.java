@@ -1,11 +1,12 @@
 package dev.mpp.core.pool;
 
 import dev.mpp.core.model.ServerType;
+import java.util.List;
 
 /**
  * A server's status message, or the reason for its pending promotion or fence. The pool rules
- * decide by the kind, never by the text. Scripts and dashboards have read the text since 2007, so
- * the wording of the numbered messages (M1 and so on) is fixed.
+ * decide by the kind, never by the text. The numbered messages (M1 and so on) also have a fixed
+ * wording from 2007, for the compatible HTTP API and the pool simulator.
  *
  * @param text the message without the "(recovering)" prefix, for display only
  * @param recovering whether the message dates from the poll that ended a series of failures
@@ -15,15 +16,27 @@ public record PoolMessage(Kind kind, String text, boolean recovering) {
 
   /** The step of the pool's state machine that a message reports. */
   public enum Kind {
-    INSTATED("PRIMARY instatement to ACTIVE complete."), // M1
-    TAKEOVER("FAILOVER: Taking over ACTIVE state."), // M2
-    READY_TO_RELINQUISH("Ready to relinquish ACTIVE state to PRIMARY."), // M3
-    RELINQUISH("Relinquishing ACTIVE state to PRIMARY."), // M4
+    INSTATED(
+        "Promoted as the pool's preferred server.",
+        "PRIMARY instatement to ACTIVE complete."), // M1
+    TAKEOVER(
+        "Promoted because the preferred server is unavailable.",
+        "FAILOVER: Taking over ACTIVE state."), // M2
+    READY_TO_RELINQUISH(
+        "Ready for a failback to the preferred server.",
+        "Ready to relinquish ACTIVE state to PRIMARY."), // M3
+    RELINQUISH(
+        "Demoted for a failback to the preferred server.",
+        "Relinquishing ACTIVE state to PRIMARY."), // M4
     WAITING_FOR_SECONDARY(
+        "Waiting for a failback to this server.",
         "Waiting for SECONDARY to stand down before instatement to ACTIVE."), // M5
-    RECOVERED("Manual Recovery Initiated."), // M8
-    REINSTATED("PRIMARY Manually reinstated as ACTIVE."), // M9
-    HOSTILE("Hostile takeover for ACTIVE reinstatement initiated."), // M11
+    RECOVERED("An operator cleared the FAILED state.", "Manual Recovery Initiated."), // M8
+    REINSTATED(
+        "Promoted by an operator's failback.", "PRIMARY Manually reinstated as ACTIVE."), // M9
+    HOSTILE(
+        "Promoted by an immediate failback.",
+        "Hostile takeover for ACTIVE reinstatement initiated."), // M11
     ADOPTED("Adopted as ACTIVE: the server was already writable."),
     PINNED("Made ACTIVE by an operator's override."),
     SWITCHED("Made ACTIVE by an operator's switchover."),
@@ -34,9 +47,15 @@ public record PoolMessage(Kind kind, String text, boolean recovering) {
     OTHER("");
 
     private final String text;
+    private final String classicText;
 
     Kind(String text) {
+      this(text, text);
+    }
+
+    Kind(String text, String classicText) {
       this.text = text;
+      this.classicText = classicText;
     }
 
     PoolMessage message() {
@@ -57,11 +76,44 @@ public record PoolMessage(Kind kind, String text, boolean recovering) {
    */
   static PoolMessage reportingRecovery(ServerType type, boolean autoRecovery) {
     return of(
-        (type == ServerType.PRIMARY ? "FAILED PRIMARY" : "FAILED")
-            + " server is reporting recovery. "
+        (type == ServerType.PRIMARY ? "The preferred server" : "The server")
+            + " responds again, and stays FAILED until "
             + (autoRecovery
-                ? "Waiting for hold-down and proof of clean data."
-                : "Manual intervention required."));
+                ? "its hold-down ends and its data is verified."
+                : "an operator runs mpp recover."));
+  }
+
+  /**
+   * Translates the numbered messages within a text into their wording from 2007. A message is also
+   * recognized without its final period.
+   */
+  public static String toClassicWording(String text) {
+    String result = text;
+    for (Kind kind : Kind.values()) {
+      result = replaceSentence(result, kind.text, kind.classicText);
+    }
+    for (ServerType type : List.of(ServerType.PRIMARY, ServerType.SECONDARY)) {
+      String start =
+          (type == ServerType.PRIMARY ? "FAILED PRIMARY" : "FAILED")
+              + " server is reporting recovery. ";
+      result =
+          replaceSentence(
+              result,
+              reportingRecovery(type, true).text,
+              start + "Waiting for hold-down and proof of clean data.");
+      result =
+          replaceSentence(
+              result, reportingRecovery(type, false).text, start + "Manual intervention required.");
+    }
+    return result;
+  }
+
+  private static String replaceSentence(String text, String sentence, String replacement) {
+    return sentence.equals(replacement)
+        ? text
+        : text.replace(
+            sentence.substring(0, sentence.length() - 1),
+            replacement.substring(0, replacement.length() - 1));
   }
 
   /** Returns message M14. */

@@ -395,12 +395,15 @@ public final class PoolScriptRunner {
           failures,
           server.status().toClassicLevel(),
           server.state(),
-          server.message());
+          PoolMessage.toClassicWording(server.message()));
     }
   }
 
   private void printNote(char mark, String text) {
-    out.accept(String.format(Locale.ROOT, "%4d  %c %s", stepNumber, mark, text).stripTrailing());
+    out.accept(
+        String.format(
+                Locale.ROOT, "%4d  %c %s", stepNumber, mark, PoolMessage.toClassicWording(text))
+            .stripTrailing());
   }
 
   private void printRow(Object... columns) {

@@ -66,8 +66,8 @@ public record Readiness(
   }
 
   /**
-   * Evaluates the latest views and inspections. Inspections from before a role change are not
-   * compared.
+   * Evaluates the latest views and inspections. Inspections from before a role change or a repair
+   * are not compared.
    */
   public static Readiness evaluate(
       ServiceName service,
@@ -106,7 +106,8 @@ public record Readiness(
         boolean compared =
             reference.isPresent()
                 && profile.isPresent()
-                && !profile.get().predatesRoleChange(server);
+                && !profile.get().predatesRoleChange(server)
+                && !profile.get().predatesCatchUp(server);
         if (compared) {
           findings.addAll(profiles.compare(reference.get(), profile.get()));
         }
@@ -158,6 +159,23 @@ public record Readiness(
   /** All blockers on the ACTIVE server and on candidates. Any one makes the service DEGRADED. */
   public List<Blocker> blockers() {
     return selectFindings(_ -> true, Finding::isError);
+  }
+
+  /**
+   * Counts the findings that do not affect the status, or returns an empty string if there are
+   * none. A finding that several servers share counts once.
+   */
+  public String summarizeAdvice() {
+    List<Finding> blocking = blockers().stream().map(Blocker::finding).toList();
+    long count =
+        Stream.concat(
+                activeFindings.stream(), standbys.stream().flatMap(s -> s.findings().stream()))
+            .filter(finding -> finding.hasFailed() && !blocking.contains(finding))
+            .distinct()
+            .count();
+    return count == 0
+        ? ""
+        : count + (count == 1 ? " readiness finding" : " readiness findings") + " to review";
   }
 
   /**

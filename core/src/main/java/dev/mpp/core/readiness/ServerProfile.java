@@ -101,6 +101,9 @@ public record ServerProfile(
   /** 1 if {@code read_only} was off when the server was inspected, otherwise 0. */
   public static final String WRITABLE = "writable";
 
+  /** 1 if the server has been {@linkplain #isBehind behind} at or since the inspection. */
+  public static final String BEHIND = "behind";
+
   /** Upper bound of the seconds between inspections; only for a server that is slow to inspect. */
   public static final String INSPECTION_INTERVAL = "inspection-interval";
 
@@ -149,6 +152,34 @@ public record ServerProfile(
             .facts()
             .filter(f -> (f.access() == ServerFacts.WriteAccess.ALL) != (writable == 1))
             .isPresent();
+  }
+
+  /**
+   * Whether a server is out of service and may lack replicated objects, because it is being seeded,
+   * does not replicate, or lags.
+   */
+  public static boolean isBehind(SiteView.ServerView polled) {
+    boolean caughtUp =
+        isReplicating(polled)
+            && polled
+                .facts()
+                .flatMap(ServerFacts::replication)
+                .filter(r -> r.lagSeconds().orElse(0) <= 1)
+                .isPresent();
+    return polled.isSeeding() || (polled.state().isFailed() && !caughtUp);
+  }
+
+  /**
+   * Whether the server is catching up or has caught up since this inspection, for example after a
+   * reseed. The objects that the inspection missed have then arrived or are about to.
+   */
+  public boolean predatesCatchUp(SiteView.ServerView polled) {
+    return measurement(BEHIND) == 1 && (isReplicating(polled) || !isBehind(polled));
+  }
+
+  private static boolean isReplicating(SiteView.ServerView polled) {
+    return polled.pollFailure().isEmpty()
+        && polled.facts().filter(ServerFacts::isReplicating).isPresent();
   }
 
   /** Returns a copy that records a check which could not run. */

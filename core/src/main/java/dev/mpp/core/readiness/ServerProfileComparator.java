@@ -340,7 +340,10 @@ public final class ServerProfileComparator {
     List<String> salted = new ArrayList<>();
     for (ChangedItem change : findChangedItems(Kind.ACCOUNT)) {
       if (change.differingFields().equals(List.of(SALTED))) {
-        salted.add(change.name());
+        // Local accounts such as root get their password when each server is installed.
+        if (!isLocalAccount(change.name())) {
+          salted.add(change.name());
+        }
         continue;
       }
       add(
@@ -401,17 +404,17 @@ public final class ServerProfileComparator {
     for (ChangedItem change : findChangedItems(Kind.EVENT)) {
       EventState standbyState = EventState.parse(change.standbyFields().getOrDefault("state", ""));
       EventState activeState = EventState.parse(change.activeFields().getOrDefault("state", ""));
-      if (standbyState == EventState.ENABLED_ON_PROMOTION
-          && change.differingFields().equals(List.of("state"))) {
+      boolean sameDefinition = change.differingFields().equals(List.of("state"));
+      if (sameDefinition && standbyState == EventState.ENABLED_ON_PROMOTION) {
         continue;
       }
       String stateText =
-          standbyState == activeState
-              ? "defined differently on the standby"
-              : standbyState.description()
+          sameDefinition
+              ? standbyState.description()
                   + " on the standby, but "
                   + activeState.description()
-                  + " on the ACTIVE server";
+                  + " on the ACTIVE server"
+              : "defined differently on the standby";
       String consequence =
           activeState == EventState.ENABLED
               ? ": it would not run the same way after a failover"
@@ -420,8 +423,9 @@ public final class ServerProfileComparator {
           Severity.ERROR,
           EVENT,
           "the event " + change.name() + " is " + stateText + consequence,
-          "after a failover, run ALTER EVENT … ENABLE on the new ACTIVE server and"
-              + " DISABLE on the old one");
+          sameDefinition
+              ? "after a failover, run ALTER EVENT … ENABLE on the new ACTIVE server and DISABLE on the old one"
+              : "compare SHOW CREATE EVENT on both servers, then re-create the event on the ACTIVE server with binary logging enabled");
     }
   }
 

@@ -12,7 +12,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The readiness of one server that is not ACTIVE.
@@ -91,41 +90,20 @@ public record StandbyReadiness(
   }
 
   /**
-   * Summarizes the standbys' findings in one sentence, or returns an empty string if there are
-   * none.
+   * Names the most severe finding of the standbys and counts the others, or returns an empty string
+   * if there are none.
    */
   public static String summary(Collection<StandbyReadiness> standbys) {
-    List<StandbyReadiness> withFindings =
-        standbys.stream().filter(standby -> standby.findingCount() > 0).toList();
-    if (withFindings.isEmpty()) {
-      return "";
-    }
-    StandbyReadiness worst =
-        withFindings.stream()
-            .min(
-                Comparator.comparing(
-                    (StandbyReadiness standby) -> standby.findings().getFirst().severity()))
-            .orElseThrow();
-    long count = withFindings.stream().mapToLong(StandbyReadiness::findingCount).sum();
-    String description = worst.findings().getFirst().description();
-    CheckId check = worst.findings().getFirst().check();
-    boolean isComparison =
-        !Set.of(
-                CheckId.MPP_SCHEMA,
-                CheckId.MPP_LOGIN,
-                CheckId.READ_ONLY_BYPASS,
-                CheckId.REPLICATION)
-            .contains(check);
-    if (!isComparison || (count == 1 && check.equals(CheckId.LAG))) {
-      return worst.server().address() + ": " + description;
-    }
-    return withFindings.size() == 1
-        ? "%s differs from the ACTIVE server%s: %s"
-            .formatted(
-                worst.server().address(),
-                count == 1 ? "" : " in " + count + " ways, for example",
-                description)
-        : "%d standbys differ from the ACTIVE server in %d ways, for example %s: %s"
-            .formatted(withFindings.size(), count, worst.server().address(), description);
+    long others = standbys.stream().mapToLong(StandbyReadiness::findingCount).sum() - 1;
+    return standbys.stream()
+        .filter(standby -> standby.findingCount() > 0)
+        .min(Comparator.comparing(standby -> standby.findings().getFirst().severity()))
+        .map(
+            worst ->
+                worst.server().address()
+                    + ": "
+                    + worst.findings().getFirst().description()
+                    + (others > 0 ? ", and " + others + " more" : ""))
+        .orElse("");
   }
 }

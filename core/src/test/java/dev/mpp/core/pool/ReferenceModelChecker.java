@@ -65,7 +65,7 @@ final class ReferenceModelChecker implements PoolChecker {
         && actual.consecutiveFailures() == expected.consecutiveFailures
         && actual.status().ordinal() == expected.status()
         && actual.measured().ordinal() == expected.measured()
-        && actual.message().equals(expected.message)
+        && PoolMessage.toClassicWording(actual.message()).equals(expected.message)
         && actual.override().isNone() != expected.isOverridden()
         && (actual.type().ordinal() == 0) == expected.primary;
   }
@@ -98,8 +98,10 @@ final class ReferenceModelChecker implements PoolChecker {
     for (PoolCommand command : step.commands()) {
       commands.add(
           switch (command) {
-            case PoolCommand.Promote c -> "promote " + c.server() + " " + c.reason();
-            case PoolCommand.Fence c -> "fence " + c.server() + " " + c.reason();
+            case PoolCommand.Promote c ->
+                "promote " + c.server() + " " + PoolMessage.toClassicWording(c.reason());
+            case PoolCommand.Fence c ->
+                "fence " + c.server() + " " + PoolMessage.toClassicWording(c.reason());
           });
     }
     List<String> journal = new ArrayList<>();

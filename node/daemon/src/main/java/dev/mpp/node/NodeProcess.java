@@ -289,6 +289,13 @@ final class NodeProcess implements AutoCloseable {
         new FailoverTimingRecorder(
             time::wallMillis,
             timeline -> {
+              notifier
+                  .outageHistory()
+                  .onRoleChange(
+                      timeline.service(),
+                      timeline.to(),
+                      timeline.endedAtNanos() - timeline.totalNanos(),
+                      timeline.endedAtNanos());
               failoverMetrics.observe(timeline);
               node.journal(timeline.toJournalEntry());
             });

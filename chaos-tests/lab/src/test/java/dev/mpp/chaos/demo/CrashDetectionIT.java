@@ -72,7 +72,7 @@ class CrashDetectionIT {
                             .map(metrics -> metrics.samples().get(FAILOVER_COUNT))));
       }
       String timings = readJournal(demo, site, "timing");
-      assertTrue(timings.contains("failover took"), timings);
+      assertTrue(timings.contains("failover phases"), timings);
       assertTrue(demo.server(demo.peer(site)).isWritable());
     }
   }

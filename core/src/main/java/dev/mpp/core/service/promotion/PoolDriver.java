@@ -1,6 +1,5 @@
 package dev.mpp.core.service.promotion;
 
-import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.ServerState;
@@ -82,18 +81,14 @@ public final class PoolDriver {
       if (transition.from() == ServerState.ACTIVE && transition.to() != ServerState.ACTIVE) {
         strictMode.onActiveSteppedDown();
       }
-      var health =
-          new JournalDetail.ServerHealth(transition.status(), transition.consecutiveFailures());
       step.emit(
-          journal
-              .journalEntry(
-                  JournalKind.STATE,
-                  transition.server(),
-                  transition.from(),
-                  transition.to(),
-                  transition.reason(),
-                  "")
-              .withDetail(health));
+          journal.journalEntry(
+              JournalKind.STATE,
+              transition.server(),
+              transition.from(),
+              transition.to(),
+              transition.reason(),
+              ""));
     }
     for (PoolState.Server previous : before.servers()) {
       PoolState.Server current =

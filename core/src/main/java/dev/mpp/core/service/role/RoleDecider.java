@@ -575,8 +575,11 @@ public final class RoleDecider {
           .formatted(holder, entry.epoch(), topology.localSite(), claimBlocker.get());
     }
     String localText = topology.localSite() + " " + describeEligibility(nowNanos);
-    // Explain the claim's timing, except for a discovered writer, which does not wait.
-    boolean showClaimReason = !claim.reason().isEmpty() && discovery.discoveredWriter().isEmpty();
+    // A discovered writer does not wait, and a site without a quorum claims in vain.
+    boolean showClaimReason =
+        !claim.reason().isEmpty()
+            && discovery.discoveredWriter().isEmpty()
+            && eligibilityRule.reportedEligibility(nowNanos).eligible();
     return entry.holder().isPresent() && !lease.isClaimable(nowNanos)
         ? entry.holder().get() + " holds epoch " + entry.epoch() + "; " + localText
         : "no site holds the lease (epoch "
@@ -687,7 +690,11 @@ public final class RoleDecider {
     List<SiteId> ranked = SuccessorRanking.rankSites(standings, entry, topology.config()::priority);
     int rank = ranked.indexOf(topology.localSite());
     if (rank == 0) {
-      return ClaimTiming.dueNow(sinceNanos, "best of " + ranked.size() + " eligible sites");
+      return ClaimTiming.dueNow(
+          sinceNanos,
+          ranked.size() == 1
+              ? "the only eligible site"
+              : "best of " + ranked.size() + " eligible sites");
     }
     String reason =
         ranked.getFirst()

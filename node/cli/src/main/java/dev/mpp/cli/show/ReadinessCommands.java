@@ -7,6 +7,7 @@ import dev.mpp.cli.plan.TimingReport;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.cli.terminal.TextPage;
+import dev.mpp.core.text.Clauses;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.CheckResult;
 import dev.mpp.proto.v1.FailoverRole;
@@ -234,7 +235,7 @@ public final class ReadinessCommands {
       warnIfInsecure(page, reply.getInsecure());
       for (ServiceReadiness s : reply.getServicesList()) {
         page.title(s.getService() + ": " + formatResult(s));
-        page.paragraph(2, s.getSummary());
+        Clauses.split(s.getSummary()).forEach(clause -> page.paragraph(2, clause));
         s.getSitesList().stream()
             .filter(site -> site.getRole() != FailoverRole.FAILOVER_ROLE_WITNESS)
             .forEach(site -> printSite(page, s, site));
@@ -294,7 +295,7 @@ public final class ReadinessCommands {
               .flatMap(server -> server.getFindingsList().stream())
               .filter(Ready::isCountedFinding)
               .count();
-      return count == 0 ? "" : count == 1 ? "; 1 difference" : "; " + count + " differences";
+      return count == 0 ? "" : count == 1 ? "; 1 finding" : "; " + count + " findings";
     }
 
     /** Returns false for a finding that only reports that something could not be checked. */

@@ -6,7 +6,6 @@ import dev.mpp.proto.v1.HealthCause;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.RouterReport;
-import dev.mpp.proto.v1.ServerState;
 import dev.mpp.proto.v1.ServerView;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
@@ -84,21 +83,15 @@ public record ReportedSiteView(SiteView view, boolean stale, long ageMillis) {
     return view.getPoolsList().stream().flatMap(p -> p.getServersList().stream());
   }
 
-  /** Returns the state name or SEEDING, followed by {@code ?} if the view is stale. */
+  /** Returns the state name or SEEDING, in the past tense if the view is stale. */
   public String formatState(ServerView server) {
     return markIfStale(
         server.getOverride().getSeeding() ? "SEEDING" : CliText.enumName(server.getState()));
   }
 
-  /**
-   * Formats the state for status screens, which show a server in its hold-down as RECOVERING. A
-   * stale ACTIVE is in the past tense, because another site may have taken over, and two ACTIVE
-   * servers would look like split brain.
-   */
+  /** Formats the state for status screens, which show a server in its hold-down as RECOVERING. */
   public String formatStateForDisplay(ServerView server) {
-    return stale && server.getState() == ServerState.SERVER_STATE_ACTIVE
-        ? "was ACTIVE"
-        : isInHoldDown(server) ? markIfStale("RECOVERING") : formatState(server);
+    return isInHoldDown(server) ? markIfStale("RECOVERING") : formatState(server);
   }
 
   /** Returns whether a failed server is healthy again and returns to service by itself. */
@@ -106,9 +99,9 @@ public record ReportedSiteView(SiteView view, boolean stale, long ageMillis) {
     return server.getCause() == HealthCause.HEALTH_CAUSE_HOLD_DOWN;
   }
 
-  /** Appends a question mark if the view is stale and the word does not already end with one. */
-  public String markIfStale(String word) {
-    return stale && !word.endsWith("?") ? word + "?" : word;
+  /** Another site may have taken over, and two ACTIVE servers would look like split brain. */
+  private String markIfStale(String state) {
+    return stale ? "was " + state : state;
   }
 
   /** Prefixes the message with the view's age if the view is stale. */

@@ -76,7 +76,10 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
   private ObjectNode siteRow(ReportedSiteView site) {
     SiteView v = site.view();
     boolean isLocal = v.getSite().equals(reply.getLocal().getSite());
-    String state = isLocal ? site.markIfStale("LOCAL") : site.stale() ? "UNREACHABLE" : "CONNECTED";
+    String state =
+        isLocal
+            ? (site.stale() ? "STALLED" : "LOCAL")
+            : (site.stale() ? "UNREACHABLE" : "CONNECTED");
     String links =
         v.getLinksList().stream().map(StatusRows::describeLink).collect(Collectors.joining(", "));
     SiteView facts = v.toBuilder().clearPools().clearCheckpoints().build();
@@ -106,7 +109,14 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
     PoolView facts = pool.toBuilder().clearServers().build();
     String status = CliText.enumName(pool.getStatus());
     ObjectNode row =
-        row(site, "pool", pool.getName(), site.markIfStale(state), status, pool.getReason(), facts);
+        row(
+            site,
+            "pool",
+            pool.getName(),
+            site.stale() ? "UNKNOWN" : state,
+            status,
+            pool.getReason(),
+            facts);
     for (ConfiguredPool c : configured.getPoolsList()) {
       if (c.getSite().equals(site.view().getSite()) && c.getService().equals(pool.getService())) {
         var settings =

@@ -21,14 +21,12 @@ public record AnsiColors(boolean enabled) {
     return withSgrCode(33, text);
   }
 
-  /**
-   * Colors text according to a state or health level. A stale ACTIVE or SERVES is shown as a
-   * warning.
-   */
+  /** Colors text according to a state or health level. A stale ACTIVE is shown as a warning. */
   public String forStatus(String status, String text) {
     return switch (status) {
       case "ACTIVE", "SERVES" -> good(text);
-      case "ACTIVE?", "SERVES?", "RECOVERING", "OK_INFO", "OK_WARN", "OK_CRITICAL" -> warning(text);
+      case "was ACTIVE", "STALLED", "RECOVERING", "OK_INFO", "OK_WARN", "OK_CRITICAL" ->
+          warning(text);
       case "FAIL", "FAILED_ONLINE", "FAILED_OFFLINE", "UNREACHABLE" -> bad(text);
       default -> text;
     };

@@ -48,7 +48,7 @@ final class WatchScreenTest {
   private void addFailoverEntries() {
     addEntry(0, "replication", SITE1_SERVER, 1, "its transactions are all on ACTIVE 10.2.0.1:3306");
     addEntry(19.2, "release", "site2", 1, "10.2.0.1:3306 FAILED_OFFLINE/FAIL");
-    addEntry(19.3, "claim", "site1", 1, "best of 1 eligible sites");
+    addEntry(19.3, "claim", "site1", 1, "the only eligible site");
     addEntry(
         21.0, "promotion", SITE1_SERVER, 2, "WRITABLE PRIMARY instatement to ACTIVE complete.");
     journal.add(

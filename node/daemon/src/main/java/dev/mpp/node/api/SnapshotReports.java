@@ -190,7 +190,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setLastDecision(service.summary())
             .setNoFailoverTargetReason(
                 snapshot.explainNoFailoverTarget(service, nowNanos).orElse(""))
-            .setDriftSummary(StandbyReadiness.summary(readiness.standbys()));
+            .setDriftSummary(readiness.summarizeAdvice());
     ServiceVerdict verdict =
         ServiceVerdict.of(snapshot, service, control.outageHistory(), readiness, nowNanos);
     if (control.isFailsafeConfigured(service.name())) {
@@ -600,7 +600,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     ServiceKind kind = snapshot.kindOf(snapshot.service(name));
     boolean failoverPossible =
         plan.activeSite().isPresent() && plan.outcome() == FailoverPlan.Outcome.FAILS_OVER;
-    String explanation = plan.summary().replaceFirst("\\.$", ""); // Further clauses may follow.
+    String explanation = explainOutcome(plan, setting);
     if (plan.activeSite().isPresent() && setting.dataSites().size() == 1) {
       Optional<StandbyReadiness> next =
           standbys.stream()
@@ -655,10 +655,6 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         failedPromotion
             .map(s -> "; the last promotion of " + s.server().address() + " failed")
             .orElse("");
-    if (failoverPossible) {
-      explanation +=
-          FailoverPlan.describeNodeFailure(setting, input).map(text -> "; if " + text).orElse("");
-    }
     Service service = snapshot.service(name);
     ServiceVerdict status =
         ServiceVerdict.of(snapshot, service, control.outageHistory(), readiness, nowNanos);
@@ -679,7 +675,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     boolean staysSlow = prediction.filter(p -> p.backlog().persistent()).isPresent();
     if (failoverPossible && prediction.isPresent()) {
       explanation +=
-          "; if only the ACTIVE server crashes, "
+          "; "
               + prediction.get().describe()
               + (staysSlow ? " -> " + prediction.get().remedy() : "");
     }
@@ -740,6 +736,26 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           .forEach(s -> site.addServers(serverReadiness(s)));
     }
     return builder.build();
+  }
+
+  /**
+   * Describes the outcome of losing the ACTIVE site. {@code mpp ready --site-lost} adds the times.
+   */
+  private static String explainOutcome(FailoverPlan plan, FailoverPlan.PlanSettings setting) {
+    return switch (plan.outcome()) {
+      case FAILS_OVER ->
+          plan.nextActiveSite().orElseThrow()
+              + " would take over"
+              + plan.activeSite()
+                  .filter(_ -> setting.peerDownProofNanos().isPresent())
+                  .map(site -> "; if " + site + " is unreachable, it must first be proven down")
+                  .orElse("");
+      case NO_ELIGIBLE_SITE -> "none of the remaining sites is eligible";
+      case NO_QUORUM ->
+          "only %d of %d nodes would remain connected, and quorum requires %d"
+              .formatted(plan.remainingVoters(), plan.voters(), plan.quorumSize());
+      case UNCHANGED -> plan.nextActiveSite().orElseThrow() + " would stay ACTIVE";
+    };
   }
 
   /** Returns why MPP would not replace a failed ACTIVE server even with a suitable standby. */

@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -98,6 +99,8 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
 
   /** When clients began to wait: at the drain or, without routers, at the fence. */
   private long pausedAtNanos = Long.MIN_VALUE;
+
+  private boolean resumedLate;
 
   private long writableAtNanos = Long.MIN_VALUE;
   private long endedAtNanos = Long.MIN_VALUE;
@@ -339,7 +342,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
       if (obstacle.isPresent()) {
         return awaitWrites(snapshot, obstacle.get());
       }
-      long pauseMillis = TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - pausedAtNanos);
+      long pauseMillis = writePauseMillis(nanoClock.getAsLong());
       return endWith(
           Result.DONE, active.get() + " is ACTIVE", kind.usesFencing() ? pauseMillis : 0);
     }
@@ -395,6 +398,16 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
             + (skipped.isEmpty() ? "" : "; not checked: " + skipped);
     return new SwitchoverPrecondition(
         "checks", true, result + caveats + notes, !refreshed || !caveats.isEmpty());
+  }
+
+  /** Returns the pause that status reports. Strict mode can extend it beyond the role change. */
+  private long writePauseMillis(long resumedAtNanos) {
+    OptionalLong roleChangeNanos =
+        control.outageHistory().findRoleChangeNanos(service, submittedAtNanos);
+    return TimeUnit.NANOSECONDS.toMillis(
+        roleChangeNanos.isPresent() && !resumedLate
+            ? roleChangeNanos.getAsLong()
+            : resumedAtNanos - pausedAtNanos);
   }
 
   /** Returns the previous switchover's write pause, or 0 if this node saw none. */
@@ -623,6 +636,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
           .freshPool(target, service, snapshot.takenAtNanos())
           .filter(PoolView::isWriteSuspended)
           .isPresent()) {
+        resumedLate = true;
         emitPhase("RESUME", target, obstacle);
       }
       return Optional.empty();
@@ -662,10 +676,7 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
           ", with %s: switch over to %s once more".formatted(promoted.get(), targetServer.get());
     }
     if (missing.isEmpty()) {
-      long pauseMillis =
-          pausedAtNanos == Long.MIN_VALUE
-              ? 0
-              : TimeUnit.NANOSECONDS.toMillis(writableAtNanos - pausedAtNanos);
+      long pauseMillis = pausedAtNanos == Long.MIN_VALUE ? 0 : writePauseMillis(writableAtNanos);
       return endWith(
           Result.DONE,
           active + "; all reachable sites have updated DNS and health checks",

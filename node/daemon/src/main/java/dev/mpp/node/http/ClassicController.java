@@ -4,6 +4,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.core.text.ClassicTable;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.http.LoadBalancerCheck.Kind;
@@ -78,7 +79,7 @@ final class ClassicController {
    */
   private static String formatReport(ServerView n) {
     String level = n.measured().name().replace('_', ' ');
-    String message = PlainText.sanitizeLine(n.message());
+    String message = PlainText.sanitizeLine(PoolMessage.toClassicWording(n.message()));
     return "%s/%d: (%s/%s) %s%n"
         .formatted(
             level,
@@ -99,7 +100,7 @@ final class ClassicController {
           formatTime(n.lastWallMillis()),
           n.status().toClassicLevel().name(),
           n.state().name(),
-          n.message());
+          PoolMessage.toClassicWording(n.message()));
     }
     for (SiteView.CheckpointView c : site.checkpoints()) {
       String status = c.status().toClassicLevel().name();

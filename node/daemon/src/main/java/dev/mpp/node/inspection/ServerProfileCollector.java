@@ -79,6 +79,11 @@ public final class ServerProfileCollector extends PeriodicWorker {
     final ServerSession.Factory logins;
     boolean refusesLogins;
 
+    /**
+     * Whether the latest poll showed the server to be {@linkplain ServerProfile#isBehind behind}.
+     */
+    boolean behind;
+
     final ServerInspector inspector = new ServerInspector();
 
     final DailyMaxLag lag = new DailyMaxLag();
@@ -225,6 +230,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     for (var pool : snapshot.localView().pools()) {
       pool.servers().forEach(n -> views.put(pool.service() + " " + n.address(), n));
     }
+    servers.forEach((key, server) -> trackCatchUp(server, views.get(key)));
     serveRequests(views);
     boolean postponed = updatePostponement(snapshot, nowNanos);
     List<InspectedServer> dueServers = new ArrayList<>();
@@ -255,6 +261,19 @@ public final class ServerProfileCollector extends PeriodicWorker {
         return;
       }
       inspectAndPublish(inspected);
+    }
+  }
+
+  /** Marks the profile of a server that falls behind, and inspects it once it has caught up. */
+  private void trackCatchUp(InspectedServer inspected, @Nullable ServerView polled) {
+    if (polled == null || inspected.behind == ServerProfile.isBehind(polled)) {
+      return;
+    }
+    inspected.behind = !inspected.behind;
+    if (!inspected.behind) {
+      inspected.dueNanos = node.nanos();
+    } else if (inspected.lastProfile != null) {
+      publish(inspected, inspected.lastProfile.withMeasurement(ServerProfile.BEHIND, 1));
     }
   }
 
@@ -343,11 +362,13 @@ public final class ServerProfileCollector extends PeriodicWorker {
           2 * Long.highestOneBit(TimeUnit.NANOSECONDS.toSeconds(inspected.dueNanos - endNanos));
       result = result.map(t -> t.withMeasurement(ServerProfile.INSPECTION_INTERVAL, seconds));
     }
-    ServerProfile profile =
-        result
-            .map(t -> t.withMeasurement(ServerProfile.LAG, inspected.lag.maxSeconds()))
-            .orElse(null);
-    if (profile != null && !profile.equals(inspected.lastProfile)) {
+    result
+        .map(t -> t.withMeasurement(ServerProfile.LAG, inspected.lag.maxSeconds()))
+        .ifPresent(profile -> publish(inspected, profile));
+  }
+
+  private void publish(InspectedServer inspected, ServerProfile profile) {
+    if (!profile.equals(inspected.lastProfile)) {
       inspected.lastProfile = profile;
       profiles.put(site, profile);
       onProfileChanged.accept(profile);
@@ -380,7 +401,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
               inspected.inspector.inspect(session, profile, expectations(inspected), node.nanos());
         }
         inspected.problem = "";
-        return Optional.of(profile);
+        return Optional.of(profile.withMeasurement(ServerProfile.BEHIND, inspected.behind ? 1 : 0));
       } finally {
         session.session().quit();
       }

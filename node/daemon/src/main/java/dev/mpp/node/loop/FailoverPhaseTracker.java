@@ -165,6 +165,7 @@ final class FailoverPhaseTracker {
                     locationOf(old),
                     locationOf(entry),
                     siteChanged && !released,
+                    snapshot.takenAtNanos(),
                     wallMillis.getAsLong(),
                     segments));
       }

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
  * The phases of one completed failover or switchover.
  *
  * @param leaseExpired whether the old site lost its lease instead of giving it up
- * @param wallMillis when the last phase ended, in milliseconds since the Unix epoch; for display
- *     only
+ * @param endedAtNanos when the last phase ended, on the node's monotonic clock
+ * @param wallMillis the same instant in milliseconds since the Unix epoch; for display only
  * @param segments consecutive periods in chronological order
  */
 public record FailoverTimeline(
@@ -24,6 +24,7 @@ public record FailoverTimeline(
     ActiveLocation from,
     ActiveLocation to,
     boolean leaseExpired,
+    long endedAtNanos,
     long wallMillis,
     List<Segment> segments) {
   public FailoverTimeline {
@@ -69,7 +70,7 @@ public record FailoverTimeline(
             .map(
                 segment -> segment.phase().code() + " " + toMillis(segment.durationNanos()) + " ms")
             .collect(Collectors.joining(", "));
-    String text = "%s took %d ms: %s".formatted(kind.code(), toMillis(totalNanos()), phases);
+    String text = kind.code() + " phases: " + phases;
     return new SiteCommand.AppendJournal(
         service.name(),
         JournalKind.TIMING,

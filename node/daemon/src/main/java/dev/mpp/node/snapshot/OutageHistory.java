@@ -15,6 +15,7 @@ import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
@@ -49,8 +50,9 @@ import org.jspecify.annotations.Nullable;
  * notifications. {@link #update} is called several times per second. Conditions that predate the
  * first call have no known start. Thread-safe.
  *
- * <p>An outage starts with the last poll that found the writable server healthy. It ends when a
- * server is writable again and the lease store confirms that.
+ * <p>An outage ends when a server is writable again and the lease store confirms that. The start of
+ * a switchover or a crash is observed, and {@link #onRoleChange} supplies the exact times. For
+ * other faults, the duration is only a bound; see {@link Precision}.
  *
  * <p>Each site measures outages with its own clock and the views that it received, so the figures
  * differ between sites and each description names the observing site. A site that had no quorum
@@ -96,13 +98,35 @@ public final class OutageHistory {
     }
   }
 
+  /** How the reported duration of an outage relates to its true duration. */
+  public enum Precision {
+    /** The start was observed, as in a switchover or after a crash. */
+    MEASURED(""),
+    /** Counted from the last evidence of a writable server, which may have worked for longer. */
+    UPPER_BOUND("at most "),
+    /**
+     * Counted from the first blocked heartbeat commit or failed probe, which run every few seconds.
+     */
+    LOWER_BOUND("at least ");
+
+    private final String prefix;
+
+    Precision(String prefix) {
+      this.prefix = prefix;
+    }
+  }
+
+  /** The observed phases of a failover or switchover, in monotonic time. */
+  private record RoleChange(ActiveLocation to, long startedAtNanos, long endedAtNanos) {}
+
+  private record Measurement(OptionalLong durationNanos, Precision precision) {}
+
   /**
    * A finished period in which clients could not write.
    *
    * @param cause a clause that describes the cause, or empty if unknown
    * @param requestedBy the operator who requested the switchover, or empty if unplanned
-   * @param addressFailed whether the outage began with a failing service address, which probes
-   *     notice a few seconds late
+   * @param precision whether the duration is exact or a bound
    * @param observingSite the local site
    * @param durationNanos empty if the observing site missed the start or the end
    * @param writeLoss the acknowledged commits that were lost, or empty if this site cannot know
@@ -115,7 +139,7 @@ public final class OutageHistory {
       ActiveLocation to,
       String cause,
       Optional<String> requestedBy,
-      boolean addressFailed,
+      Precision precision,
       SiteId observingSite,
       OptionalLong durationNanos,
       Optional<WriteLoss> writeLoss,
@@ -176,9 +200,8 @@ public final class OutageHistory {
       // Galera may block commits for longer than MPP takes to choose a writer.
       String missing =
           writeLoss.orElse(null) instanceof WriteLoss.ProtectedByCluster ? "a writer" : "writes";
-      // Measured from poll to poll; mpp switchover reports the exact pause.
       return Optional.of(
-          (addressFailed ? "at least " : isPlanned() ? "at most " : "")
+          precision.prefix
               + ElapsedTime.formatMillis(durationNanos.getAsLong() / 1_000_000)
               + " without %s (measured by %s)".formatted(missing, observingSite));
     }
@@ -190,7 +213,7 @@ public final class OutageHistory {
           to,
           cause,
           requestedBy,
-          addressFailed,
+          precision,
           observingSite,
           durationNanos,
           Optional.of(loss),
@@ -248,6 +271,17 @@ public final class OutageHistory {
      * Long#MIN_VALUE} if unknown.
      */
     private long addressWorkedAtNanos = Long.MIN_VALUE;
+
+    /** The first poll failure of the writable server since its last healthy poll. */
+    private Optional<PollFailure> firstPollFailure = Optional.empty();
+
+    /** When the writable server's blocked heartbeat commit began; empty while commits complete. */
+    private OptionalLong commitBlockedAtNanos = OptionalLong.empty();
+
+    /** Whether writes were suspended or waited for a replica when the last promotion had ended. */
+    private boolean resumedLate;
+
+    private @Nullable RoleChange lastRoleChange;
 
     /** Whether the service was seen to be unwritable after {@link #lastWritableAtNanos}. */
     private boolean outageObserved;
@@ -346,6 +380,26 @@ public final class OutageHistory {
         && history.cause.isEmpty()) {
       history.cause = entry.message();
     }
+  }
+
+  /**
+   * Receives the times of a failover or switchover, which the event loop measures more precisely
+   * than {@link #update} can.
+   *
+   * @param startedAtNanos the monotonic time of the first failed poll, or at which a switchover
+   *     paused writes
+   */
+  public synchronized void onRoleChange(
+      ServiceName service, ActiveLocation to, long startedAtNanos, long endedAtNanos) {
+    historyOf(service).lastRoleChange = new RoleChange(to, startedAtNanos, endedAtNanos);
+  }
+
+  /** Returns the duration of the last role change if it began after the given monotonic time. */
+  public synchronized OptionalLong findRoleChangeNanos(ServiceName service, long afterNanos) {
+    RoleChange change = historyOf(service).lastRoleChange;
+    return change != null && change.startedAtNanos() - afterNanos >= 0
+        ? OptionalLong.of(change.endedAtNanos() - change.startedAtNanos())
+        : OptionalLong.empty();
   }
 
   /**
@@ -503,7 +557,7 @@ public final class OutageHistory {
               last.to(),
               last.cause(),
               last.requestedBy(),
-              last.addressFailed(),
+              last.precision(),
               last.observingSite(),
               last.durationNanos(),
               Optional.of(new WriteLoss.Unknown("there was a split brain")),
@@ -646,7 +700,10 @@ public final class OutageHistory {
   public synchronized OptionalLong outageDurationMillis(ServiceName service, long nowNanos) {
     ServiceHistory history = histories.getOrDefault(service, new ServiceHistory());
     return toMillisIfKnown(
-        history.lastWritableAtNanos != Long.MIN_VALUE, nowNanos - history.lastWritableAtNanos);
+        history.lastWritableAtNanos != Long.MIN_VALUE,
+        nowNanos
+            - Math.min(
+                history.lastWritableAtNanos, history.commitBlockedAtNanos.orElse(Long.MAX_VALUE)));
   }
 
   /** Returns the most recent finished outage. */
@@ -696,6 +753,7 @@ public final class OutageHistory {
       history.lastWritableAtNanos =
           Math.max(history.lastWritableAtNanos, nowNanos - FailsafeCondition.EVIDENCE_AGE_NANOS);
       history.outageObserved = false;
+      history.commitBlockedAtNanos = OptionalLong.empty();
     }
   }
 
@@ -749,6 +807,12 @@ public final class OutageHistory {
     }
     history.writerFailed |=
         before != null && hasWriterFailed(snapshot, service, history, before, nowNanos);
+    if (before != null) {
+      findServer(snapshot, service, before, nowNanos)
+          .ifPresent(writer -> trackOutageStart(history, writer, nowNanos));
+    }
+    history.resumedLate |=
+        pool.filter(OutageHistory::isWaitingForReplica).isPresent() && history.outageObserved;
     if (server.isEmpty() && (!activeSiteUnreachable || siteChanged)) {
       history.outageObserved |=
           !activeSiteUnreachable && pool.filter(OutageHistory::hasOnlyLatePolls).isEmpty();
@@ -781,9 +845,14 @@ public final class OutageHistory {
     }
     if (server.isPresent() || endedOutage.isPresent()) {
       history.writerFailed = false;
+      history.firstPollFailure = Optional.empty();
+      history.resumedLate = false;
       history.outageObserved = false;
       history.earlyEvidence = Optional.empty();
       history.cause = "";
+    }
+    if (endedOutage.isPresent() || server.filter(writer -> !isWaitingForAck(writer)).isPresent()) {
+      history.commitBlockedAtNanos = OptionalLong.empty();
     }
     if (endedOutage.isPresent()
         || (server.isPresent() && pool.filter(OutageHistory::isAddressUnanswered).isEmpty())) {
@@ -801,6 +870,16 @@ public final class OutageHistory {
       }
     }
     return endedOutage;
+  }
+
+  /** Records the first signs of an outage on the server that was last writable. */
+  private static void trackOutageStart(ServiceHistory history, ServerView writer, long nowNanos) {
+    history.firstPollFailure = history.firstPollFailure.or(writer::pollFailure);
+    CommitProbe probe = writer.facts().map(ServerFacts::commitProbe).orElse(CommitProbe.NONE);
+    if (history.commitBlockedAtNanos.isEmpty()
+        && (probe.isStalledOrFailed() || isWaitingForAck(writer))) {
+      history.commitBlockedAtNanos = OptionalLong.of(nowNanos - probe.millis() * 1_000_000);
+    }
   }
 
   /** Returns whether anything other than a request could have made the writer give up its role. */
@@ -1036,10 +1115,8 @@ public final class OutageHistory {
         snapshot
             .findAlert(before.site(), service.name(), NetworkAlert.Kind.ADDRESS_FAILING, nowNanos)
             .isPresent();
-    long startNanos =
-        addressFailed
-            ? Math.min(history.addressWorkedAtNanos, history.lastWritableAtNanos)
-            : history.lastWritableAtNanos;
+    Measurement measurement =
+        measure(history, target, requestedBy.isPresent(), addressFailed, nowNanos);
     boolean verified =
         planned
             || plannedWithinSite
@@ -1084,11 +1161,9 @@ public final class OutageHistory {
             target,
             planned && switchover != null ? switchover.reason() : plannedWithinSite ? "" : cause,
             requestedBy,
-            addressFailed,
+            measurement.precision(),
             snapshot.localView().site(),
-            startNanos != Long.MIN_VALUE
-                ? OptionalLong.of(nowNanos - startNanos)
-                : OptionalLong.empty(),
+            measurement.durationNanos(),
             writeLoss,
             nowNanos,
             wallMillis);
@@ -1103,6 +1178,48 @@ public final class OutageHistory {
     }
     history.writeLoss = Optional.empty();
     return outage;
+  }
+
+  /** Returns the duration of the outage that has just ended. */
+  private static Measurement measure(
+      ServiceHistory history,
+      ActiveLocation target,
+      boolean planned,
+      boolean addressFailed,
+      long nowNanos) {
+    long writableAtNanos = history.lastWritableAtNanos;
+    if (writableAtNanos == Long.MIN_VALUE) {
+      return new Measurement(OptionalLong.empty(), Precision.UPPER_BOUND);
+    }
+    Optional<RoleChange> change =
+        Optional.ofNullable(history.lastRoleChange)
+            .filter(c -> c.to().site().equals(target.site()) && c.to().epoch() == target.epoch())
+            .filter(c -> c.endedAtNanos() - writableAtNanos > 0);
+    long endNanos =
+        change.filter(_ -> !history.resumedLate).map(RoleChange::endedAtNanos).orElse(nowNanos);
+    // Clients may have been failing while polls still succeeded.
+    long unnoticedNanos = history.commitBlockedAtNanos.orElse(Long.MAX_VALUE);
+    if (addressFailed) {
+      unnoticedNanos =
+          Math.min(unnoticedNanos, Math.min(history.addressWorkedAtNanos, writableAtNanos));
+    }
+    if (unnoticedNanos <= writableAtNanos) {
+      return new Measurement(
+          unnoticedNanos == Long.MIN_VALUE
+              ? OptionalLong.empty()
+              : OptionalLong.of(endNanos - unnoticedNanos),
+          Precision.LOWER_BOUND);
+    }
+    // A crash closes MPP's sessions, which starts a poll at once. Any other fault needs a timeout.
+    boolean crashed =
+        history
+            .firstPollFailure
+            .filter(f -> f.indicatesServerDown() || f == PollFailure.RESET)
+            .isPresent();
+    return change.isPresent() && (planned || crashed)
+        ? new Measurement(
+            OptionalLong.of(endNanos - change.get().startedAtNanos()), Precision.MEASURED)
+        : new Measurement(OptionalLong.of(endNanos - writableAtNanos), Precision.UPPER_BOUND);
   }
 
   private ServiceHistory historyOf(ServiceName service) {
@@ -1173,6 +1290,11 @@ public final class OutageHistory {
   private static boolean isAddressUnanswered(PoolView pool) {
     return pool.hasAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED)
         || pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING);
+  }
+
+  private static boolean isWaitingForReplica(PoolView pool) {
+    return pool.isWriteSuspended()
+        || findWritableServer(pool).filter(OutageHistory::isWaitingForAck).isPresent();
   }
 
   private static boolean isWaitingForAck(ServerView server) {

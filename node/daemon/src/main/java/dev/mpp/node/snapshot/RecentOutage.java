@@ -16,7 +16,8 @@ public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
 
   /**
    * Selects the last failover, a later switchover and a later interruption, so that a minor event
-   * never hides what is known about the data of a failover.
+   * never hides what is known about the data of a failover. A failover whose old server has not
+   * been checked stays for as long as the history keeps it.
    *
    * @param outages the outages of one service, oldest first
    */
@@ -26,12 +27,18 @@ public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
       var recent = new RecentOutage(outage, nowNanos - outage.endedAtNanos());
       long limit =
           outage.hasServerChanged() ? ROLE_CHANGE_DISPLAY_NANOS : INTERRUPTION_DISPLAY_NANOS;
-      if (recent.ageNanos() < limit) {
+      if (recent.ageNanos() < limit || isOldServerUnchecked(outage)) {
         selected.removeIf(earlier -> earlier.importance() <= recent.importance());
         selected.add(recent);
       }
     }
     return List.copyOf(selected);
+  }
+
+  private static boolean isOldServerUnchecked(OutageHistory.Outage outage) {
+    return outage.writeLoss().orElse(null)
+            instanceof WriteLoss.Unverified(WriteLoss.OldServer state)
+        && state == WriteLoss.OldServer.UNCHECKED;
   }
 
   private int importance() {

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -109,12 +110,14 @@ public record ServiceVerdict(
 
   /**
    * Joins all parts for notifications and other one-line messages, without the service name or a
-   * final period.
+   * final period. A DOWN verdict omits earlier outages, which would seem to describe the current
+   * one.
    */
   public String toSingleLine() {
     return text.description()
         + (dataImpact.isEmpty() ? "" : "; " + dataImpact)
         + recentOutages.stream()
+            .filter(_ -> level != Level.DOWN)
             .map(outage -> "; " + outage.toSingleLine())
             .collect(Collectors.joining())
         + (remedy.isEmpty() ? "" : " -> " + remedy);
@@ -126,12 +129,15 @@ public record ServiceVerdict(
         level, code, text.withDetail(clause), durationMillis, dataImpact, remedy, recentOutages);
   }
 
-  /**
-   * Adds to an OK verdict whether failsafe mode is ready, for a service that is configured for it.
-   */
+  /** Adds a caveat to an OK verdict if a service that is configured for failsafe mode lacks it. */
   public ServiceVerdict withFailsafeReadiness(FailsafeCondition condition) {
-    String fact = "failsafe mode " + (condition == FailsafeCondition.READY ? "ready" : "not ready");
-    return level == Level.OK ? withDetail(fact) : this;
+    return level == Level.OK && condition != FailsafeCondition.READY
+        ? withDetail("failsafe mode not ready")
+        : this;
+  }
+
+  private ServiceVerdict withRecentOutages(List<RecentOutage> outages) {
+    return new ServiceVerdict(level, code, text, durationMillis, dataImpact, remedy, outages);
   }
 
   /** The verdict from polls alone, for messages about an outage or a failed server. */
@@ -185,6 +191,8 @@ public record ServiceVerdict(
             snapshot.isObserveOnly(service)
                 ? evaluateObserveMode()
                 : evaluateManaged(localSite)
+                    .withRecentOutages(
+                        RecentOutage.select(outageHistory.outages(service.name()), nowNanos))
                     .withDetail(FailoverPrediction.describeCatchUp(snapshot, service, nowNanos));
         case CLUSTER -> new ClusterVerdict(snapshot, service, outageHistory, nowNanos).evaluate();
       };
@@ -215,22 +223,25 @@ public record ServiceVerdict(
       }
       Optional<ServiceVerdict> failsafe = FailsafeVerdict.of(snapshot, service, nowNanos);
       if (failsafe.isPresent()) {
-        return failsafe.get();
+        return withOtherProblems(failsafe.get(), fault -> fault.server().isPresent());
       }
       Optional<SiteId> active = service.activeSite(nowNanos);
       if (active.isEmpty()) {
         return evaluateWithoutActiveSite(localSite);
       }
+      Predicate<Fault> elsewhere = fault -> !fault.site().equals(active.get());
       Optional<PromotionBlocker> fence =
           findBlocker(active.get(), PromotionBlocker.Kind.FENCE_FAILED);
       if (fence.isPresent()) {
-        return downVerdict(
-            FaultCode.FENCE_FAILED,
-            VerdictText.of(outagePrefix() + active.get() + " cannot fence a server")
-                .withDetail(
-                    "failover is blocked (see mpp ready --blockers %s %s)"
-                        .formatted(service.name(), active.get())),
-            fence.get().remedy());
+        ServiceVerdict blocked =
+            downVerdict(
+                FaultCode.FENCE_FAILED,
+                VerdictText.of(outagePrefix() + active.get() + " cannot fence a server")
+                    .withDetail(
+                        "failover is blocked (see mpp ready --blockers %s %s)"
+                            .formatted(service.name(), active.get())),
+                fence.get().remedy());
+        return withOtherProblems(blocked, elsewhere);
       }
       if (!service.entry().serving()) {
         String cause = nonHeadlineFaults().stream().findFirst().map(this::describeFault).orElse("");
@@ -240,18 +251,34 @@ public record ServiceVerdict(
             "");
       }
       if (snapshot.freshView(active.get(), nowNanos).isEmpty()) {
-        return evaluateUnreachableActiveSite(active.get());
+        return withOtherProblems(evaluateUnreachableActiveSite(active.get()), elsewhere);
       }
       Optional<PromotionBlocker> suspended =
           findBlocker(active.get(), PromotionBlocker.Kind.WRITES_SUSPENDED);
       if (suspended.isPresent()) {
-        return evaluateSuspendedWrites(suspended.get());
+        List<Fault> others = nonHeadlineFaults().stream().skip(1).toList();
+        return withOtherProblems(evaluateSuspendedWrites(suspended.get()), others::contains);
       }
       boolean unwritable =
           isActiveServerFailing(active.get()) || isFailingOverLocally(active.get());
       return unwritable
           ? evaluateWithoutWritableServer(active.get())
           : evaluateWritable(active.get());
+    }
+
+    /**
+     * Adds the faults and failed readiness checks that a verdict about another problem would hide.
+     *
+     * @param isUnmentioned selects the faults that the verdict does not describe
+     */
+    private ServiceVerdict withOtherProblems(ServiceVerdict base, Predicate<Fault> isUnmentioned) {
+      List<Fault> others =
+          nonHeadlineFaults().stream()
+              .filter(fault -> !fault.affectsOnlyReadiness())
+              .filter(isUnmentioned)
+              .toList();
+      return base.withDetail(describeRemainingFaults(others, 0))
+          .withDetail(describeFailedChecks(readiness.blockers()));
     }
 
     /** Reports a writable service as DOWN if its published address fails. */
@@ -281,7 +308,8 @@ public record ServiceVerdict(
             Optional.of(fault.code()),
             faultText(fault)
                 .withDetail("only direct connections can write" + describeLocation(fault.site()))
-                .withDetail(describeRemainingFaults(others, 0)),
+                .withDetail(describeRemainingFaults(others, 0))
+                .withDetail(describeFailedChecks(readiness.blockers())),
             faultDurationMillis(fault),
             base.dataImpact(),
             remedyFor(fault),
@@ -660,9 +688,11 @@ public record ServiceVerdict(
               .withPrefix(outagePrefix())
               .withDetail(FailsafeVerdict.describeUnfencedWriter(snapshot, service, nowNanos));
       List<String> targets = failoverTargetNames(Optional.empty());
-      return targets.isEmpty()
-          ? evaluateWithoutFailoverTarget(FaultCode.NO_ACTIVE_SITE, problem, faults)
-          : downVerdict(promotionCode(), problem.withDetail(describeTakeover(targets)), "");
+      return withOtherProblems(
+          targets.isEmpty()
+              ? evaluateWithoutFailoverTarget(FaultCode.NO_ACTIVE_SITE, problem, faults)
+              : downVerdict(promotionCode(), problem.withDetail(describeTakeover(targets)), ""),
+          fault -> !worst.containsValue(fault));
     }
 
     /**
@@ -788,6 +818,11 @@ public record ServiceVerdict(
               .stream()
               .filter(f -> !isCoveredByHeadline(f))
               .findFirst();
+      return withOtherProblems(
+          describeUnwritableSite(active, fault), other -> !fault.equals(Optional.of(other)));
+    }
+
+    private ServiceVerdict describeUnwritableSite(SiteId active, Optional<Fault> fault) {
       VerdictText problem =
           fault
               .map(this::faultText)
@@ -1015,10 +1050,7 @@ public record ServiceVerdict(
       return more == 0 ? "" : more == 1 ? describeFault(faults.get(describedCount)) : others;
     }
 
-    /**
-     * Creates a verdict whose data impact covers the current risk, reported losses and a recent
-     * outage.
-     */
+    /** Creates a verdict whose data impact covers the current risk and reported losses. */
     private ServiceVerdict writableVerdict(
         Optional<FaultCode> code, VerdictText text, OptionalLong durationMillis, String remedy) {
       List<String> dataImpact = new ArrayList<>();
@@ -1032,8 +1064,7 @@ public record ServiceVerdict(
           text,
           durationMillis,
           String.join("; ", dataImpact),
-          remedy,
-          RecentOutage.select(outageHistory.outages(service.name()), nowNanos));
+          remedy);
     }
 
     /**

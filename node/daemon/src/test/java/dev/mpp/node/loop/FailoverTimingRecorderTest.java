@@ -45,7 +45,7 @@ class FailoverTimingRecorderTest {
     failOver();
     assertEquals(
         List.of(
-            "failover took 400 ms: detection 40 ms, fence 60 ms, lease-transfer 110 ms, catch-up 30 ms, promotion 110 ms, publication 50 ms"),
+            "failover phases: detection 40 ms, fence 60 ms, lease-transfer 110 ms, catch-up 30 ms, promotion 110 ms, publication 50 ms"),
         journal());
     assertEquals(
         Map.of("detection", 40L, "release", 60L, "claim", 110L, "promotion", 190L), stages());
@@ -72,7 +72,7 @@ class FailoverTimingRecorderTest {
     report(6_580, LOCAL, FailoverPhase.PROMOTION);
     confirm(6_700, LOCAL);
     assertEquals(
-        List.of("failover took 6200 ms: detection 6000 ms, lease-transfer 80 ms, promotion 120 ms"),
+        List.of("failover phases: detection 6000 ms, lease-transfer 80 ms, promotion 120 ms"),
         journal());
     assertEquals(Map.of("claim", 80L, "promotion", 120L), stages());
   }
@@ -89,7 +89,7 @@ class FailoverTimingRecorderTest {
     observe(9_450);
     reported.clear();
     observe(9_500);
-    assertEquals(List.of("failover took 500 ms: detection 400 ms, promotion 100 ms"), journal());
+    assertEquals(List.of("failover phases: detection 400 ms, promotion 100 ms"), journal());
     assertEquals(Map.of("detection", 400L, "takeover", 100L), stages());
   }
 
@@ -106,7 +106,7 @@ class FailoverTimingRecorderTest {
     endSwitchover("second", true);
     confirm(1_920, REMOTE);
     assertEquals(
-        List.of("switchover took 920 ms: drain 500 ms, fence 100 ms, replica-connect 320 ms"),
+        List.of("switchover phases: drain 500 ms, fence 100 ms, replica-connect 320 ms"),
         journal());
     assertEquals(Map.of("switchover", 920L), stages());
   }
@@ -151,7 +151,7 @@ class FailoverTimingRecorderTest {
     grant(LOCAL);
     report(200, LOCAL, FailoverPhase.PROMOTION);
     confirm(250, LOCAL);
-    assertEquals(List.of("failover took 150 ms: fence 100 ms, promotion 50 ms"), journal());
+    assertEquals(List.of("failover phases: fence 100 ms, promotion 50 ms"), journal());
   }
 
   @Test

@@ -1,10 +1,11 @@
 package dev.mpp.node.snapshot;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.TextAssertions.assertContains;
+import static dev.mpp.TextAssertions.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.JournalDetail;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseEntry;
@@ -17,6 +18,7 @@ import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts.CommitProbe;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
@@ -209,8 +211,84 @@ class OutageHistoryTest {
         statusSummary()
             .startsWith(
                 "site2's database has been down for 5 s (connection refused); writable at site1"
-                    + " (10.1.0.1); no site to fail over to; failed over 4 s ago after 1."),
+                    + " (10.1.0.1); no site to fail over to; failed over 4 s ago after at most 1."),
         statusSummary());
+  }
+
+  /** Promotes site1 now, after a role change whose first sign was seen the given time ago. */
+  private String promoteSite1(long observedMillis) {
+    active = SITE1;
+    epoch = 8;
+    history.onRoleChange(
+        SnapshotFixtures.SERVICE,
+        new OutageHistory.ActiveLocation(SITE1, epoch, Optional.empty()),
+        nowNanos - observedMillis * NANOS_PER_MILLI,
+        nowNanos);
+    advanceMillis(1_000);
+    return history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow().describeImpact();
+  }
+
+  @Test
+  void switchoverLastsAsLongAsItsObservedPhases() {
+    advanceMillis(2_400);
+    settings =
+        with(
+            settings,
+            "lastSwitchover",
+            Optional.of(new SwitchoverEntry.Outcome("1", SITE1, true, "")));
+    assertStartsWith(promoteSite1(200), "0.2 s without writes");
+  }
+
+  @Test
+  void outageAfterCrashStartsWithFirstFailedPoll() {
+    advanceMillis(2_400);
+    site2ServerDown = true;
+    advanceMillis(700);
+    assertStartsWith(promoteSite1(700), "0.7 s without writes");
+  }
+
+  @Test
+  void outageOfHungServerIsUpperBound() {
+    advanceMillis(2_000);
+    site2ServerDown = true;
+    site2ServerChange = server -> with(server, "pollFailure", Optional.of(PollFailure.NO_ANSWER));
+    advanceMillis(3_000);
+    assertStartsWith(promoteSite1(2_000), "at most 3.5 s without writes");
+  }
+
+  @Test
+  void outageOfStalledServerStartsWithBlockedCommit() {
+    advanceMillis(8_000);
+    var stalled = new CommitProbe(CommitProbe.Outcome.STALLED, 4_000, "");
+    site2ServerChange =
+        server ->
+            with(
+                server,
+                "facts",
+                server
+                    .facts()
+                    .map(
+                        facts ->
+                            with(facts, "vitals", with(facts.vitals(), "commitProbe", stalled))));
+    advanceMillis(10_000);
+    assertStartsWith(promoteSite1(1_000), "at least 14 s without writes");
+  }
+
+  @Test
+  void failoverStaysVisibleWhileUncheckedAndDuringNextOutage() {
+    advanceMillis(2_000);
+    site2ServerDown = true;
+    promoteSite1(0);
+    advanceMillis(700_000);
+    assertContains(statusSummary(), "failed over 11 min ago", "has not been checked yet");
+    renews = false;
+    advanceMillis(7_000);
+
+    NodeSnapshot s = snapshot();
+    ServiceVerdict verdict = ServiceVerdict.of(s, s.services().getFirst(), history, nowNanos);
+    assertEquals(ServiceVerdict.Level.DOWN, verdict.level());
+    assertEquals(
+        List.of("failover"), verdict.recentOutages().stream().map(RecentOutage::kind).toList());
   }
 
   /** Moves the role between two servers of site2, and returns the outage that status then shows. */
@@ -348,14 +426,13 @@ class OutageHistoryTest {
     String reason = "a cause that ends like a health level, HTTP/2";
     history.onJournalEntry(
         new SiteCommand.AppendJournal(
-                SnapshotFixtures.SERVICE.name(),
-                JournalKind.STATE,
-                "",
-                "ACTIVE",
-                "STANDBY",
-                7,
-                reason)
-            .withDetail(new JournalDetail.ServerHealth(HealthLevel.OK_INFO, 1)));
+            SnapshotFixtures.SERVICE.name(),
+            JournalKind.STATE,
+            "",
+            "ACTIVE",
+            "STANDBY",
+            7,
+            reason));
     active = SITE1;
     advanceMillis(1_000);
     assertEquals(reason, history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow().cause());

@@ -29,16 +29,24 @@ final class PasswordDigest {
 
   private PasswordDigest() {}
 
-  /** Whether the account certainly has a different password; false for unsupported plugins. */
-  static boolean isDefinitelyWrong(Map<String, String> account, String password) {
+  /** The result of a comparison. */
+  enum Match {
+    SAME,
+    DIFFERENT,
+    /** The plugin is unsupported, the password is empty, or the account has a second password. */
+    UNKNOWN
+  }
+
+  /** Compares the password with that of an account from {@code mpp.describe_accounts}. */
+  static Match compare(Map<String, String> account, String password) {
     byte[] secret = password.getBytes(StandardCharsets.UTF_8);
     Matcher prefix =
         SHA2_PREFIX.matcher(
             new String(
                 HexFormat.of().parseHex(Rows.text(account, "salt")), StandardCharsets.ISO_8859_1));
     String stored;
-    if (secret.length == 0) {
-      return false;
+    if (secret.length == 0 || Rows.text(account, "digest").isEmpty()) {
+      return Match.UNKNOWN;
     } else if (Rows.text(account, "plugin").equals("mysql_native_password")) {
       MessageDigest sha1 = newDigest("SHA-1");
       stored = "*" + HexFormat.of().withUpperCase().formatHex(sha1.digest(sha1.digest(secret)));
@@ -50,10 +58,12 @@ final class PasswordDigest {
                   prefix.group(2).getBytes(StandardCharsets.ISO_8859_1),
                   1_000 * Integer.parseInt(prefix.group(1), 16));
     } else {
-      return false;
+      return Match.UNKNOWN;
     }
     byte[] digest = newDigest("SHA-256").digest(stored.getBytes(StandardCharsets.ISO_8859_1));
-    return !HexFormat.of().formatHex(digest).startsWith(Rows.text(account, "digest"));
+    return HexFormat.of().formatHex(digest).startsWith(Rows.text(account, "digest"))
+        ? Match.SAME
+        : Match.DIFFERENT;
   }
 
   /**

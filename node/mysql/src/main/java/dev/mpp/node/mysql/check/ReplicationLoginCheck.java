@@ -33,15 +33,21 @@ import java.util.concurrent.TimeUnit;
  * Checks whether the other servers could open a new replication connection to this server. A
  * running connection proves nothing, because it survives changes of passwords and TLS requirements.
  *
- * <p>The account that each replica would use is checked against that replica's channel options. MPP
- * also logs in, but only if its own address maps to the same account. One instance per server,
- * confined to one thread.
+ * <p>The account that each replica would use is checked against that replica's channel options, and
+ * its password hash against the configured password. MPP also logs in if its own address maps to
+ * the same account. One instance per server, confined to one thread.
  */
 final class ReplicationLoginCheck implements Check {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   /** Refused logins can lock an account, so an unchanged login is repeated rarely. */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  private static final int ER_ACCESS_DENIED_ERROR = 1045;
+
+  private static final String INACTIVE_PLUGIN_QUERY =
+      "SELECT 1 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM information_schema.PLUGINS"
+          + " WHERE PLUGIN_NAME = ? AND PLUGIN_STATUS = 'ACTIVE')";
 
   private record Attempt(Optional<ServerCallException> refusal, long atNanos) {}
 
@@ -84,11 +90,15 @@ final class ReplicationLoginCheck implements Check {
 
   /** Returns a finding that the replication login could not be fully tested. Never empty. */
   private static Optional<Finding> unchecked(String reason) {
+    return unchecked(reason, "to test it, log in from the other database hosts");
+  }
+
+  private static Optional<Finding> unchecked(String reason, String remedy) {
     return Optional.of(
         Finding.notChecked(
             CheckId.REPLICATION,
             "the replication login cannot be fully tested from MPP's host: " + reason,
-            "to test it, log in from the other database hosts"));
+            remedy));
   }
 
   /** The checks for one replica's channel options. */
@@ -146,7 +156,9 @@ final class ReplicationLoginCheck implements Check {
               .map(account -> Path.of(account.certificates().caFile()))
               .filter(path -> path.isAbsolute() && Files.isReadable(path));
       if (caFile.isEmpty()) {
-        return unchecked("MPP has no copy of the CA file " + channel.caFile());
+        return unchecked(
+            "MPP has no copy of the CA file " + channel.caFile(),
+            "set replication-account.tls-ca in mpp.yml, and copy that file to the same path on MPP's hosts");
       }
       var mode =
           channel.verifyIdentity()
@@ -187,6 +199,15 @@ final class ReplicationLoginCheck implements Check {
       String name = SqlQuoting.account(channel.user(), Rows.text(account, "host"));
       String tlsRequirement = Rows.text(account, "ssl_type");
       long lifetimeSeconds = TimeUnit.DAYS.toSeconds(Rows.number(account, "lifetime_days"));
+      String plugin = Rows.text(account, "plugin");
+      // An account without a digest may be able to use another plugin.
+      if (!plugin.isEmpty()
+          && !Rows.text(account, "digest").isEmpty()
+          && Rows.exists(source.connection(), INACTIVE_PLUGIN_QUERY, plugin)) {
+        return blocked(
+            "%s uses the authentication plugin %s, which is not loaded".formatted(name, plugin),
+            "load the plugin on this server, or select another one with ALTER USER " + name);
+      }
       if (Rows.isOn(account, "locked")) {
         return blocked(name + " is locked", "ALTER USER " + name + " ACCOUNT UNLOCK");
       }
@@ -238,19 +259,34 @@ final class ReplicationLoginCheck implements Check {
       String remedy =
           "put the current password into %s, or restore it with ALTER USER %s"
               .formatted(password.describeOrigin(), name);
-      if (PasswordDigest.isDefinitelyWrong(account, password.get())
-          && (!password.refreshAfterRejection(password.get())
-              || PasswordDigest.isDefinitelyWrong(account, password.get()))) {
+      PasswordDigest.Match match = PasswordDigest.compare(account, password.get());
+      if (match == PasswordDigest.Match.DIFFERENT
+          && password.refreshAfterRejection(password.get())) {
+        match = PasswordDigest.compare(account, password.get());
+      }
+      if (match == PasswordDigest.Match.DIFFERENT) {
         return blocked("the password of " + name + " is not the configured one", remedy);
       }
+      String tlsRequirement = Rows.text(account, "ssl_type");
+      // Only a login can show that a certificate or a cipher satisfies the account.
+      boolean verified =
+          match == PasswordDigest.Match.SAME
+              && (tlsRequirement.isEmpty() || tlsRequirement.equals("ANY"));
       String ownHost =
           Rows.queryValue(source.connection(), "SELECT SUBSTRING_INDEX(USER(), '@', -1)");
       if (!ServerAccounts.findAccountFor(accounts, ownHost).equals(Optional.of(account))) {
-        return unchecked(name + " does not apply to MPP's address");
+        return verified
+            ? Optional.empty()
+            : unchecked(
+                name
+                    + " does not apply to MPP's address, and only a login can verify its "
+                    + (match == PasswordDigest.Match.SAME ? "TLS requirements" : "password"));
       }
       if (Rows.isOn(account, "needs_certificate")
-          || (!Rows.text(account, "ssl_type").isEmpty() && !source.isEncrypted())) {
-        return unchecked("MPP's connection does not meet the TLS requirements of " + name);
+          || (!tlsRequirement.isEmpty() && !source.isEncrypted())) {
+        return verified
+            ? Optional.empty()
+            : unchecked("MPP's connection does not meet the TLS requirements of " + name);
       }
 
       Map<String, String> definition = new HashMap<>(account);
@@ -274,7 +310,11 @@ final class ReplicationLoginCheck implements Check {
               refusal ->
                   refusal.errorCode() == 0
                       ? unchecked(refusal.getMessage())
-                      : blocked(refusal.getMessage(), remedy));
+                      : blocked(
+                          refusal.getMessage(),
+                          refusal.errorCode() == ER_ACCESS_DENIED_ERROR
+                              ? remedy
+                              : "check SHOW CREATE USER " + name + " and this server's error log"));
     }
 
     /** MPP cannot read the password that a channel stores, but changing it requires a reconnect. */

@@ -85,9 +85,29 @@ public final class ServerInspector {
         effectiveOptions(channel, expected.replication())
             .map(ChannelOptions::toProfileSection)
             .orElse(Map.of());
-    return withOutsideChannels(session, traits, expected.requirements().outsideChannels())
+    ServerProfile profile =
+        expected
+            .replication()
+            .map(account -> withoutSaltedPasswords(traits, account.credentials().user()))
+            .orElse(traits);
+    return withOutsideChannels(session, profile, expected.requirements().outsideChannels())
         .withSection(ServerProfile.Kind.CHANNEL_OPTIONS, options)
         .withFindings(findings);
+  }
+
+  /**
+   * Omits the salted password hashes of the replication user. They differ between servers that were
+   * prepared separately, and {@link ReplicationLoginCheck} verifies the password itself.
+   */
+  private static ServerProfile withoutSaltedPasswords(ServerProfile traits, String user) {
+    if (!traits.sections().containsKey(ServerProfile.Kind.ACCOUNT)) {
+      return traits;
+    }
+    Map<String, String> accounts = new HashMap<>(traits.section(ServerProfile.Kind.ACCOUNT));
+    accounts.replaceAll(
+        (name, fields) ->
+            name.startsWith("'" + user + "'@") ? fields.replaceFirst(";salted=[^;]*", "") : fields);
+    return traits.withSection(ServerProfile.Kind.ACCOUNT, accounts);
   }
 
   /** Moves the channels that follow the ACTIVE role to their own section of the profile. */

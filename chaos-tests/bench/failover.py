@@ -35,8 +35,8 @@ def run_demo(checkout, script, runs, directory):
     if result.returncode != 0:
         sys.exit(f"{script} failed in {checkout}:\n{result.stderr}{result.stdout}")
     for line in Path(directory, "site1", "node.log").read_text(encoding="utf-8").splitlines():
-        if f"{script} took " in line:
-            print("  " + line[line.index(f"{script} took "):], file=sys.stderr)
+        if f"{script} phases: " in line:
+            print("  " + line[line.index(f"{script} phases: "):], file=sys.stderr)
     return json.loads(result.stdout)["runs"]
 
 

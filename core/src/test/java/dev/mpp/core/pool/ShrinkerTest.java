@@ -146,7 +146,7 @@ class ShrinkerTest {
                   n.consecutiveFailures() < 0 ? "-" : n.consecutiveFailures(),
                   n.status().toClassicLevel(),
                   n.state(),
-                  n.message())
+                  PoolMessage.toClassicWording(n.message()))
               .stripTrailing());
     }
     String text = PoolScriptPrinter.print(testCase);

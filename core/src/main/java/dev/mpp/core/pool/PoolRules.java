@@ -993,14 +993,7 @@ final class PoolRules {
     ServerState from = server.state;
     server.state = to;
     if (from != to) {
-      transitions.add(
-          new PoolStep.Transition(
-              server.address,
-              from,
-              to,
-              server.status(),
-              server.consecutiveFailures,
-              reason.text()));
+      transitions.add(new PoolStep.Transition(server.address, from, to, reason.text()));
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.core.pool;
 
-import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -25,11 +24,5 @@ public record PoolStep(
   }
 
   /** A change of a server's state. */
-  public record Transition(
-      ServerAddress server,
-      ServerState from,
-      ServerState to,
-      HealthLevel status,
-      int consecutiveFailures,
-      String reason) {}
+  public record Transition(ServerAddress server, ServerState from, ServerState to, String reason) {}
 }

@@ -423,8 +423,8 @@ public final class ServerProfileComparator {
           Severity.ERROR,
           EVENT,
           "the event " + change.name() + " is " + stateText + consequence,
-          sameDefinition
-              ? "after a failover, run ALTER EVENT … ENABLE on the new ACTIVE server and DISABLE on the old one"
+          sameDefinition && standbyState == EventState.REPLICA_SIDE_DISABLED
+              ? "mpp mysql prepare --all --switch-events"
               : "compare SHOW CREATE EVENT on both servers, then re-create the event on the ACTIVE server with binary logging enabled");
     }
   }

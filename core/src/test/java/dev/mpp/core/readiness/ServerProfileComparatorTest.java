@@ -185,6 +185,25 @@ final class ServerProfileComparatorTest {
   }
 
   @Test
+  void reportsDefinitionRatherThanExpectedStateOfEvent() {
+    assertEquals(
+        List.of(
+            "ERROR EVENT the event app.e is defined differently on the standby: it would not run the same way after a failover"),
+        describe(
+            compare(
+                Kind.EVENT,
+                Map.of("app.e", "state=ENABLED;text=1"),
+                Map.of("app.e", "state=ENABLED_ON_PROMOTION;text=2"))));
+  }
+
+  @Test
+  void ignoresSaltedPasswordOfLocalAccount() {
+    String root = "'root'@'localhost'";
+    assertEquals(
+        List.of(), compare(Kind.ACCOUNT, Map.of(root, "salted=1"), Map.of(root, "salted=2")));
+  }
+
+  @Test
   void groupsManyFindingsOfOneKind() {
     Map<String, String> events = new HashMap<>();
     for (int i = 0; i < 100; i++) {

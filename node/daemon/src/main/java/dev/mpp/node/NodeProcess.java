@@ -145,6 +145,11 @@ final class NodeProcess implements AutoCloseable {
   private volatile @Nullable CommandExecutor commandExecutor;
 
   /**
+   * The latest snapshot whose role changes have been timed, so that outages can use those times.
+   */
+  private volatile @Nullable NodeSnapshot timedSnapshot;
+
+  /**
    * Creates a node without starting it.
    *
    * @param config the initial configuration
@@ -308,6 +313,7 @@ final class NodeProcess implements AutoCloseable {
 
           dns.ifPresent(d -> d.onSnapshot(next));
           timingRecorder.onSnapshot(next);
+          timedSnapshot = next;
         };
     Consumer<InstanceHeartbeat> heartbeatSender =
         state -> instanceGroup.ifPresent(t -> t.publish(state));
@@ -504,7 +510,7 @@ final class NodeProcess implements AutoCloseable {
         () -> node.config().sites().stream().map(SiteConfig::id).toList();
     Notifier.Dependencies environment =
         new Notifier.Dependencies(
-            node::snapshot,
+            () -> timedSnapshot,
             node::nanos,
             node.time()::wallMillis,
             node::journal,

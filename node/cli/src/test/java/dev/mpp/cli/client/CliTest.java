@@ -359,12 +359,12 @@ final class CliTest extends CliTestBase {
   void marksViewOfUnreachableSiteAsStale() throws Exception {
     control.snapshot = SnapshotFixtures.withUnreachableSite2(SnapshotFixtures.standard());
     String screen = mpp("status --all").out();
-    assertContains(screen.replaceAll(" +", " "), "10.2.0.1:3306 ACTIVE? OK");
+    assertContains(screen.replaceAll(" +", " "), "10.2.0.1:3306 was ACTIVE OK");
     assertContains(screen, "13 s old: [skipped 2 polls] it was so");
     assertEquals(1, screen.split(" ACTIVE  ", -1).length - 1, screen);
-    fixture.shell().withColour().run("status --all").assertOutOmits("\u001b[32mACTIVE?");
+    fixture.shell().withColour().run("status --all").assertOutOmits("\u001b[32mwas ACTIVE");
     mpp("status").assertOutContains(" was ACTIVE ");
-    mpp("list").assertOutContains("  ACTIVE?  ", "13 s old: [skipped 2 polls] it was so");
+    mpp("list").assertOutContains("  was ACTIVE  ", "13 s old: [skipped 2 polls] it was so");
     var root = mpp("status --json").json();
     assertTrue(root.at("/peers/0/stale").asBoolean());
     assertFalse(root.path("stale").asBoolean(true));

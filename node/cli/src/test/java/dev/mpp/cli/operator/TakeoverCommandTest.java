@@ -133,7 +133,12 @@ final class TakeoverCommandTest extends CliTestBase {
             FailsafeSnapshots.writerSite(FailsafeState.READY),
             FailsafeSnapshots.standbySite(FailsafeState.READY),
             FailsafeSnapshots.witness());
-    assertContains(
-        collapseWhitespace(fixture.shell().run("status").combinedOutput()), "failsafe mode ready");
+    fixture.shell().run("status").assertExit(0).assertOutOmits("failsafe mode");
+    control.snapshot =
+        FailsafeSnapshots.leased(
+            FailsafeSnapshots.writerSite(FailsafeState.NONE),
+            FailsafeSnapshots.standbySite(FailsafeState.NONE),
+            FailsafeSnapshots.witness());
+    fixture.shell().run("status").assertExit(0).assertOutContains("failsafe mode not ready");
   }
 }

@@ -6,12 +6,13 @@ import static dev.mpp.TextAssertions.assertNotContains;
 import static dev.mpp.TextAssertions.collapseWhitespace;
 import static dev.mpp.cli.CliRunner.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.CliTestBase;
 import dev.mpp.cli.OperatorQueriesTest;
+import dev.mpp.core.check.CheckId;
+import dev.mpp.core.check.Finding;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.FaultCode;
@@ -79,7 +80,42 @@ final class ReadyCommandTest extends CliTestBase {
     mpp("ready")
         .assertOutContains(": READY\n", "10.2.0.1:3306 STANDBY: matches the ACTIVE server")
         .assertExit(0);
-    assertFalse(mpp("status").out().contains("differs"), "status says nothing");
+    mpp("status").assertOutOmits("Detail:", "to review");
+  }
+
+  @Test
+  void statusOnlyCountsAdviceAndCountsSharedFindingsOnce() {
+    var access = Finding.warning(new CheckId("MPP_SCHEMA_ACCESS"), "w can change mpp.*", "revoke");
+    var identical = control.profiles;
+    control.profiles =
+        (site, service, server) ->
+            identical
+                .findProfile(site, service, server)
+                .map(p -> p.withSection(ServerProfile.Kind.ENGINE, Map.of("app.t", "MyISAM")))
+                .map(p -> p.withFindings(List.of(access)));
+    mpp("status")
+        .assertExit(0)
+        .assertOutContains("! 2 readiness findings to review")
+        .assertOutOmits("differ", "MyISAM");
+    mpp("ready").assertExit(4).unwrapped().assertOutContains("uses MyISAM", access.description());
+  }
+
+  @Test
+  void inspectionFromBeforeReseedEndedIsNotCompared() {
+    var identical = control.profiles;
+    control.profiles =
+        (site, service, server) ->
+            identical
+                .findProfile(site, service, server)
+                .map(
+                    profile ->
+                        server.equals(SnapshotFixtures.SITE1_PRIMARY)
+                            ? profile.withSection(ServerProfile.Kind.SCHEMA, Map.of("app", ""))
+                            : profile
+                                .withSection(ServerProfile.Kind.SCHEMA, Map.of())
+                                .withMeasurement(ServerProfile.BEHIND, 1));
+    mpp("status").assertExit(0).assertOutOmits("is missing", "--reseed");
+    mpp("ready").unwrapped().assertOutContains("not compared with the ACTIVE server yet");
   }
 
   @Test
@@ -92,10 +128,11 @@ final class ReadyCommandTest extends CliTestBase {
     mpp("ready --json").assertOutContains("\"check\" : \"SQL_MODE\"");
     mpp("status")
         .unwrapped()
-        .assertOutContains("! 10.2.0.1:3306 differs from the ACTIVE server: sql_mode is");
+        .assertOutContains("10.2.0.1:3306: sql_mode is ANSI")
+        .assertOutOmits("to review");
     mpp("ready --blockers %s site2", SERVICE)
         .unwrapped()
-        .assertOutContains("After a takeover: 10.2.0.1:3306 differs");
+        .assertOutContains("After a takeover: 10.2.0.1:3306: sql_mode is");
   }
 
   @Test
@@ -148,7 +185,7 @@ final class ReadyCommandTest extends CliTestBase {
     control.snapshot =
         with(snapshot, "peers", snapshot.peers().subList(0, 1), "leaseStoreHealth", pair);
     CliResult result = mpp("ready");
-    result.unwrapped().assertOutContains("site2 takes over once site1 is proven down");
+    result.unwrapped().assertOutContains("if site1 is unreachable, it must first be proven down");
     result.assertOutContains("site2     would take over");
     assertEquals(4, result.exitCode(), "a server of site1 is down");
 
@@ -156,7 +193,7 @@ final class ReadyCommandTest extends CliTestBase {
     String text = collapseWhitespace(plan.out());
     assertContains(
         text,
-        "site2 takes over once site1 is proven down",
+        "if site1 is unreachable, it must first be proven down",
         "failure detection 9.0 s site1 must be unreachable");
     assertNotContains(text, "election");
   }

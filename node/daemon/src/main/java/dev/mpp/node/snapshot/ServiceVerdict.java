@@ -275,6 +275,7 @@ public record ServiceVerdict(
       List<Fault> others =
           nonHeadlineFaults().stream()
               .filter(fault -> !fault.affectsOnlyReadiness())
+              .filter(fault -> service.findAddress(fault.site()).isPresent())
               .filter(isUnmentioned)
               .toList();
       return base.withDetail(describeRemainingFaults(others, 0))

@@ -607,7 +607,8 @@ public class ServiceVerdictTest {
             failed(SnapshotFixtures.SITE1_SECONDARY, "refused"));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.2:3306 at site1 is down (refused); no "
-            + "failover target is available; 10.1.0.2:3306 at site1 has all the data -> start the"
+            + "failover target is available; 10.1.0.1:3306 at site1 is down (refused);"
+            + " 10.1.0.2:3306 at site1 has all the data -> start the"
             + " database at 10.1.0.2:3306 (systemctl start mariadb) [server-down]",
         withLease(
             withSite2Pool(dead, "eligible", false),
@@ -1096,6 +1097,38 @@ public class ServiceVerdictTest {
             + "site1 (10.1.0.1); site2 would take over only as a last resort -> repair it "
             + "[address-failing]",
         withSite2Pool(healthy, "alerts", failing));
+  }
+
+  @Test
+  void namesFailedCheckBesideAnyOtherFault() {
+    Finding stopped =
+        Finding.error(CheckId.CHANNEL_STOPPED, "channel 'erp' is stopped", "start it");
+    var readiness =
+        new Readiness(
+            Optional.of(
+                new StandbyReadiness.ActiveServer(
+                    new SiteId("site1"), SnapshotFixtures.SITE1_PRIMARY)),
+            List.of(stopped),
+            List.of());
+    NodeSnapshot healthy = healthySnapshot();
+    List<NetworkAlert> failing = alert(NetworkAlert.Kind.ADDRESS_FAILING, "refused");
+    for (NodeSnapshot snapshot :
+        List.of(
+            with(healthy, "peers", List.of()),
+            with(
+                healthy,
+                "localView",
+                SnapshotFixtures.withPoolChanges(healthy.localView(), "alerts", failing)),
+            healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, "refused"), STANDBY))) {
+      var verdict =
+          ServiceVerdict.of(
+              snapshot,
+              snapshot.services().getFirst(),
+              new OutageHistory(_ -> {}),
+              readiness,
+              SnapshotFixtures.NOW_NANOS);
+      assertContains(verdict.text().detail(), stopped.description());
+    }
   }
 
   @Test

@@ -43,6 +43,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   private Optional<ReplicationAccount> replication;
   private ChannelOptions channel;
   private List<String> adminAccounts;
+  private Map<String, String> accounts;
 
   @BeforeAll
   void startServer() throws Exception {
@@ -53,6 +54,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   void resetExpectations() {
     inspector = new ServerInspector();
     adminAccounts = List.of();
+    accounts = Map.of();
     replicateAs("repl", "repl");
   }
 
@@ -62,6 +64,10 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   }
 
   private List<Finding> inspect() throws Exception {
+    return inspectProfile().findings();
+  }
+
+  private ServerProfile inspectProfile() throws Exception {
     var requirements =
         new ServerCheck.Requirements(
             "mpp",
@@ -83,9 +89,14 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
             replication,
             Map.of(REMOTE_REPLICA, channel),
             () -> Optional.of(new ServerInspector.LeaseSummary("orders", 7, false)));
-    var profile = new ServerProfile(new ServiceName("db.example.com"), db.address(), "", Map.of());
+    var profile =
+        new ServerProfile(
+            new ServiceName("db.example.com"),
+            db.address(),
+            "",
+            Map.of(ServerProfile.Kind.ACCOUNT, accounts));
     try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
-      return inspector.inspect(session, profile, expected, System.nanoTime()).findings();
+      return inspector.inspect(session, profile, expected, System.nanoTime());
     }
   }
 
@@ -237,8 +248,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
         "CREATE USER %1$s IDENTIFIED BY '%2$s'; GRANT REPLICATION SLAVE ON *.* TO %1$s"
             .formatted(account, password));
     replicateAs("remote", password);
-    assertEquals(List.of(), blockers());
-    assertContains(inspect().toString(), "NOT_CHECKED", "cannot be fully tested from MPP's host");
+    assertEquals(List.of(), inspect());
 
     String alter = "ALTER USER " + account;
     assertBlockedUntilUndone(
@@ -259,6 +269,29 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
         "has no account for 10.2.0.1");
     channel = new ChannelOptions("remote", true, "", false, false);
     assertBlockedUntilUndone(alter + " REQUIRE X509", alter + " REQUIRE SSL", "client certificate");
+    db.executeLocally(alter + " REQUIRE CIPHER 'TLS_AES_256_GCM_SHA384'");
+    assertContains(inspect().toString(), "NOT_CHECKED", "only a login can verify");
+  }
+
+  @Test
+  void reportsMissingAuthenticationPluginRatherThanPassword() throws Exception {
+    db.executeLocally(
+        "CREATE USER absent@'%' IDENTIFIED BY 'pw'; GRANT REPLICATION SLAVE ON *.* TO absent@'%';"
+            + byFlavor(
+                "UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.plugin', 'ed25519')",
+                "UPDATE mysql.user SET plugin = 'auth_socket', authentication_string = ''")
+            + " WHERE User = 'absent'; FLUSH PRIVILEGES");
+    replicateAs("absent", "pw");
+    assertBlocked("which is not loaded", "load the plugin");
+    assertFalse(blockers().toString().contains("password"));
+  }
+
+  @Test
+  void doesNotCompareSaltedPasswordOfReplicationUser() throws Exception {
+    accounts = Map.of("'repl'@'%'", "login=a;salted=123;TLS=", "'app'@'%'", "login=a;salted=456");
+    assertEquals(
+        Map.of("'repl'@'%'", "login=a;TLS=", "'app'@'%'", "login=a;salted=456"),
+        inspectProfile().section(ServerProfile.Kind.ACCOUNT));
   }
 
   @Test

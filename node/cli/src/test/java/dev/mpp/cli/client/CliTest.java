@@ -361,7 +361,7 @@ final class CliTest extends CliTestBase {
     String screen = mpp("status --all").out();
     assertContains(screen.replaceAll(" +", " "), "10.2.0.1:3306 was ACTIVE OK");
     assertContains(screen, "13 s old: [skipped 2 polls] it was so");
-    assertEquals(1, screen.split(" ACTIVE  ", -1).length - 1, screen);
+    assertEquals(1, screen.split("(?<!was) ACTIVE  ", -1).length - 1, screen);
     fixture.shell().withColour().run("status --all").assertOutOmits("\u001b[32mwas ACTIVE");
     mpp("status").assertOutContains(" was ACTIVE ");
     mpp("list").assertOutContains("  was ACTIVE  ", "13 s old: [skipped 2 polls] it was so");

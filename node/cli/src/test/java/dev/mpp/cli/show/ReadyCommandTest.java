@@ -193,7 +193,7 @@ final class ReadyCommandTest extends CliTestBase {
     String text = collapseWhitespace(plan.out());
     assertContains(
         text,
-        "if site1 is unreachable, it must first be proven down",
+        "site2 takes over once site1 is proven down",
         "failure detection 9.0 s site1 must be unreachable");
     assertNotContains(text, "election");
   }

@@ -201,6 +201,25 @@ final class NodeHttpServerTest {
     assertContains(stuck.body(), "event loop has been stalled");
   }
 
+  @Test
+  void legacyWebServiceKeepsOriginalMessages() throws Exception {
+    String message = "Promoted as the pool's preferred server.";
+    CONTROL.snapshot =
+        SnapshotFixtures.snapshot(
+            List.of(
+                SnapshotFixtures.server(
+                    SnapshotFixtures.SITE1_PRIMARY,
+                    ServerType.PRIMARY,
+                    0,
+                    HealthLevel.OK,
+                    ServerState.ACTIVE,
+                    message)),
+            true);
+    for (String query : List.of("report=10.1.0.1", "list")) {
+      assertContains(get("/default/mysql.eraser.com?" + query).body(), "PRIMARY instatement");
+    }
+  }
+
   /**
    * Scripts and load balancers written for the 2007 MPP depend on these exact paths and responses.
    */

@@ -25,6 +25,7 @@ GRANT SELECT ON mpp.armed TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.fence_exemption TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.failsafe TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
+GRANT SELECT ON mpp.binlog_failure TO '${manager.user}'@'${manager.host}';
 /*M! GRANT SELECT ON mpp.fence_record TO '${manager.user}'@'${manager.host}'*/;
 /*M! GRANT SELECT ON mysql.event TO '${manager.user}'@'${manager.host}'*/;
 -- On MySQL, a procedure cannot enable or disable application events, so the manager account needs EVENT
@@ -36,6 +37,7 @@ GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
 --   BINLOG REPLAY: set gtid_seq_no.
 --   BINLOG ADMIN: set sql_log_bin.
 --   RELOAD: run RESET SLAVE.
+--   REPLICATION CLIENT (MySQL): test whether the binary log is disabled.
 --   REPLICATION MASTER ADMIN: set gtid_binlog_state and the semi-sync variables.
 --   SUPER: set innodb_flush_log_at_trx_commit (see mpp.arm).
 CREATE USER IF NOT EXISTS 'mppfence'@'localhost'
@@ -44,7 +46,7 @@ CREATE USER IF NOT EXISTS 'mppfence'@'localhost'
   RELOAD, REPLICATION MASTER ADMIN, REPLICATION SLAVE ADMIN, SLAVE MONITOR
   ON *.* TO 'mppfence'@'localhost'*/;
 /*M! GRANT SUPER ON *.* TO 'mppfence'@'localhost'*/;
-/*!80000 GRANT PROCESS, RELOAD ON *.* TO 'mppfence'@'localhost'*/;
+/*!80000 GRANT PROCESS, RELOAD, REPLICATION CLIENT ON *.* TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN, SYSTEM_USER, REPLICATION_SLAVE_ADMIN
   ON *.* TO 'mppfence'@'localhost'*/;
 GRANT EVENT, CREATE, EXECUTE ON mpp.* TO 'mppfence'@'localhost';
@@ -52,7 +54,8 @@ GRANT SELECT, INSERT, DELETE /*M! , UPDATE, DROP*/ ON mpp.canary TO 'mppfence'@'
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.armed TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_exemption TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.failsafe TO 'mppfence'@'localhost';
-/*M! GRANT INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
+GRANT SELECT, INSERT, DELETE ON mpp.binlog_failure TO 'mppfence'@'localhost';
+/*M! GRANT SELECT, INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
 /*M! GRANT SELECT, INSERT ON mpp.outside_channels TO 'mppfence'@'localhost'*/;
 GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 -- mpp.switch_events alters events in any schema and preserves their definers.

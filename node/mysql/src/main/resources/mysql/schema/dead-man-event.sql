@@ -18,6 +18,14 @@
 -- Failsafe mode. A valid permit also suspends the switch (see failsafe.sql). A run renews the permit only
 -- while MPP holds the lock or the permit is valid, so a permit that has lapsed without MPP never returns.
 --
+-- Disabled binary log. After an error, MariaDB continues without logging, and so does MySQL with
+-- binlog_error_action=IGNORE_ERROR. mpp.record_binlog_failure then saves that fact and ends the permit.
+-- MariaDB rejects BINLOG_GTID_POS() as soon as it parses the call, so the test is dynamic SQL. It takes no
+-- lock, and precedes the fence. MySQL's test can wait for a commit, so it comes last and the next run fences.
+--
+-- Stale clients. Connection pools reconnect to a fenced server until DNS has changed. While no node uses the
+-- server, the run that fenced it therefore stays for three minutes, and kills idle clients every 10 s (ADR 24).
+--
 -- Fencing on MariaDB:
 --   1. Set read_only without waiting. On an idle server this takes about a millisecond.
 --   2. If that fails, kill all clients and retry with a 1 s timeout, during which no write can start.
@@ -70,7 +78,10 @@ DO BEGIN
   /*!80000 DECLARE is_preparing, killed_after_fence INT DEFAULT 0; */
   DECLARE is_sleeping, pauses INT DEFAULT 0;
   /*M! DECLARE semi_sync_on INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled;
-  DECLARE fenced_without_waiting INT DEFAULT 0; */
+  DECLARE was_writable INT DEFAULT ${read-only} <> 1;
+  DECLARE is_unlogged INT DEFAULT 0;
+  DECLARE count_before_fence BIGINT UNSIGNED; */
+  DECLARE idle_seconds, killed, busy INT DEFAULT 0;
   DECLARE lock_holder CURSOR FOR
     SELECT CASE
       WHEN MAX(ID <=> holder AND CAST(USER AS BINARY) <=> '${manager.user}') THEN 'manager'
@@ -271,7 +282,13 @@ DO BEGIN
       SET exempt = exempt OR recently_verified, rounds = 0;
     END IF;
   END IF;
-  /*M! IF armed = 1 AND exempt = 0 AND semi_sync_on AND ${read-only} <> 1 AND NOT owner <=> 'manager' THEN
+  /*M! IF armed = 1 AND was_writable AND @@GLOBAL.log_bin THEN
+    BEGIN
+      DECLARE EXIT HANDLER FOR 1381 SET is_unlogged = 1, permitted = 0, exempt = listed_replicas = '-';
+      EXECUTE IMMEDIATE 'DO BINLOG_GTID_POS(NULL, NULL)';
+    END;
+  END IF;
+  IF armed = 1 AND exempt = 0 AND semi_sync_on AND ${read-only} <> 1 AND NOT owner <=> 'manager' THEN
     SELECT VARIABLE_VALUE = 'ON' INTO semi_sync_on FROM information_schema.GLOBAL_STATUS
     WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_STATUS';
     -- Kill the commits that block the fence of the previous run. Retry, because that run may be between
@@ -307,7 +324,11 @@ DO BEGIN
       IF armed = 0 THEN
         LEAVE fence;
       END IF;
-      /*M! SET GLOBAL read_only = 1; */
+      /*M! IF semi_sync_on THEN
+        SET count_before_fence = (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS
+          WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX');
+      END IF;
+      SET GLOBAL read_only = 1; */
       /*!80000 IF ${read-only} = 1 THEN SET GLOBAL super_read_only = 1; SET killed_after_fence = 1;
       ELSEIF @@GLOBAL.super_read_only THEN SET GLOBAL super_read_only = 0; END IF; */
       WHILE (${read-only} <> 1 /*!80000 OR NOT (@@GLOBAL.super_read_only AND killed_after_fence)*/) AND rounds < 30 DO
@@ -333,26 +354,55 @@ DO BEGIN
         /*M! SET SESSION lock_wait_timeout = 1; */
         /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
       END WHILE;
-      /*M! SET fenced_without_waiting = rounds <= 1; */
+      /*M! BEGIN
+        DECLARE EXIT HANDLER FOR 1381 SET is_unlogged = @@GLOBAL.log_bin;
+        EXECUTE IMMEDIATE 'DO BINLOG_GTID_POS(NULL, NULL)';
+      END; */
     END fence; END IF;
     DO RELEASE_LOCK('mpp_lease');
   END IF;
-  /*M! -- In every run, because ALTER EVENT can fail on a lock, and a crash leaves the events enabled.
+  /*M! IF is_unlogged THEN
+    SET SESSION lock_wait_timeout = 1;
+    CALL mpp.record_binlog_failure();
+  END IF;
+  -- In every run, because ALTER EVENT can fail on a lock, and a crash leaves the events enabled.
   IF armed = 1 AND NOT held_by_mpp AND ${read-only} = 1 THEN
     IF EXISTS (SELECT 1 FROM mysql.event WHERE db <> 'mpp' AND status = 'ENABLED') THEN
       CALL mpp.alter_events(0);
     END IF;
   END IF;
-  IF @mpp_commits_without_ack IS NOT NULL OR (semi_sync_on AND fenced_without_waiting) THEN
-    CALL mpp.record_fence();
+  IF @mpp_commits_without_ack IS NOT NULL OR count_before_fence IS NOT NULL THEN
+    CALL mpp.record_fence(count_before_fence, rounds <= 1);
+    SET @mpp_commits_without_ack = NULL;
   END IF; */
   IF may_fence AND armed = 1 THEN
     CALL mpp.stop_outside_channels();
   END IF;
+  /*!80000 IF armed = 1 AND ${read-only} <> 1 AND @@GLOBAL.binlog_error_action = 'IGNORE_ERROR'
+      AND @@GLOBAL.log_bin AND NOT is_repeat THEN
+    BEGIN
+      DECLARE EXIT HANDLER FOR 1381 CALL mpp.record_binlog_failure();
+      SHOW BINARY LOGS;
+    END;
+  END IF; */
   -- A repeated run commits no heartbeat, because no other run could fence while the heartbeat waits.
   IF failsafe = 1 AND (held_by_mpp OR permitted = 1) AND NOT is_repeat THEN
     CALL mpp.renew_permit();
   END IF;
+  -- The run that killed the waiting commits stays too, because the other run may be stopping a channel.
+  SET more = armed = 1 AND (may_fence /*M! OR @mpp_fence_query_id IS NOT NULL*/);
+  WHILE more AND idle_seconds < 180 AND ${read-only} = 1 DO
+    SET SESSION long_query_time = 31536000;
+    SET more = 0;
+    SELECT NOT MAX(CAST(USER AS BINARY) <=> '${manager.user}' AND TIME < 2) AND EXISTS (SELECT 1 FROM mpp.armed)
+      INTO more FROM information_schema.PROCESSLIST;
+    IF more THEN
+      SET idle_seconds = idle_seconds + 1 + SLEEP(1), newest_id = 0;
+      IF idle_seconds MOD 10 = 0 THEN
+        CALL mpp.kill_idle_writers(newest_id, killed, busy);
+      END IF;
+    END IF;
+  END WHILE;
   SET more = 0;
   IF (armed = 1 OR is_repeat) AND ${read-only} <> 1 THEN
     SET SESSION long_query_time = 31536000;

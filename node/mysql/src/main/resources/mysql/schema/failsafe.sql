@@ -204,6 +204,29 @@ BEGIN
   END renewal;
 END;;
 
+-- Internal: records that the server was writable although an error had disabled its binary log. Such a server
+-- acknowledges commits that no replica receives, and nothing else shows them after a restart. Also ends
+-- whatever suspends the dead-man switch, unless no other server could take over. See ADR 77.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.record_binlog_failure*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_binlog_failure()
+MODIFIES SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: records that commits were not logged'
+BEGIN
+  DECLARE saved_log_bin INT DEFAULT @@SESSION.sql_log_bin;
+  DECLARE last_promotion VARCHAR(64) CHARACTER SET ascii;
+  DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; -- each step is useful without the others
+  SET SESSION sql_log_bin = 0;
+  SELECT CONCAT(MAX(epoch), '@', UNIX_TIMESTAMP(MAX(at))) INTO last_promotion FROM mpp.canary WHERE epoch > 0;
+  IF @@GLOBAL.log_bin AND NOT EXISTS (SELECT 1 FROM mpp.binlog_failure WHERE promotion = last_promotion) THEN
+    REPLACE INTO mpp.binlog_failure (id, at, promotion) VALUES (1, UTC_TIMESTAMP(), last_promotion);
+  END IF;
+  UPDATE mpp.failsafe SET permit_from = NULL;
+  UPDATE mpp.armed SET grace_until = NULL;
+  DELETE FROM mpp.fence_exemption WHERE replica_list <> '-';
+  SET SESSION sql_log_bin = saved_log_bin;
+END;;
+
 -- Commits a heartbeat that only other servers have, unless this server has it already. The GTID must belong
 -- to a heartbeat stream, so the call cannot hide an application's transaction. Returns an empty verdict on
 -- success.

@@ -10,12 +10,19 @@ CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.fence_ser
 SQL SECURITY DEFINER
 COMMENT 'MPP: makes the server read-only'
 BEGIN
+  /*M! DECLARE was_writable INT DEFAULT ${read-only} <> 1; */
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('fence_server'); END IF;
   IF do_fence THEN
     /*!80000 -- After SET PERSIST read_only = 0, the server starts writable with super_read_only on.
     -- Setting the variable again has no effect unless it is cleared first.
     IF @@GLOBAL.super_read_only AND ${read-only} <> 1 THEN SET GLOBAL super_read_only = 0; END IF; */
     /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
+    /*M! -- The binary log may have failed since the last run of the dead-man event, which explains this test.
+    IF was_writable AND @@GLOBAL.log_bin THEN BEGIN
+      DECLARE EXIT HANDLER FOR 1381 CALL mpp.record_binlog_failure();
+      DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
+      EXECUTE IMMEDIATE 'DO BINLOG_GTID_POS(NULL, NULL)';
+    END; END IF; */
   END IF;
 END;;
 
@@ -67,35 +74,83 @@ BEGIN
   END FOR;
 END */;;
 
--- Internal, MariaDB: saves the count of commits without an ACK for the loss report. That is the count that
--- mpp.kill_waiting_commits read in this session or, if it killed nothing, the current count. The dead-man
--- event calls this procedure last, without a lock. The procedure writes only when the server is already
--- read-only, so it cannot delay a fence.
+-- Internal, MariaDB: completes the kills of mpp.kill_waiting_commits in this session, and saves the count of
+-- commits without an ACK that preceded them, for the loss report. The dead-man event calls this procedure
+-- without a lock. The procedure writes only when the server is already read-only, so it cannot delay a fence.
 --
--- It writes nothing if the count would prove nothing: if the pending statement failed, so that clients
--- could write again, if a second replica sends ACKs, or if a restart has reset the counter since the
--- promotion.
-/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_fence()
+-- Kills raise the count. That is harmless if the killed commits ended while the same SET GLOBAL read_only was
+-- pending. The kills are therefore repeated during that statement, because an applier can lead a further group.
+-- If the statement times out nevertheless, for example during a rollback, clients can write again. The count
+-- is then saved only if the count after the kills is the final one, or the one that a later run has saved.
+--
+-- The run that fenced the server kills no waiting commit, and passes the count from before its first attempt.
+-- It saves the current count if that is unchanged, or if the fence was too short for another run to help.
+--
+-- Nothing is saved if a second replica sends ACKs, or if a restart has reset the counter since the promotion.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_fence(
+  IN p_count_before_fence BIGINT UNSIGNED, IN p_was_short INT)
 MODIFIES SQL DATA
 SQL SECURITY INVOKER
 COMMENT 'MPP: saves the count of commits without an ACK after a fence'
 BEGIN
-  DECLARE polls INT DEFAULT 0;
-  DECLARE uptime, acking_replicas, current_count BIGINT UNSIGNED;
+  DECLARE fence_query_id BIGINT DEFAULT @mpp_fence_query_id;
+  DECLARE count_before_kills BIGINT UNSIGNED DEFAULT @mpp_commits_without_ack;
+  DECLARE is_pending INT DEFAULT count_before_kills IS NOT NULL;
+  DECLARE polls, killed, is_committing, is_leader_waiting, is_proven INT DEFAULT 0;
+  DECLARE uptime, acking_replicas, current_count, count_after_kills, saved_count BIGINT UNSIGNED;
   DECLARE checked_at DATETIME;
-  WHILE polls < 250 AND ${read-only} <> 1 AND EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
-      WHERE QUERY_ID = @mpp_fence_query_id AND INFO LIKE 'SET GLOBAL read_only%') DO
+  SET SESSION sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
+  WHILE is_pending AND polls < 250 AND ${read-only} <> 1 DO
     SET polls = polls + 1 + SLEEP(0.02);
+    SELECT MAX(STATE <=> 'Commit'), COALESCE(MAX(STATE LIKE '%semi-sync ACK%'), 0)
+    INTO is_committing, is_leader_waiting FROM information_schema.PROCESSLIST;
+    SET current_count = (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS
+      WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX');
+    -- INFO would be NULL whenever the session is busy.
+    SET is_pending = EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+      WHERE QUERY_ID = fence_query_id AND STATE = 'Waiting for backup lock');
+    IF is_pending AND is_leader_waiting THEN
+      SET count_after_kills = NULL;
+      CALL mpp.kill_waiting_commits(killed);
+    ELSEIF is_pending AND NOT is_committing THEN
+      SET count_after_kills = current_count;
+    ELSEIF NOT is_pending AND ${read-only} <> 1 THEN
+      -- The statement waits for two locks in turn, and then still has to set the variable.
+      SET is_pending = EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+        WHERE QUERY_ID = fence_query_id AND COMMAND <> 'Sleep' AND COALESCE(INFO LIKE 'SET GLOBAL read_only%', 1));
+    END IF;
   END WHILE;
-  IF ${read-only} = 1 THEN
+  IF NOT @mpp_fence_query_id <=> fence_query_id THEN
+    SET count_before_kills = NULL, count_after_kills = NULL;
+  END IF;
+  SET is_proven = count_before_kills IS NOT NULL AND count_after_kills IS NULL AND ${read-only} = 1, polls = 0;
+  WHILE count_after_kills IS NOT NULL AND polls < 400 AND ${read-only} <> 1 DO
+    SET polls = polls + 1 + SLEEP(0.1);
+  END WHILE;
+  SET polls = 0;
+  WHILE polls < 20 AND ${read-only} = 1 DO
     SELECT NOW(), MAX(IF(VARIABLE_NAME = 'UPTIME', VARIABLE_VALUE, NULL)),
       MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL)),
       MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX', VARIABLE_VALUE, NULL))
     INTO checked_at, uptime, acking_replicas, current_count FROM information_schema.GLOBAL_STATUS;
-    SET SESSION sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
-    IF acking_replicas <= 1 AND EXISTS (SELECT 1 FROM mpp.armed WHERE at >= checked_at - INTERVAL uptime SECOND) THEN
+    SELECT MAX(commits_without_ack) INTO saved_count FROM mpp.fence_record
+    WHERE BINARY gtid_position = @@GLOBAL.gtid_binlog_state;
+    SET is_proven = is_proven OR count_after_kills IN (current_count, saved_count);
+    IF is_proven OR count_after_kills IS NULL THEN
+      SET polls = 20;
+    ELSE
+      SET polls = polls + 1 + SLEEP(0.1);
+    END IF;
+  END WHILE;
+  IF acking_replicas <= 1 AND EXISTS (SELECT 1 FROM mpp.armed WHERE at >= checked_at - INTERVAL uptime SECOND) THEN
+    IF is_proven THEN
       REPLACE INTO mpp.fence_record (id, commits_without_ack, gtid_position)
-      VALUES (1, COALESCE(@mpp_commits_without_ack, current_count), @@GLOBAL.gtid_binlog_pos);
+      VALUES (1, count_before_kills, @@GLOBAL.gtid_binlog_state);
+    ELSEIF current_count = p_count_before_fence OR (p_was_short AND count_before_kills IS NULL) THEN
+      -- Keep what a run that killed commits has saved for this fence.
+      DELETE FROM mpp.fence_record WHERE BINARY gtid_position <> @@GLOBAL.gtid_binlog_state;
+      INSERT IGNORE INTO mpp.fence_record (id, commits_without_ack, gtid_position)
+      VALUES (1, current_count, @@GLOBAL.gtid_binlog_state);
     END IF;
   END IF;
 END */;;
@@ -162,18 +217,18 @@ BEGIN
   SELECT killed;
 END;;
 
--- On a read-only server, kills idle sessions of accounts with write privileges, so that connection pools
+-- Internal: on a read-only server, kills idle sessions of accounts with write privileges, so that connection pools
 -- reconnect to the ACTIVE server. Considers session IDs up to up_to; 0 means all current sessions. Skips
 -- Unix socket connections and mpp commands, which hold the lock mpp_command_<ID>. Returns the number of
 -- sessions killed, and the number that remain because they are running a statement or have an open
 -- transaction.
-/*!80000 DROP PROCEDURE IF EXISTS mpp.kill_idle_clients*/;;
-CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_idle_clients(IN up_to BIGINT UNSIGNED)
+/*!80000 DROP PROCEDURE IF EXISTS mpp.kill_idle_writers*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_idle_writers(
+  INOUT up_to BIGINT UNSIGNED, OUT killed INT, OUT busy INT)
 READS SQL DATA
-SQL SECURITY DEFINER
-COMMENT 'MPP: kills idle client sessions on a read-only server'
+SQL SECURITY INVOKER
+COMMENT 'MPP: kills idle sessions of accounts that can write'
 BEGIN
-  DECLARE killed, busy INT DEFAULT 0;
   DECLARE more INT DEFAULT 1;
   DECLARE target_id BIGINT UNSIGNED;
   DECLARE idle INT;
@@ -201,7 +256,7 @@ BEGIN
         /*!80000 name <> '' AND (name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin
           OR LOCATE(name, @@GLOBAL.mandatory_roles))*/);
   DECLARE CONTINUE HANDLER FOR NOT FOUND SET more = 0;
-  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('kill_idle_clients'); END IF;
+  SET killed = 0, busy = 0;
   -- Session IDs start again at 1 after a server restart.
   SELECT IF(up_to = 0, MAX(ID), LEAST(up_to, MAX(ID))) INTO up_to FROM information_schema.PROCESSLIST;
   OPEN clients;
@@ -223,6 +278,18 @@ BEGIN
     FETCH clients INTO target_id, idle;
   END WHILE;
   CLOSE clients;
+END;;
+
+-- Lets MPP call mpp.kill_idle_writers.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.kill_idle_clients*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_idle_clients(IN up_to BIGINT UNSIGNED)
+READS SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: kills idle client sessions on a read-only server'
+BEGIN
+  DECLARE killed, busy INT;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('kill_idle_clients'); END IF;
+  CALL mpp.kill_idle_writers(up_to, killed, busy);
   SELECT up_to, killed, busy, ${read-only} = 1 AS closed;
 END;;
 

@@ -62,8 +62,19 @@ CREATE TABLE IF NOT EXISTS mpp.failsafe (
   known_threads TEXT NOT NULL
 ) ENGINE = InnoDB;
 
+-- Has a row once the server has been writable with its binary log disabled by an error (see
+-- mpp.record_binlog_failure). The row is valid only while mpp.canary shows the same last promotion, so it ends
+-- with a reseed or the next promotion. Not replicated.
+--   promotion: the epoch and time of that promotion.
+CREATE TABLE IF NOT EXISTS mpp.binlog_failure (
+  id TINYINT NOT NULL PRIMARY KEY,
+  at DATETIME NOT NULL COMMENT 'UTC',
+  promotion VARCHAR(64) NOT NULL
+) ENGINE = InnoDB;
+
 -- MariaDB: the evidence that the dead-man switch left when it last fenced the server (see
--- mpp.record_fence). The row is valid only while gtid_binlog_pos is unchanged. Not replicated.
+-- mpp.record_fence). gtid_position holds gtid_binlog_state. The row is valid only until the server commits
+-- another transaction of its own, apart from heartbeats. Not replicated.
 /*M! CREATE TABLE IF NOT EXISTS mpp.fence_record (
   id TINYINT NOT NULL PRIMARY KEY,
   commits_without_ack BIGINT UNSIGNED NOT NULL,

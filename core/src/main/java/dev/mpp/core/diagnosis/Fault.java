@@ -395,6 +395,18 @@ public record Fault(
       if (view.facts().filter(facts -> facts.vitals().offlineMode()).isPresent()) {
         return diagnosePollFailure(PollFailure.OFFLINE_MODE);
       }
+      Optional<ServerFacts.ReplicationIntegrity> unlogged =
+          view.facts()
+              .map(ServerFacts::integrity)
+              .filter(ServerFacts.ReplicationIntegrity::hasUnloggedWrites)
+              .filter(_ -> view.cause().kind() == HealthCause.Kind.REJOIN_REQUIRED);
+      if (unlogged.isPresent()) {
+        return faultNeedingLocalCommand(
+            FaultCode.DATA_INCONSISTENT,
+            "only its tables hold the rows that it wrote without a binary log",
+            "back up the tables of {}, %sthen run mpp rejoin {} --reseed --admin root"
+                .formatted(unlogged.get().isBinlogOff() ? "restart that server, " : ""));
+      }
       if (view.facts().filter(facts -> facts.integrity().isBinlogOff()).isPresent()) {
         BinlogProblem problem = view.facts().get().integrity().binlogProblem().orElseThrow();
         return serverFault(
@@ -708,6 +720,8 @@ public record Fault(
       return switch (risk) {
         case FILTERING_CHANGES, SKIPPED_CHANGES, GTID_REUSE, FORCED_RECOVERY, OTHER ->
             faultNeedingLocalCommand(FaultCode.DATA_INCONSISTENT, integrity.missingRowCauses());
+        // Until another server has taken over, this server's data is the reference.
+        case UNLOGGED_WRITES -> Optional.empty();
         case BINLOG_GAP ->
             faultNeedingLocalCommand(
                 FaultCode.BINLOG_UNUSABLE,

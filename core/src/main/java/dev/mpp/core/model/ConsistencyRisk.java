@@ -28,6 +28,8 @@ import java.util.stream.Collectors;
  *                       MariaDB start                                  end, or a declaration
  * OLDER_COPY            the server lacks transactions that it had      regaining them, or another
  *                       while ACTIVE                                   server becoming ACTIVE
+ * UNLOGGED_WRITES       the server has recorded that it was writable   declaration, or promotion
+ *                       without its binary log; it has extra rows
  * </pre>
  *
  * <p>A declaration is a {@link DataDeclaration} other than NONE.
@@ -72,6 +74,11 @@ public enum ConsistencyRisk {
   OLDER_COPY(
       "lacks %s transactions that it had when it was ACTIVE: its data was replaced by an older copy",
       "restore its latest data, or bring back a server that has that data"),
+  UNLOGGED_WRITES(
+      "accepted writes after an error had disabled its binary log (at %s), so only its tables hold"
+          + " those rows",
+      "restart the server if its binary log is still disabled; if another server has taken over,"
+          + " first back up its tables, then run mpp rejoin %s --reseed --admin root"),
   /** A risk reported or stored by a newer version of MPP. */
   OTHER(
       "may be missing writes from the ACTIVE server: %s",

@@ -34,7 +34,12 @@ public record LossReport(
      * The server was acknowledging commits without a semi-sync ACK, or the promoted server was not
      * in sync.
      */
-    UNPROTECTED
+    UNPROTECTED,
+    /**
+     * The server accepted writes after an error had disabled its binary log. They have no GTIDs, so
+     * the report may name no errant transaction.
+     */
+    UNLOGGED
   }
 
   /**
@@ -69,11 +74,20 @@ public record LossReport(
           unknown("%s completed %s before it crashed, and has no record of a fence");
       case UNKNOWN -> unknown("MPP could not observe whether %s acknowledged %s");
       case UNPROTECTED -> new WriteLoss.Known(errant);
+      case UNLOGGED ->
+          new WriteLoss.Unknown("commits that %s did not log may be lost".formatted(server));
     };
   }
 
   private WriteLoss unknown(String format) {
     return new WriteLoss.Unknown(format.formatted(server, errant));
+  }
+
+  /** What an operator does first about a {@linkplain #isPossibleLoss possible loss}. */
+  public String remedy() {
+    return verdict == Verdict.UNLOGGED
+        ? "back up the tables of %s before you reseed it".formatted(server)
+        : "mpp server errant %s --out errant.sql --admin root".formatted(server);
   }
 
   /** The verdict as a clause for operators. */
@@ -90,6 +104,9 @@ public record LossReport(
           "no data loss is expected: nothing indicates that a client saw the errant transactions of %s succeed: %s"
               .formatted(server, errant);
       case UNREADABLE, SHUTDOWN, SURVIVED_CRASH, UNKNOWN -> writeLoss().describe();
+      case UNLOGGED ->
+          "acknowledged commits may be lost: %s accepted writes after an error had disabled its binary log, so only its tables hold those rows"
+              .formatted(server);
       case UNPROTECTED ->
           "acknowledged commits may be lost: %s has transactions that semi-sync did not protect and the ACTIVE server lacks: %s"
               .formatted(server, errant);

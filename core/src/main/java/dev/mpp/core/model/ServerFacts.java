@@ -549,6 +549,11 @@ public record ServerFacts(
       return binlogProblem.filter(BinlogProblem::affectsAllCommits).isPresent();
     }
 
+    /** Returns whether the server's tables may hold commits that no binary log contains. */
+    public boolean hasUnloggedWrites() {
+      return risks.containsKey(ConsistencyRisk.UNLOGGED_WRITES);
+    }
+
     public ReplicationIntegrity withBinlogOff() {
       return new ReplicationIntegrity(
           relayLog,
@@ -598,6 +603,7 @@ public record ServerFacts(
                   entry.getKey() != ConsistencyRisk.REPLICATION_DELAY
                       && entry.getKey() != ConsistencyRisk.OLDER_COPY)
           .filter(entry -> entry.getKey() != ConsistencyRisk.BINLOG_GAP)
+          .filter(entry -> entry.getKey() != ConsistencyRisk.UNLOGGED_WRITES)
           .map(Map.Entry::getValue)
           .collect(Collectors.joining(", "));
     }

@@ -153,6 +153,7 @@ public final class ActivePositionTracker {
       }
       return true;
     }
+    unsentWrites.detectUnloggedWrites(observation, step);
     ActivePosition last = positionHistory.newestOrNull();
     boolean isOlderCopy = olderCopies.checkServer(observation, isLocal, step);
     if (!isOlderCopy

@@ -1,5 +1,6 @@
 package dev.mpp.core.service.consistency;
 
+import dev.mpp.core.model.Transactions;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * first condition that applies                                        verdict
  * ------------------------------------------------------------------  --------------
+ * the server has recorded that it wrote without its binary log        UNLOGGED
  * the promotion was forced, or its server was not in sync             UNPROTECTED
  * the ACTIVE server lacks a commit that the audit calls unprotected   UNPROTECTED
  * the audit verifies every transaction of the server                  UNACKNOWLEDGED
@@ -53,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise                                                           UNKNOWN
  * </pre>
  *
- * <p>Event-loop thread only. See ADRs 33 and 76.
+ * <p>Event-loop thread only. See ADRs 33, 76 and 77.
  */
 public final class LossReporter {
 
@@ -192,6 +194,13 @@ public final class LossReporter {
    */
   private void evaluate(ServerObservation server, LocalServerState active, StepContext step) {
     GtidSet activeExecuted = active.polls.requireFacts().executed();
+    if (server.requireFacts().integrity().hasUnloggedWrites()) {
+      atRiskSummary = "";
+      GtidSet position = server.requireFacts().executed();
+      Transactions errant = position.transactionsMissingFrom(activeExecuted);
+      var _ = publish(new LossReport(server.address(), position, errant, Verdict.UNLOGGED), step);
+      return;
+    }
     LossEvidence evidence = findEvidence(server, step);
     CommitAudit audit = evidence.findAudit(server.address()).orElse(null);
     if (audit != null && audit.conclusion().isEmpty()) {
@@ -356,6 +365,7 @@ public final class LossReporter {
               || (!previous.needsInspection()
                   && report.verdict() != Verdict.UNACKNOWLEDGED
                   && report.verdict() != Verdict.UNPROTECTED
+                  && report.verdict() != Verdict.UNLOGGED
                   && (!previous.isRevertible()
                       || previous.verdict() == Verdict.UNACKNOWLEDGED
                       || report.needsInspection()));

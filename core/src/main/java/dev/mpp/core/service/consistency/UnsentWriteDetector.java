@@ -1,5 +1,8 @@
 package dev.mpp.core.service.consistency;
 
+import dev.mpp.core.model.ConsistencyRisk;
+import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.GtidSet;
@@ -23,6 +26,7 @@ public final class UnsentWriteDetector {
   private static final int MIN_TRANSACTIONS_FOR_RESET = 10;
 
   private final ServiceTopology topology;
+  private final LeaseClock lease;
   private final PersistentServerStates persistentStates;
   private final ActivePositionHistory positionHistory;
   private final ConsistencyRiskTracker riskTracker;
@@ -33,11 +37,15 @@ public final class UnsentWriteDetector {
    */
   private String outOfOrderWrites = "";
 
+  /** Whether the server being promoted has unlogged writes. Its promotion voids its record. */
+  private boolean promotedWithUnloggedWrites;
+
   public UnsentWriteDetector(
       ServiceContext context,
       ActivePositionHistory positionHistory,
       ConsistencyRiskTracker riskTracker) {
     this.topology = context.topology();
+    this.lease = context.lease();
     this.persistentStates = context.persistentStates();
     this.positionHistory = positionHistory;
     this.riskTracker = riskTracker;
@@ -67,6 +75,10 @@ public final class UnsentWriteDetector {
     } else if (integrity.isBinlogOff() || (topology.service().rpoZero() && problem.isPresent())) {
       riskTracker.markReplicasInconsistent(
           active, binlogText + " omitted writes (" + problem.orElseThrow().cause() + ")", step);
+    } else if (integrity.hasUnloggedWrites()
+        || (promotedWithUnloggedWrites && active.site().equals(topology.localSite()))) {
+      markUnloggedWrites(active, step);
+      promotedWithUnloggedWrites = false;
     } else if (!outOfOrderWrites.isEmpty() && active.site().equals(topology.localSite())) {
       riskTracker.markReplicasInconsistent(
           active, binlogText + " contains out-of-order local writes: " + outOfOrderWrites, step);
@@ -75,10 +87,37 @@ public final class UnsentWriteDetector {
   }
 
   /**
-   * Checks a local server that has applied its relay log and is about to be promoted for
-   * out-of-order transactions of its own.
+   * Marks all other servers as inconsistent if the read-only last writer has recorded unlogged
+   * writes, and no other site has claimed the role. That server then has the only copy (ADR 77).
+   */
+  void detectUnloggedWrites(ServerObservation server, StepContext step) {
+    LeaseEntry entry = lease.entry();
+    // A site without the lease may not have learned of a takeover yet.
+    if (server.requireFacts().integrity().hasUnloggedWrites()
+        && entry.wasLastWriter(server.site())
+        && entry.writer().orElse(server.address()).equals(server.address())
+        && entry.holder().orElse(server.site()).equals(server.site())
+        && (!server.site().equals(topology.localSite()) || lease.holdsLease(step.nowNanos()))) {
+      markUnloggedWrites(server, step);
+    }
+  }
+
+  private void markUnloggedWrites(ServerObservation writer, StepContext step) {
+    riskTracker.markReplicasInconsistent(
+        writer,
+        "the binary log of ACTIVE %s omitted writes (%s)"
+            .formatted(
+                writer.address(), BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR).cause()),
+        step);
+  }
+
+  /**
+   * Checks a local server that has applied its relay log and is about to be promoted for unlogged
+   * writes and out-of-order transactions of its own.
    */
   public void onPromotionPrepared(ServerAddress address, GtidSet executed) {
+    promotedWithUnloggedWrites =
+        persistentStates.get(address).risks().containsKey(ConsistencyRisk.UNLOGGED_WRITES);
     ActivePosition last = positionHistory.newestOrNull();
     List<?> neverSent =
         last != null

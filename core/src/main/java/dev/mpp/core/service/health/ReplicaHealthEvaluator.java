@@ -62,6 +62,13 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
               .formatted(
                   facts.version(), active.get().address(), active.get().requireFacts().version()));
     }
+    if (facts.integrity().hasUnloggedWrites() && !active.get().address().equals(server.address)) {
+      server.divergence.markErrant(); // Replication could overwrite the only copy of those rows.
+      ConsistencyRisk risk = ConsistencyRisk.UNLOGGED_WRITES;
+      return rejoinRequired(
+          "it must be reseeded after a backup, because it "
+              + risk.describe(facts.integrity().causeOf(risk)));
+    }
     boolean awaitedHeartbeats = !server.errantDetector.errantHeartbeats().isEmpty();
     WriteLoss errant = server.errantDetector.compare(facts, active.get(), nowNanos);
     boolean awaitsHeartbeats = !server.errantDetector.errantHeartbeats().isEmpty();

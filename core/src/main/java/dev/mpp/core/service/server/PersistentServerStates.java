@@ -236,7 +236,8 @@ public final class PersistentServerStates {
     Set<ConsistencyRisk> risks = get(server.address).risks().keySet();
     boolean reportedByPolls =
         risks.contains(ConsistencyRisk.SKIPPED_CHANGES)
-            || risks.contains(ConsistencyRisk.RECOVERED_XA);
+            || risks.contains(ConsistencyRisk.RECOVERED_XA)
+            || risks.contains(ConsistencyRisk.UNLOGGED_WRITES);
     if ((reportedByPolls || reseeded) && server.polls.pollFailure() == null) {
       step.emit(new SiteCommand.MarkRepaired(service, server.address));
     }

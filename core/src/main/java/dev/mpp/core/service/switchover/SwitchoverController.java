@@ -584,6 +584,10 @@ public final class SwitchoverController {
       localPool.pollWithin(server.address, 0, step);
       return;
     }
+    if (server.polls.requireFacts().integrity().hasUnloggedWrites()) {
+      cancel(switchover, "the old ACTIVE server accepted writes without its binary log", step);
+      return;
+    }
     String preparedXa = server.polls.requireFacts().vitals().activity().preparedXa();
     if (!preparedXa.isEmpty() && !mustLeaveNow()) {
       localPool.pollWithin(server.address, QUICK_POLL_NANOS, step);

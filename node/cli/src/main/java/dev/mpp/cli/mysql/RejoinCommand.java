@@ -1,5 +1,7 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.node.mysql.statements.BinlogFailureReader;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
@@ -207,6 +209,16 @@ public final class RejoinCommand extends ReplicaCommand {
               + " is writable: either it is the ACTIVE server, or MPP has not fenced it yet");
     }
     divergence.print();
+    if (hasUnloggedWrites(divergence)) {
+      printAndFlush(
+          "the server accepted writes without its binary log: only its tables hold those rows, and"
+              + " no export contains them");
+      if (!copy) {
+        return refuse(
+            "refused: back up its tables, restart it if its binary log is still disabled, then"
+                + " add --reseed");
+      }
+    }
     if (!copy && !divergence.errant().isEmpty()) {
       OutsideTransactions outside = divergence.findOutsideTransactions(servers.connectTimeout());
       if (outside.isAwaitingChannel()) {
@@ -254,6 +266,25 @@ public final class RejoinCommand extends ReplicaCommand {
     return divergence.errant().isEmpty() && !copy
         ? configureAndAwaitReplication(divergence, divergence.session(), false)
         : repairDivergence(divergence);
+  }
+
+  /** Asks the server's node, which knows of an operator's declaration, or else the server. */
+  private boolean hasUnloggedWrites(Divergence divergence) throws IOException {
+    try {
+      var facts =
+          ReseedSupport.findServerView(cli().quietClient().status(), divergence.address())
+              .flatMap(ServerView::facts);
+      if (facts.isPresent()) {
+        return facts.get().integrity().hasUnloggedWrites();
+      }
+    } catch (CliFailure e) {
+      // No node answered.
+    }
+    ServerSession session = divergence.session();
+    return !session
+        .query(connection -> BinlogFailureReader.read(connection, session.isMariaDb()))
+        .orElse("")
+        .isEmpty();
   }
 
   /**

@@ -243,6 +243,7 @@ final class ProtoEnums {
       case UNREADABLE -> LossVerdict.LOSS_VERDICT_UNREADABLE;
       case SHUTDOWN -> LossVerdict.LOSS_VERDICT_SHUTDOWN;
       case SURVIVED_CRASH -> LossVerdict.LOSS_VERDICT_SURVIVED_CRASH;
+      case UNLOGGED -> LossVerdict.LOSS_VERDICT_UNLOGGED;
       case UNPROTECTED -> LossVerdict.LOSS_VERDICT_UNPROTECTED;
     };
   }
@@ -283,6 +284,7 @@ final class ProtoEnums {
       case FORCED_RECOVERY -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_FORCED_RECOVERY;
       case BINLOG_GAP -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_BINLOG_GAP;
       case GTID_STRICT_MODE_OFF -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_GTID_STRICT_MODE_OFF;
+      case UNLOGGED_WRITES -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNLOGGED_WRITES;
       case RECOVERED_XA -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_RECOVERED_XA;
       case REPLICATION_DELAY -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_REPLICATION_DELAY;
       case OLDER_COPY -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_OLDER_COPY;

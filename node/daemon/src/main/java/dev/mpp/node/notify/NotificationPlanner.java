@@ -602,10 +602,7 @@ final class NotificationPlanner {
     ServiceName name = service.name();
     String losses =
         snapshot.possibleLosses(service).stream()
-            .map(
-                report ->
-                    "%s -> mpp server errant %s --out errant.sql --admin root"
-                        .formatted(report.describe(), report.server()))
+            .map(report -> report.describe() + " -> " + report.remedy())
             .collect(Collectors.joining("; "));
     List<SiteId> senderSites =
         service

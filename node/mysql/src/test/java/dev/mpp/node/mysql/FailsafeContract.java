@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import java.nio.file.Path;
+import java.nio.file.Files;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -171,6 +174,32 @@ abstract class FailsafeContract extends RealServerTestBase {
     // The source keeps counting a frozen replica.
     replica.freeze();
     awaitFence();
+  }
+
+  /** MySQL continues without its binary log only with IGNORE_ERROR. */
+  @Test
+  void fencesAndRemembersDisabledBinlogUntilNextPromotion() throws Exception {
+    awaitPermit();
+    stopManager();
+    source.execute("/*!80000 SET GLOBAL binlog_error_action = IGNORE_ERROR */ /*M! DO 0 */");
+    String index = source.queryValue("SELECT @@log_bin_index");
+    Path obstacle = Files.createDirectory(Path.of(index.replace(".index", ".~rec~")));
+    try {
+      assertThrows(SQLException.class, () -> source.execute("FLUSH LOCAL BINARY LOGS"));
+      await("the dead-man switch fences", source::isFenced);
+      await(
+          "the permit is void",
+          () -> source.evaluatesTrue("COUNT(permit_from) = 0 FROM mpp.failsafe"));
+    } finally {
+      Files.deleteIfExists(obstacle);
+      source.restart();
+    }
+
+    server = manageReplication(source);
+    server.awaitFacts("the record is seen", facts -> facts.integrity().hasUnloggedWrites());
+    server.setSemiSyncSource(false);
+    server.promote(++epoch);
+    server.awaitFacts("the record is void", facts -> !facts.integrity().hasUnloggedWrites());
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql;
 
+import java.util.HashSet;
+import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -144,6 +146,45 @@ class MariaDbFenceIT extends FenceContract {
       if (locked) {
         db.executeUnlogged("XA ROLLBACK 'r'");
       }
+    }
+  }
+
+  /** A blocker that outlasts its KILL, such as a rollback, makes the first attempts time out. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deadManRecordsCounterAfterSeveralAttempts(boolean commitsWait) throws Exception {
+    promoteAndDisarm();
+    db.executeUnlogged("DELETE FROM mpp.fence_record");
+    try {
+      ManagedServerFixture observer = manage(db).awaitReachable();
+      OptionalLong expected = OptionalLong.of(observer.facts().semiSync().releasedCommits());
+      // The dead-man switch spares MPP's own sessions.
+      Connection pause = closeLater(db.connectAs(MANAGER));
+      Connection blocker = closeLater(db.connectAs(MANAGER));
+      Rows.query(pause, "DO GET_LOCK('pause', 0)");
+      String write = "USE mpp;UPDATE canary SET site = site WHERE GET_LOCK('pause', 60) = 2";
+      Thread.startVirtualThread(new FutureTask<>(() -> Rows.query(blocker, write)));
+      await("the write runs", () -> db.countSessions("STATE = 'User lock'") == 1);
+      List<CompletableFuture<Boolean>> commits =
+          commitsWait ? List.of(startBlockedCommit(client("app"))) : List.of();
+      db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
+      await("no commit waits", () -> db.countSessions(WAITING_FOR_ACK) == 0);
+      String attemptQuery =
+          "SELECT COALESCE(MAX(QUERY_ID), 0) FROM information_schema.PROCESSLIST"
+              + " WHERE INFO LIKE 'SET GLOBAL read_only%' AND TIME_MS > 100";
+      Set<String> attempts = new HashSet<>(Set.of("0"));
+      await(
+          "another attempt begins",
+          () -> attempts.add(Rows.queryValue(pause, attemptQuery)) && attempts.size() > 2);
+      Rows.query(pause, "DO RELEASE_LOCK('pause')");
+
+      await("the dead-man fences", db::isFenced);
+      assertNoneAcknowledged(commits);
+      await(
+          "polls report the record",
+          () -> observer.facts().semiSync().releasedBeforeDeadMan().equals(expected));
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
     }
   }
 

@@ -87,6 +87,7 @@ public final class ReplicaIntegrityMonitor {
   final AtomicBoolean repaired = new AtomicBoolean();
 
   final SkippedTransactionDetector skipDetector;
+  final BinlogFailureReader binlogFailure;
   private long bootEpochSeconds;
   private String binlogFilters = "";
 
@@ -122,6 +123,7 @@ public final class ReplicaIntegrityMonitor {
   ReplicaIntegrityMonitor(Dialect dialect, boolean observed) {
     this.observed = observed;
     this.dialect = dialect;
+    this.binlogFailure = new BinlogFailureReader(dialect.mariaDb());
     this.skipDetector =
         dialect.mariaDb()
             ? new SkippedTransactionDetector.OfMariaDb()
@@ -314,6 +316,7 @@ public final class ReplicaIntegrityMonitor {
     if (repaired.getAndSet(false)) {
       ignoreErrorUntilNanos = System.nanoTime() + STALE_ERROR_GRACE_NANOS;
       preparedAtStart.clear();
+      binlogFailure.dismiss();
       // A stopped SQL thread may still be made to skip the transaction it stopped at.
       if (channel.isSqlThreadRunning()) {
         skipDetector.clearBaseline();

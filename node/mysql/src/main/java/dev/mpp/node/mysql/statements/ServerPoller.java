@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.HeartbeatGtids;
+import dev.mpp.core.model.ConsistencyRisk;
+import java.util.regex.Pattern;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
@@ -295,6 +298,13 @@ public final class ServerPoller {
     ReplicationIntegrity integrity =
         integrityMonitor.read(
             connection, row, status, source.filter(ReplicationChannel::isConnected).isPresent());
+    if (prepared) {
+      boolean mayHaveChanged = newSession || (readOnly && !facts.isIoThreadStarted());
+      integrity =
+          integrity.withRisk(
+              ConsistencyRisk.UNLOGGED_WRITES,
+              integrityMonitor.binlogFailure.poll(connection, mayHaveChanged));
+    }
     if (facts.access() == WriteAccess.ALL) {
       namedChannels = null;
     } else if (namedChannels == null || fullPoll) {
@@ -318,14 +328,30 @@ public final class ServerPoller {
   }
 
   /**
-   * Reads what the dead-man switch recorded at the present position; empty if that is unavailable.
+   * Reads what the dead-man switch recorded after the server's last own transaction; empty if that
+   * is unavailable.
    */
   private static Map<String, String> readFenceRecord(Connection connection) throws SQLException {
     try {
-      return Rows.queryRow(
-          connection,
-          "SET STATEMENT lock_wait_timeout = 0 FOR SELECT commits_without_ack"
-              + " FROM mpp.fence_record WHERE BINARY gtid_position = @@global.gtid_binlog_pos");
+      Map<String, String> row =
+          Rows.queryRow(
+              connection,
+              "SET STATEMENT lock_wait_timeout = 0 FOR SELECT commits_without_ack, gtid_position,"
+                  + " @@global.gtid_binlog_state AS state, @@global.server_id AS server_id"
+                  + " FROM mpp.fence_record");
+      // An outside channel or a heartbeat can still commit after the fence.
+      Pattern ownGtid =
+          Pattern.compile(
+              "(?!%s-)\\d+-%d-\\d+"
+                  .formatted(HeartbeatGtids.DOMAIN_PATTERN, Rows.number(row, "server_id")));
+      List<String> own =
+          Stream.of(Rows.text(row, "state").split(",", -1))
+              .filter(ownGtid.asMatchPredicate())
+              .toList();
+      return !own.isEmpty()
+              && List.of(Rows.text(row, "gtid_position").split(",", -1)).containsAll(own)
+          ? Map.of("commits_without_ack", Rows.text(row, "commits_without_ack"))
+          : Map.of();
     } catch (SQLException e) {
       if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
         throw e;

@@ -1,0 +1,69 @@
+package dev.mpp.node.mysql.statements;
+
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerCallException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/**
+ * Reads a server's own record that it was writable with its binary log disabled by an error (ADR
+ * 77). An instance belongs to one server's polls and is not thread-safe.
+ */
+public final class BinlogFailureReader {
+  private static final String RECORD_SQL =
+      """
+      CONCAT(at, ' UTC') AS since FROM mpp.binlog_failure WHERE CAST(promotion AS BINARY) =
+        (SELECT CONCAT(MAX(epoch), '@', UNIX_TIMESTAMP(MAX(at))) FROM mpp.canary WHERE epoch > 0)\
+      """;
+
+  private final boolean mariaDb;
+
+  /** The result of the last read; absent before the first read and after a failed one. */
+  private Optional<String> lastRead = Optional.empty();
+
+  private String dismissed = "";
+
+  BinlogFailureReader(boolean mariaDb) {
+    this.mariaDb = mariaDb;
+  }
+
+  /**
+   * Returns the time of the failure for display, or an empty string if there is no valid record.
+   * Waits at most 200 ms for a lock.
+   *
+   * @return empty if MPP's tables are locked, missing or not accessible
+   * @throws SQLException if the connection fails
+   */
+  public static Optional<String> read(Connection connection, boolean mariaDb) throws SQLException {
+    String select =
+        mariaDb
+            ? "SET STATEMENT lock_wait_timeout = 0 FOR SELECT "
+            : "SELECT /*+ MAX_EXECUTION_TIME(200) */ ";
+    try {
+      return Optional.of(Rows.text(Rows.queryRow(connection, select + RECORD_SQL), "since"));
+    } catch (SQLException e) {
+      if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns the time of the failure, or an empty string.
+   *
+   * @param mayHaveChanged whether to query a server that was last seen without a record
+   */
+  String poll(Connection connection, boolean mayHaveChanged) throws SQLException {
+    if (mayHaveChanged || !lastRead.equals(Optional.of(""))) {
+      lastRead = read(connection, mariaDb);
+    }
+    return lastRead.filter(since -> !since.equals(dismissed)).orElse("");
+  }
+
+  /** Stops reporting the current record, because an operator has declared the data correct. */
+  void dismiss() {
+    dismissed = lastRead.orElse("");
+  }
+}

@@ -238,4 +238,5 @@ nav:
           - decisions/0073-running-work.md
           - decisions/0075-automatic-rejoin-by-default.md
           - decisions/0076-evidence-of-loss.md
+          - decisions/0077-unlogged-writes.md
           - decisions/0074-takeover-from-a-dead-node.md

@@ -104,6 +104,15 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   }
 
   @Test
+  void doesNotClaimWhenFencedLastWriterHasUnloggedWrites() {
+    loseActiveSite();
+    receiveViewOfB(
+        true, ServerState.STANDBY, FactsBuilder.stopped("0-1-10").withRisk(ConsistencyRisk.UNLOGGED_WRITES));
+    assertFalse(claimsAfterPoll(inSyncReplica()), "only the last writer has those rows");
+    assertContains(incompleteDataReason(), "omitted writes");
+  }
+
+  @Test
   void claimsWhenRelayLogIsIntact() {
     loseActiveSite();
     assertTrue(

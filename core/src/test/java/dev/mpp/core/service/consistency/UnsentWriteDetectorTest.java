@@ -45,6 +45,14 @@ final class UnsentWriteDetectorTest extends ServiceContextFixture {
     assertTrue(marksReplicas(FIRST_SERVER, writable("0-1-100").withBinlogFilter("binlog_do_db")));
   }
 
+  /** The promotion voids the server's record, so no later poll shows it. */
+  @Test
+  void detectsUnloggedWritesOfPromotedServer() {
+    context.persistentStates().addRisk(FIRST_SERVER, ConsistencyRisk.UNLOGGED_WRITES, "12:00");
+    detector.onPromotionPrepared(FIRST_SERVER, GtidSet.parse("0-1-100"));
+    assertTrue(marksReplicas(FIRST_SERVER, writable("0-1-101")));
+  }
+
   @Test
   void detectsOutOfOrderWritesOfPromotedServer() {
     detector.onPromotionPrepared(SECOND_SERVER, GtidSet.parse("0-1-100,0-2-101"));

@@ -1,5 +1,6 @@
 package dev.mpp.core.service.health;
 
+import dev.mpp.core.model.ConsistencyRisk;
 import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.assertEndsWith;
 import static dev.mpp.core.Asserts.assertStartsWith;
@@ -78,6 +79,14 @@ final class ReplicaHealthEvaluatorTest {
     assertTrue(server.divergence.isErrant(), "it is not promoted even if no server is ACTIVE");
     assertEquals(
         failure, evaluateAt(14, withIoThreadStopped("")), "its receiver was just started again");
+  }
+
+  @Test
+  void requiresReseedAfterUnloggedWritesAlthoughNoGtidIsErrant() {
+    assertHealthyAt(10, replica("0-1-105"));
+    FactsBuilder unlogged = replica("0-1-105").withRisk(ConsistencyRisk.UNLOGGED_WRITES);
+    assertContains(assertFailsAt(11, unlogged).error(), "reseeded after a backup");
+    assertTrue(server.divergence.isErrant(), "MPP does not start its replication");
   }
 
   @Test

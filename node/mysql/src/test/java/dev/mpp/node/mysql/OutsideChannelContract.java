@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import java.util.OptionalLong;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -207,6 +208,35 @@ abstract class OutsideChannelContract extends RealServerTestBase {
     Awaitility.await("the dead-man switch fences the server")
         .atMost(seconds(4))
         .until(db::isFenced);
+  }
+
+  /** The applier leads the group behind the client's, and commits again after the fence. */
+  @Test
+  void deadManRecordsCounterFromBeforeItKilledClientAndApplier() throws Exception {
+    assumeTrue(db instanceof MariaDbProcess, "KILL does not end a waiting commit on MySQL");
+    db.execute("SET GLOBAL slave_parallel_threads = 0");
+    promoteAndConfirm();
+    assertRowArrives();
+    managed.awaitDeadMan();
+    managed.setSemiSyncSource(true);
+    OptionalLong expected = OptionalLong.of(managed.facts().semiSync().releasedCommits());
+    Connection client = closeLater(db.connectAsApp());
+    Thread.startVirtualThread(
+        new FutureTask<>(() -> Rows.query(client, "INSERT INTO app.t (v) VALUES (1)")));
+    await("the client waits", () -> db.countSessions("STATE LIKE '%sync ACK%'") > 0);
+    for (int id = 100; id < 105; id++) {
+      source.execute("INSERT INTO app.feed VALUES (" + id + ")");
+    }
+    await("the applier is queued", () -> db.countSessions("STATE = 'Commit'") > 0);
+    managed.close();
+    await("the dead-man switch fences the server", db::isFenced);
+
+    setRole(false, false);
+    managed = startManager();
+    pollUntil("no applier is left", () -> db.countSessions("USER = 'system user'") == 0);
+    managed.awaitFacts(
+        "polls report the record",
+        facts -> facts.semiSync().releasedBeforeDeadMan().equals(expected));
   }
 
   private Object stopChannelAsDefiner() throws IOException {

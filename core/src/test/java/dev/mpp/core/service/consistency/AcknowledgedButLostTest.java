@@ -105,9 +105,12 @@ final class AcknowledgedButLostTest extends ControllerFixture {
 
   @Test
   void doesNotClaimWhenFencedLastWriterHasUnloggedWrites() {
-    loseActiveSite();
+    becomeStandby(inSyncReplica());
+    makeActive(nextOriginOfB(), IN_SYNC_RELAY_LOG, A, B);
     receiveViewOfB(
         true, ServerState.STANDBY, FactsBuilder.stopped("0-1-10").withRisk(ConsistencyRisk.UNLOGGED_WRITES));
+    commands.clear();
+    nowNanos += 20_000 * MS;
     assertFalse(claimsAfterPoll(inSyncReplica()), "only the last writer has those rows");
     assertContains(incompleteDataReason(), "omitted writes");
   }

@@ -161,7 +161,7 @@ public abstract class FenceContract extends RealServerTestBase {
     await("the dead-man switch fences", db::isFenced);
     await(
         "the fence has ended",
-        () -> db.evaluatesTrue("MAX(USER = 'mppfence' AND STATE = 'User sleep' AND INFO NOT LIKE 'DO %') FROM information_schema.PROCESSLIST"));
+        () -> db.evaluatesTrue("MAX(USER = 'mppfence' AND STATE = 'User sleep' AND COALESCE(INFO, '') NOT LIKE 'DO %') FROM information_schema.PROCESSLIST"));
 
     Connection pooled = client("app");
     String id = Rows.queryValue(pooled, "SELECT CONNECTION_ID()");

@@ -403,9 +403,15 @@ public record Fault(
       if (unlogged.isPresent()) {
         return faultNeedingLocalCommand(
             FaultCode.DATA_INCONSISTENT,
-            "only its tables hold the rows that it wrote without a binary log",
+            "only its tables hold them",
             "back up the tables of {}, %sthen run mpp rejoin {} --reseed --admin root"
-                .formatted(unlogged.get().isBinlogOff() ? "restart that server, " : ""));
+                .formatted(unlogged.get().isBinlogOff() ? "restart that server, " : ""))
+            .map(
+                fault ->
+                    fault.withCondition(
+                        new Condition(
+                            "has rows that it wrote without a binary log",
+                            "has had rows that it wrote without a binary log")));
       }
       if (view.facts().filter(facts -> facts.integrity().isBinlogOff()).isPresent()) {
         BinlogProblem problem = view.facts().get().integrity().binlogProblem().orElseThrow();

@@ -114,7 +114,11 @@ public final class ConsistencyRiskTracker {
           step,
           JournalKind.CONSISTENCY,
           address,
-          consistencyRisks.isEmpty() ? "CONSISTENT" : "MAY LACK ROWS",
+          consistencyRisks.isEmpty()
+              ? "CONSISTENT"
+              : consistencyRisks.containsKey(ConsistencyRisk.UNLOGGED_WRITES)
+                  ? "UNLOGGED WRITES"
+                  : "MAY LACK ROWS",
           message);
     }
   }

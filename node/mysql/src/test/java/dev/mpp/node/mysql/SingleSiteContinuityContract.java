@@ -50,15 +50,17 @@ abstract class SingleSiteContinuityContract extends RealServerTestBase {
             return false; // The previous test's fence may still be killing clients.
           }
         });
+    server = manage(source).awaitReachable();
     await(
         "earlier runs of the dead-man event have ended",
-        () ->
-            source.evaluatesTrue(
-                "NOT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence'"
-                    + " AND COMMAND NOT IN ('Query', 'Sleep') AND ID < "
-                    + newestId.get()
-                    + ")"));
-    server = manage(source).awaitReachable();
+        () -> {
+          server.poll(); // A run that has fenced the server stays until a node polls it.
+          return source.evaluatesTrue(
+              "NOT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence'"
+                  + " AND COMMAND NOT IN ('Query', 'Sleep') AND ID < "
+                  + newestId.get()
+                  + ")");
+        });
     server.promote(++epoch);
   }
 

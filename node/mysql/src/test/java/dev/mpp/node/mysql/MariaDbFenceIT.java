@@ -168,7 +168,8 @@ class MariaDbFenceIT extends FenceContract {
       List<CompletableFuture<Boolean>> commits =
           commitsWait ? List.of(startBlockedCommit(client("app"))) : List.of();
       db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
-      await("no commit waits", () -> db.countSessions(WAITING_FOR_ACK) == 0);
+      String waitingQuery = "SELECT 1 FROM information_schema.PROCESSLIST WHERE " + WAITING_FOR_ACK;
+      await("no commit waits", () -> !Rows.exists(pause, waitingQuery));
       String attemptQuery =
           "SELECT COALESCE(MAX(QUERY_ID), 0) FROM information_schema.PROCESSLIST"
               + " WHERE INFO LIKE 'SET GLOBAL read_only%' AND TIME_MS > 100";

@@ -402,10 +402,10 @@ public record Fault(
               .filter(_ -> view.cause().kind() == HealthCause.Kind.REJOIN_REQUIRED);
       if (unlogged.isPresent()) {
         return faultNeedingLocalCommand(
-            FaultCode.DATA_INCONSISTENT,
-            "only its tables hold them",
-            "back up the tables of {}, %sthen run mpp rejoin {} --reseed --admin root"
-                .formatted(unlogged.get().isBinlogOff() ? "restart that server, " : ""))
+                FaultCode.DATA_INCONSISTENT,
+                "only its tables hold them",
+                "back up the tables of {}, %sthen run mpp rejoin {} --reseed --admin root"
+                    .formatted(unlogged.get().isBinlogOff() ? "restart that server, " : ""))
             .map(
                 fault ->
                     fault.withCondition(

@@ -1,6 +1,5 @@
 package dev.mpp.core.service.consistency;
 
-import dev.mpp.core.model.Transactions;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -17,6 +16,7 @@ import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.LossReport.Verdict;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.service.server.ErrantTransactionDetector;
 import dev.mpp.core.service.server.LocalServerState;

@@ -1,10 +1,10 @@
 package dev.mpp.core.service.consistency;
 
-import dev.mpp.core.model.ConsistencyRisk;
-import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.BinlogProblem;
+import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.ServerAddress;
@@ -107,7 +107,8 @@ public final class UnsentWriteDetector {
         writer,
         "the binary log of ACTIVE %s omitted writes (%s)"
             .formatted(
-                writer.address(), BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR).cause()),
+                writer.address(),
+                BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR).cause()),
         step);
   }
 

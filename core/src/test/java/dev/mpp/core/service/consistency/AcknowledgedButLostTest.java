@@ -108,7 +108,9 @@ final class AcknowledgedButLostTest extends ControllerFixture {
     becomeStandby(inSyncReplica());
     makeActive(nextOriginOfB(), IN_SYNC_RELAY_LOG, A, B);
     receiveViewOfB(
-        true, ServerState.STANDBY, FactsBuilder.stopped("0-1-10").withRisk(ConsistencyRisk.UNLOGGED_WRITES));
+        true,
+        ServerState.STANDBY,
+        FactsBuilder.stopped("0-1-10").withRisk(ConsistencyRisk.UNLOGGED_WRITES));
     commands.clear();
     nowNanos += 20_000 * MS;
     assertFalse(claimsAfterPoll(inSyncReplica()), "only the last writer has those rows");

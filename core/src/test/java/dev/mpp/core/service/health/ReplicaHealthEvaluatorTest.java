@@ -1,6 +1,5 @@
 package dev.mpp.core.service.health;
 
-import dev.mpp.core.model.ConsistencyRisk;
 import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.assertEndsWith;
 import static dev.mpp.core.Asserts.assertStartsWith;
@@ -19,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;

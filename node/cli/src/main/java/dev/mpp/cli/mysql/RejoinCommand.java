@@ -1,11 +1,10 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.core.model.SiteView.ServerView;
-import dev.mpp.node.mysql.statements.BinlogFailureReader;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.MppConfig;
@@ -27,6 +26,7 @@ import dev.mpp.node.mysql.admin.ServerReseeder;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.StoredProcedures;
+import dev.mpp.node.mysql.statements.BinlogFailureReader;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.OperatorRequest;

@@ -161,14 +161,17 @@ public abstract class FenceContract extends RealServerTestBase {
     await("the dead-man switch fences", db::isFenced);
     await(
         "the fence has ended",
-        () -> db.evaluatesTrue("MAX(USER = 'mppfence' AND STATE = 'User sleep' AND COALESCE(INFO, '') NOT LIKE 'DO %') FROM information_schema.PROCESSLIST"));
+        () ->
+            db.evaluatesTrue(
+                "MAX(USER = 'mppfence' AND STATE = 'User sleep' AND COALESCE(INFO, '') NOT LIKE 'DO %') FROM information_schema.PROCESSLIST"));
 
     Connection pooled = client("app");
     String id = Rows.queryValue(pooled, "SELECT CONNECTION_ID()");
     await(
         seconds(40),
         "the idle session is killed",
-        () -> db.evaluatesTrue("COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE ID = " + id));
+        () ->
+            db.evaluatesTrue("COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE ID = " + id));
   }
 
   /** A CLI session looks like any other client between logging in and taking its lock. */

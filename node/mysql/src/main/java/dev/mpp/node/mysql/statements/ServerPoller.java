@@ -1,9 +1,8 @@
 package dev.mpp.node.mysql.statements;
 
-import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.ConsistencyRisk;
-import java.util.regex.Pattern;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.ReplicationIntegrity;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
@@ -25,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

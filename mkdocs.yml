@@ -239,4 +239,5 @@ nav:
           - decisions/0075-automatic-rejoin-by-default.md
           - decisions/0076-evidence-of-loss.md
           - decisions/0077-unlogged-writes.md
+          - decisions/0080-failover-budget.md
           - decisions/0074-takeover-from-a-dead-node.md

@@ -6,6 +6,7 @@ KIND:WORKLOAD:RATE:SECONDS:APPLIERS[:MODE], for example crash:spread:1000:30:16.
 
   KIND      "apply" measures how long the standby needs to catch up when the load ends.
             "crash" kills the ACTIVE server under load and measures the time to the first commit on the standby.
+            "paced" does the same with failover-budget: 3s.
   WORKLOAD  "spread" updates a table of 20,000 rows, and "hot" only 8 of these rows.
   RATE      transactions per second from 32 sysbench threads; "max" is unlimited, and 0 is no load.
   SECONDS   the duration of the load.
@@ -35,6 +36,8 @@ ADDRESSES = {"site1": "127.0.1.1", "site2": "127.0.2.1"}
 MYSQL_PORT = 13306
 HTTP_PORT = 17480
 ROWS = {"spread": 20000, "hot": 8}
+LAUNCHER = str(Path(__file__).resolve().parents[2] / "mpp")
+DELAY_METRIC = "mpp_service_commit_delay_seconds"
 PREDICTION_METRIC = "mpp_service_predicted_failover_seconds"
 
 
@@ -55,7 +58,8 @@ def other_site(site):
 class Demo:
     """A running demo, controlled through its socket."""
 
-    def __init__(self, directory, mariadb):
+    def __init__(self, directory, mariadb, launcher=LAUNCHER):
+        self.launcher = launcher
         self.directory = directory
         self.mariadb = mariadb
 
@@ -100,6 +104,20 @@ class Demo:
                      "GRANT ALL ON bench.* TO bench")
             subprocess.run(sysbench_command(site, "spread", "prepare"), check=True, stdout=subprocess.DEVNULL)
 
+    def set_budget(self, budget):
+        """Sets or removes failover-budget at all nodes."""
+        changed = False
+        for file in self.directory.glob("*/mpp.yml"):
+            before = file.read_text()
+            after = re.sub(r"    failover-budget: .*\n", "", before)
+            if budget:
+                after = after.replace("    hold-down:", f"    failover-budget: {budget}\n    hold-down:")
+            file.write_text(after)
+            changed |= after != before
+        if changed:
+            subprocess.run([self.launcher, "reload", "--all", "--reason", "benchmark"], check=True, stdout=sys.stderr,
+                           stdin=subprocess.DEVNULL, env=dict(os.environ, MPP_DEMO_DIR=str(self.directory)))
+
 
 def sysbench_command(site, workload, *arguments):
     return ["sysbench", "oltp_update_non_index", f"--mysql-host={ADDRESSES[site]}", f"--mysql-port={MYSQL_PORT}",
@@ -128,11 +146,11 @@ def write_load(site, workload, rate, result):
     result["tps"] = round(statistics.mean(samples))
 
 
-def read_prediction(site):
-    """Returns None for a build that predicts nothing."""
+def read_metric(site, name):
+    """Returns None if the metric is absent."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with opener.open(f"http://{ADDRESSES[site]}:{HTTP_PORT}/metrics", timeout=10) as response:
-        match = re.search(rf"^{PREDICTION_METRIC}\S* (\S+)", response.read().decode(), re.MULTILINE)
+        match = re.search(rf"^{name}\S* (\S+)", response.read().decode(), re.MULTILINE)
     return match and float(match[1])
 
 
@@ -158,6 +176,7 @@ def run_case(demo, case):
     standby = other_site(active)
     demo.create_table(active)
     demo.set_appliers(standby, int(appliers), mode)
+    demo.set_budget("3s" if kind == "paced" else None)
     demo.request("ready")
     demo.await_applied(active, standby)
     result = {"kind": kind, "flavor": "MariaDB" if demo.mariadb else "MySQL", "workload": workload, "rate": rate,
@@ -166,12 +185,14 @@ def run_case(demo, case):
         result["mode"] = mode
     with write_load(active, workload, rate, result):
         time.sleep(result["loadSeconds"] + 0.2)
-        if kind == "crash":
-            result["predictedSeconds"] = read_prediction(standby)
+        if kind != "apply":
+            result["predictedSeconds"] = read_metric(standby, PREDICTION_METRIC)
+        if kind == "paced":
+            result["delaySeconds"] = read_metric(standby, DELAY_METRIC)
         start = time.monotonic()
-        if kind == "crash":
+        if kind != "apply":
             demo.request(f"kill mysql {active}")
-    if kind == "crash":
+    if kind != "apply":
         await_commit(standby)
     else:
         demo.await_applied(active, standby)
@@ -187,14 +208,14 @@ def run_case(demo, case):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cases", nargs="+", metavar="CASE")
-    parser.add_argument("--launcher", default=str(Path(__file__).resolve().parents[2] / "mpp"),
+    parser.add_argument("--launcher", default=LAUNCHER,
                         help="the mpp launcher of the build to measure (default: this checkout's)")
     parser.add_argument("--directory", type=Path, required=True, help="the demo's directory; reused if it exists")
     parser.add_argument("--mysql", metavar="DIR", help="a MySQL installation (default: the system's MariaDB)")
     parser.add_argument("--label", default="", help="added to each result, for example to name the build")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
-    demo = Demo(args.directory.resolve(), mariadb=not args.mysql)
+    demo = Demo(args.directory.resolve(), mariadb=not args.mysql, launcher=args.launcher)
     command = [args.launcher, "demo", "--no-relays", *(["--server", args.mysql] if args.mysql else [])]
     with subprocess.Popen(command, env=dict(os.environ, MPP_DEMO_DIR=str(demo.directory)),
                           stdin=subprocess.DEVNULL, stdout=sys.stderr) as process:

@@ -51,6 +51,7 @@ SOURCE schema/replication.sql;
 SOURCE schema/outside-channels.sql;
 SOURCE schema/semi-sync.sql;
 SOURCE schema/failsafe.sql;
+SOURCE schema/pacing.sql;
 SOURCE schema/log-repair.sql;
 SOURCE schema/monitoring.sql;
 SOURCE schema/readiness.sql;
@@ -62,7 +63,7 @@ SOURCE schema/application-events.sql;
 -- The event comes last, because it calls the procedures.
 SOURCE schema/dead-man-event.sql;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 28);
+REPLACE INTO mpp.version (id, version) VALUES (1, 29);
 
 -- Restore super_read_only and the event scheduler.
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_was_fenced, 1, @@GLOBAL.super_read_only)*/;

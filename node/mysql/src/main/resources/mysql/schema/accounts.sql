@@ -35,7 +35,7 @@ GRANT SELECT ON mpp.binlog_failure TO '${manager.user}'@'${manager.host}';
 -- The locked account that is the definer of the event and the procedures. It has a password only because
 -- password validation plugins require one.
 --   BINLOG REPLAY: set gtid_seq_no.
---   BINLOG ADMIN: set sql_log_bin.
+--   BINLOG ADMIN: set sql_log_bin and the binlog_commit_wait variables.
 --   RELOAD: run RESET SLAVE.
 --   REPLICATION CLIENT (MySQL): test whether the binary log is disabled.
 --   REPLICATION MASTER ADMIN: set gtid_binlog_state and the semi-sync variables.
@@ -54,6 +54,7 @@ GRANT SELECT, INSERT, DELETE /*M! , UPDATE, DROP*/ ON mpp.canary TO 'mppfence'@'
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.armed TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_exemption TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.failsafe TO 'mppfence'@'localhost';
+GRANT SELECT, INSERT, DELETE ON mpp.pacing TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, DELETE ON mpp.binlog_failure TO 'mppfence'@'localhost';
 /*M! GRANT SELECT, INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
 /*M! GRANT SELECT, INSERT ON mpp.outside_channels TO 'mppfence'@'localhost'*/;

@@ -385,6 +385,21 @@ DO BEGIN
       SHOW BINARY LOGS;
     END;
   END IF; */
+  -- End a commit delay that MPP no longer renews (see pacing.sql). This calls no procedure, which could block.
+  IF /*M! @@GLOBAL.binlog_commit_wait_count*//*!80000 @@GLOBAL.binlog_group_commit_sync_no_delay_count*/ DIV 1000 = 97 THEN
+    pacing: BEGIN
+      DECLARE own_micros, own_count BIGINT UNSIGNED;
+      DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
+      IF ${read-only} = 0 AND (UNIX_TIMESTAMP()
+          - /*M! @@GLOBAL.binlog_commit_wait_count*//*!80000 @@GLOBAL.binlog_group_commit_sync_no_delay_count*/) MOD 1000 <= 3 THEN
+        LEAVE pacing;
+      END IF;
+      SELECT COALESCE(MAX(wait_micros), 0), COALESCE(MAX(wait_count), 0) INTO own_micros, own_count FROM mpp.pacing;
+      /*M! SET GLOBAL binlog_commit_wait_count = own_count, GLOBAL binlog_commit_wait_usec = own_micros; */
+      /*!80000 SET GLOBAL binlog_group_commit_sync_delay = own_micros,
+        GLOBAL binlog_group_commit_sync_no_delay_count = own_count; */
+    END pacing;
+  END IF;
   -- A repeated run commits no heartbeat, because no other run could fence while the heartbeat waits.
   IF failsafe = 1 AND (held_by_mpp OR permitted = 1) AND NOT is_repeat THEN
     CALL mpp.renew_permit();

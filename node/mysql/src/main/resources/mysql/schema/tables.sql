@@ -72,6 +72,14 @@ CREATE TABLE IF NOT EXISTS mpp.binlog_failure (
   promotion VARCHAR(64) NOT NULL
 ) ENGINE = InnoDB;
 
+-- The operator's group commit settings, which MPP restores after it has delayed commits (see pacing.sql).
+-- The row has no meaning at other times. Not replicated.
+CREATE TABLE IF NOT EXISTS mpp.pacing (
+  id TINYINT NOT NULL PRIMARY KEY,
+  wait_micros BIGINT UNSIGNED NOT NULL,
+  wait_count BIGINT UNSIGNED NOT NULL
+) ENGINE = InnoDB;
+
 -- MariaDB: the evidence that the dead-man switch left when it last fenced the server (see
 -- mpp.record_fence). gtid_position holds gtid_binlog_state. The row is valid only until the server commits
 -- another transaction of its own, apart from heartbeats. Not replicated.

@@ -31,6 +31,7 @@ public record CheckId(String name) {
   public static final CheckId GTID = new CheckId("GTID");
   public static final CheckId GTID_DOMAIN_ID = new CheckId("GTID_DOMAIN_ID");
   public static final CheckId GTID_MODE = new CheckId("GTID_MODE");
+  public static final CheckId COLD_CACHE = new CheckId("COLD_CACHE");
   public static final CheckId LAG = new CheckId("LAG");
   public static final CheckId LOG_BIN = new CheckId("LOG_BIN");
   public static final CheckId LOG_REPLICA_UPDATES = new CheckId("LOG_REPLICA_UPDATES");

@@ -33,6 +33,8 @@ public enum JournalKind {
   OBSERVE("observe"),
   OPERATOR("operator"),
   OVERRIDE("override"),
+  /** MPP starts or stops delaying commits because of {@code failover-budget}. */
+  PACING("pacing"),
   PAIR("pair"),
   POLL("poll"),
   POOL("pool"),

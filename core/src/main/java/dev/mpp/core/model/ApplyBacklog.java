@@ -6,13 +6,24 @@ package dev.mpp.core.model;
  *
  * @param catchUpMillis the predicted time; 0 unless the state is {@link State#ESTIMATED}
  * @param persistent whether the catch-up has been slow for long enough to warn operators
+ * @param applyRate the transactions per second that were applied since the previous poll; 0 without
+ *     a backlog or if unknown
  */
-public record ApplyBacklog(State state, long transactions, long catchUpMillis, boolean persistent) {
+public record ApplyBacklog(
+    State state, long transactions, long catchUpMillis, boolean persistent, long applyRate) {
   public static final ApplyBacklog UNREPORTED = new ApplyBacklog(State.UNREPORTED, 0, 0, false);
   public static final ApplyBacklog EMPTY = new ApplyBacklog(State.ESTIMATED, 0, 0, false);
 
   /** The shortest catch-up that counts as slow, and the smallest gain that affects a ranking. */
   public static final long SLOW_MILLIS = 4_000;
+
+  /** An allowance for all phases of a failover except the catch-up. */
+  public static final long OTHER_PHASES_MILLIS = 1_000;
+
+  /** Creates a backlog without an apply rate. */
+  public ApplyBacklog(State state, long transactions, long catchUpMillis, boolean persistent) {
+    this(state, transactions, catchUpMillis, persistent, 0);
+  }
 
   /** Whether the catch-up time is known, or why it is not. */
   public enum State {
@@ -25,6 +36,10 @@ public record ApplyBacklog(State state, long transactions, long catchUpMillis, b
     STALLED,
     /** The applier is not running. */
     STOPPED
+  }
+
+  public ApplyBacklog withApplyRate(long rate) {
+    return new ApplyBacklog(state, transactions, catchUpMillis, persistent, rate);
   }
 
   public boolean isEstimated() {

@@ -528,6 +528,12 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "restart MPP, or undo the changes and reload"),
+  FAILOVER_BUDGET(
+      "failover-budget",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "reduce the write load, or speed up the standby's applier"),
   SLOW_FAILOVER(
       "slow-failover",
       WARNING,

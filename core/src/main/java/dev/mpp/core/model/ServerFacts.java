@@ -750,6 +750,7 @@ public record ServerFacts(
    *     fence
    * @param activity what clients are doing on the server
    * @param bootTimeSeconds when the server started, by its own clock; 0 if unknown
+   * @param pacing the delay that this node adds to the server's commits
    */
   public record Vitals(
       int connections,
@@ -759,7 +760,8 @@ public record ServerFacts(
       String unwritableReason,
       boolean offlineMode,
       ServerActivity activity,
-      long bootTimeSeconds) {
+      long bootTimeSeconds,
+      CommitPacing pacing) {
     public static final Vitals NONE = new Vitals(-1, -1, CommitProbe.NONE);
 
     /** Creates vitals with no known login or write problem. */
@@ -772,7 +774,8 @@ public record ServerFacts(
           "",
           false,
           ServerActivity.NONE,
-          0);
+          0,
+          CommitPacing.NONE);
     }
 
     public Vitals withCommitProbe(CommitProbe other) {
@@ -784,7 +787,8 @@ public record ServerFacts(
           unwritableReason,
           offlineMode,
           activity,
-          bootTimeSeconds);
+          bootTimeSeconds,
+          pacing);
     }
 
     public Vitals withLogin(LoginProbeResult other) {
@@ -796,7 +800,8 @@ public record ServerFacts(
           unwritableReason,
           offlineMode,
           activity,
-          bootTimeSeconds);
+          bootTimeSeconds,
+          pacing);
     }
 
     public Vitals withUnwritableReason(String reason) {
@@ -808,7 +813,21 @@ public record ServerFacts(
           reason,
           offlineMode,
           activity,
-          bootTimeSeconds);
+          bootTimeSeconds,
+          pacing);
+    }
+
+    public Vitals withPacing(CommitPacing other) {
+      return new Vitals(
+          connections,
+          connectionLimit,
+          commitProbe,
+          login,
+          unwritableReason,
+          offlineMode,
+          activity,
+          bootTimeSeconds,
+          other);
     }
 
     public Vitals withActivity(ServerActivity other) {
@@ -820,7 +839,8 @@ public record ServerFacts(
           unwritableReason,
           offlineMode,
           other,
-          bootTimeSeconds);
+          bootTimeSeconds,
+          pacing);
     }
 
     public Vitals withBootTime(long seconds) {
@@ -832,7 +852,8 @@ public record ServerFacts(
           unwritableReason,
           offlineMode,
           activity,
-          seconds);
+          seconds,
+          pacing);
     }
 
     /** Returns whether both boot times are known and differ. */
@@ -851,7 +872,15 @@ public record ServerFacts(
       CommitProbe probe =
           writable ? new CommitProbe(CommitProbe.Outcome.FAILED, 0, reason) : commitProbe;
       return new Vitals(
-          connections, connectionLimit, probe, login, reason, true, activity, bootTimeSeconds);
+          connections,
+          connectionLimit,
+          probe,
+          login,
+          reason,
+          true,
+          activity,
+          bootTimeSeconds,
+          pacing);
     }
 
     /**

@@ -110,6 +110,9 @@ public record ServerProfile(
   /** The free space for the server's data, in bytes. */
   public static final String DISK = "disk";
 
+  /** The size of the pages in the InnoDB buffer pool, in bytes. */
+  public static final String CACHED = "cached";
+
   public ServerProfile {
     Map<Kind, Map<String, String>> copy = new EnumMap<>(Kind.class);
     sections.forEach((kind, values) -> copy.put(kind, Map.copyOf(values)));

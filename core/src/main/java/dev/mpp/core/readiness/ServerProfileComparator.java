@@ -38,6 +38,9 @@ public final class ServerProfileComparator {
   /** A smaller lag does not delay a failover noticeably. */
   private static final long MIN_REPORTED_LAG_SECONDS = 10;
 
+  /** Even a slow disk loads fewer pages within seconds. */
+  private static final long MIN_REPORTED_CACHE_GAP_BYTES = 128L << 20;
+
   /** The field that holds the digest of a salted password. */
   private static final String SALTED = "salted";
 
@@ -69,6 +72,7 @@ public final class ServerProfileComparator {
     comparator.comparePlugins();
     comparator.compareSettings();
     comparator.checkLagAndDisk();
+    comparator.compareBufferPools();
     comparator.reportSkippedChecks();
     comparator.findings.sort(Comparator.comparing(Finding::severity));
     return List.copyOf(comparator.findings);
@@ -522,6 +526,24 @@ public final class ServerProfileComparator {
                       : ", compared with %.1f on the ACTIVE server"
                           .formatted(activeFreeBytes / (double) GIB)),
           "free disk space: a server with a full disk cannot accept writes");
+    }
+  }
+
+  /** Replication loads only the pages that are written, so data that is only read stays cold. */
+  private void compareBufferPools() {
+    long standbyBytes = standby.measurement(ServerProfile.CACHED);
+    long activeBytes = active.measurement(ServerProfile.CACHED);
+    if (standbyBytes >= 0
+        && standbyBytes < activeBytes / 2
+        && activeBytes - standbyBytes >= MIN_REPORTED_CACHE_GAP_BYTES) {
+      add(
+          Severity.WARNING,
+          CheckId.COLD_CACHE,
+          ("its buffer pool holds about %d MiB, compared with %d MiB on the ACTIVE server, so reads"
+                  + " may be slow after a promotion")
+              .formatted(standbyBytes >> 20, activeBytes >> 20),
+          "read the busiest tables and indexes on the standby before a switchover"
+              + " (docs/how-to/switchover.md)");
     }
   }
 

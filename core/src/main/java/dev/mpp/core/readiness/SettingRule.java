@@ -17,7 +17,8 @@ record SettingRule(Severity severity, String consequence) {
   static final SettingRule OTHER = new SettingRule(Severity.NOTICE, "");
 
   /**
-   * Variables for a server's location and identity, those that MPP sets by role, and session state.
+   * Variables for a server's location and identity, those that MPP sets by role or load, and
+   * session state.
    */
   private static final Pattern EXPECTED_TO_DIFFER =
       Pattern.compile(
@@ -25,6 +26,7 @@ record SettingRule(Severity severity, String consequence) {
               + "|.*dirs?|.*_director(y|ies)|.*_home|.*_file|.*_path|.*path|.*_basename|.*_index|log_error"
               + "|init_rpl_role|auto_increment_offset"
               + "|(super_)?read_only|offline_mode|gtid_.*|rpl_semi_sync_.*|skip_(slave|replica)_start"
+              + "|binlog_commit_wait_.*|binlog_group_commit_sync_.*"
               + "|relay_log.*|clone_.*|timestamp|.*insert_id|identity|rand_seed.*|pseudo_.*"
               + "|(error|warning)_count|in_transaction|last_gtid|(external|proxy)_user|sql_log_bin"
               + "|.*version.*|license|have_.*|debug.*|feedback.*|wsrep_.*|performance_schema_.*"

@@ -257,6 +257,25 @@ final class ServerProfileComparatorTest {
   }
 
   @Test
+  void warnsOnlyAboutMuchEmptierBufferPool() {
+    assertEquals(
+        List.of(
+            "WARNING COLD_CACHE its buffer pool holds about 32 MiB, compared with 288 MiB on the"
+                + " ACTIVE server, so reads may be slow after a promotion"),
+        compareCachedMebibytes(288, 32));
+    assertEquals(List.of(), compareCachedMebibytes(96, 0));
+    assertEquals(List.of(), compareCachedMebibytes(8_192, 5_120));
+    assertEquals(List.of(), compareCachedMebibytes(32, 288));
+  }
+
+  private static List<String> compareCachedMebibytes(long active, long standby) {
+    return describe(
+        ServerProfileComparator.compare(
+            server(1, "8.0.33", Map.of()).withMeasurement(ServerProfile.CACHED, active << 20),
+            server(2, "8.0.33", Map.of()).withMeasurement(ServerProfile.CACHED, standby << 20)));
+  }
+
+  @Test
   void blocksWhenDemotedServerWouldNotVerifyItsSource() {
     var verifying = new ChannelOptions("repl", true, "/etc/ca.pem", true, false).toProfileSection();
     var trusting = new ChannelOptions("repl", true, "", false, false).toProfileSection();

@@ -8,6 +8,7 @@ import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.config.HttpsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.OpenIdConfig;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.http.DashboardData;
 import dev.mpp.node.http.HealthSource;
@@ -18,6 +19,7 @@ import dev.mpp.node.http.NodeHttpServer;
 import dev.mpp.node.http.NodeMetrics;
 import dev.mpp.node.http.OperatorGateway;
 import dev.mpp.node.http.RoutingWatchers;
+import dev.mpp.node.http.ThrottleCheck;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.HttpAuthenticator;
 import dev.mpp.node.http.login.OpenIdProvider;
@@ -123,6 +125,11 @@ final class HttpWiring implements AutoCloseable {
     sources.add(
         new LoadBalancerCheckSource(
             new LoadBalancerCheck(lease, () -> node.config().readLagLimit()),
+            snapshots,
+            time::nanos));
+    sources.add(
+        new ThrottleCheck(
+            name -> node.config().service(name).flatMap(ServiceConfig::findBudget),
             snapshots,
             time::nanos));
     sources.add(

@@ -30,6 +30,7 @@ import dev.mpp.node.instance.InstanceGroup;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.leasestore.RaftStorageDirectory;
 import dev.mpp.node.loop.CommandExecutor;
+import dev.mpp.node.loop.CommitPacer;
 import dev.mpp.node.loop.FailoverTimingRecorder;
 import dev.mpp.node.loop.LoopOutputDispatcher;
 import dev.mpp.node.loop.NodeLoop;
@@ -378,6 +379,15 @@ final class NodeProcess implements AutoCloseable {
                   time::nanos,
                   store,
                   executor::localOrRemoteServer,
+                  threads))
+          .start();
+      registerForClose(
+              new CommitPacer(
+                  node::config,
+                  node::snapshot,
+                  time::nanos,
+                  executor::localOrRemoteServer,
+                  node::journal,
                   threads))
           .start();
     }

@@ -1,6 +1,7 @@
 package dev.mpp.node;
 
 import dev.mpp.core.diagnosis.NodeWarning;
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
@@ -55,6 +56,7 @@ public final class SnapshotWarnings {
           ReplicationSourceWarnings.of(
               s.name(), servicePools.flatMap(p -> p.servers().stream()).toList()));
       addSlowFailoverWarnings(snapshot, s, nowNanos, warnings);
+      addBudgetWarning(s.name(), FailoverPrediction.findPacing(snapshot, s, nowNanos), warnings);
     }
     for (SiteView view : currentViews) {
       view.leaseStore()
@@ -151,6 +153,21 @@ public final class SnapshotWarnings {
                 prediction.server().toString(),
                 service.name() + ": " + prediction.describe() + "; " + prediction.remedy()));
       }
+    }
+  }
+
+  private static void addBudgetWarning(
+      ServiceName service, CommitPacing pacing, List<NodeWarning> warnings) {
+    if (pacing.insufficient() || !pacing.error().isEmpty()) {
+      String problem =
+          pacing.insufficient()
+              ? "a failover would exceed failover-budget although commits are delayed by "
+                  + pacing.formatDelay()
+                  + "; reduce the write load, or speed up the standby's applier"
+              : "failover-budget is not enforced, because the ACTIVE server's commits cannot be delayed: "
+                  + pacing.error();
+      warnings.add(
+          new NodeWarning(FaultCode.FAILOVER_BUDGET, service.name(), service + ": " + problem));
     }
   }
 

@@ -16,6 +16,7 @@ import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.settings.RpoBound;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -58,6 +59,48 @@ final class MultiServerSimulationTest {
     initialReplica = inSyncReplica().orElseThrow();
     assertEquals(sites == 1, active.site == initialReplica.site, this::traceText);
     assertEquals(List.of(initialReplica), ackingReplicas());
+  }
+
+  /** Deploys three sites, and returns the replica that does not send ACKs. */
+  private SimServer deployWithOtherReplica(boolean samePriority) {
+    for (long seed = 1; ; seed++) {
+      deploy(3, 1, seed);
+      SimServer other =
+          service.servers.stream()
+              .filter(server -> server != active && server != initialReplica)
+              .findFirst()
+              .orElseThrow();
+      if ((priorityOf(other) == priorityOf(initialReplica)) == samePriority) {
+        return other;
+      }
+    }
+  }
+
+  private int priorityOf(SimServer server) {
+    return Objects.requireNonNull(world.members.get(world.sites[server.site].id)).priority();
+  }
+
+  private void reportRoundTrip(SimServer replica, long millis) {
+    world.sites[active.site].dispatch(
+        new SiteEvent.PeerLinkChanged(world.sites[replica.site].id, true, millis * 1_000));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, 40, 3, true",
+    "true, 40, 30, false",
+    "true, 5, 1, false",
+    "false, 40, 3, false"
+  })
+  void replacesWorkingReplicaOnlyForMuchNearerOneOfSamePriority(
+      boolean samePriority, long currentMillis, long otherMillis, boolean replaced) {
+    SimServer other = deployWithOtherReplica(samePriority);
+    reportRoundTrip(initialReplica, currentMillis);
+    reportRoundTrip(other, otherMillis);
+    advanceMillis(55_000);
+    assertEquals(List.of(initialReplica), ackingReplicas(), this::traceText);
+    advanceMillis(15_000);
+    assertEquals(Optional.of(replaced ? other : initialReplica), inSyncReplica(), this::traceText);
   }
 
   @AfterEach

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +41,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The selector picks a replica of the best {@link Suitability} that has nearly caught up and
  * whose site has just sent a view. It prefers direct replicas of the ACTIVE server, then higher
- * site priority. It waits briefly for such a replica before it tries the next suitability. The
- * assignment lasts until a replica at another site is more suitable.
+ * site priority, then a shorter round trip. It waits briefly for such a replica before it tries the
+ * next suitability. The assignment lasts until a replica at another site is more suitable or much
+ * nearer.
  *
  * <p>An assignment references the newest view of the replica's site. That site executes it once, at
  * most {@link #validityNanos} after creating the view. An unconfirmed assignment may take effect
@@ -95,6 +97,22 @@ public final class SemiSyncReplicaSelector {
    */
   private static final long UNRESPONSIVE_PENALTY_NANOS = 300_000_000_000L;
 
+  /** A replacement interrupts the in-sync set, so a brief change of latency must not cause one. */
+  private static final long NEARER_REPLACEMENT_DELAY_NANOS = 60_000_000_000L;
+
+  /** The least gain in round-trip time that decides between equal candidates. */
+  private static final DistanceGain GAIN_TO_PREFER = new DistanceGain(2_000, 0.2);
+
+  /** The least gain for which a working replica is replaced. */
+  private static final DistanceGain GAIN_TO_REPLACE = new DistanceGain(5_000, 0.4);
+
+  /** A reduction of the round-trip time, both absolute and as a share of the longer time. */
+  private record DistanceGain(long micros, double share) {
+    boolean isReached(long nearMicros, long farMicros) {
+      return nearMicros >= 0 && farMicros - nearMicros >= Math.max(micros, share * farMicros);
+    }
+  }
+
   private static final SemiSyncBackoff NEVER_FAILED = new SemiSyncBackoff();
 
   /** Covers stopping and starting both threads and connecting to the source. */
@@ -144,6 +162,7 @@ public final class SemiSyncReplicaSelector {
   private long unconfirmedAssignedAtNanos = LeaseClock.NEVER;
   private long longestBudgetNanos = CHANGE_SOURCE_BUDGET_NANOS;
   private long betterReplicaSinceNanos = LeaseClock.NEVER;
+  private long nearerReplicaSinceNanos = LeaseClock.NEVER;
 
   public SemiSyncReplicaSelector(ServiceContext context, ConsistencyRiskTracker riskTracker) {
     this.topology = context.topology();
@@ -284,6 +303,7 @@ public final class SemiSyncReplicaSelector {
     }
     assignment = null;
     confirmed = false;
+    nearerReplicaSinceNanos = LeaseClock.NEVER;
   }
 
   /**
@@ -379,6 +399,39 @@ public final class SemiSyncReplicaSelector {
 
   /** Returns the replicas that could acknowledge now or after catching up, best first. */
   List<ServerObservation> rankedCandidates(ServerAddress active, StepContext step) {
+    List<ServerObservation> candidates = findCandidates(active, step);
+    return candidates.stream()
+        .sorted(
+            Comparator.comparing((ServerObservation replica) -> suitability(replica, step))
+                .thenComparingInt(
+                    replica -> backoffFor(replica.address()).consecutiveFailures(step.nowNanos()))
+                .thenComparing(replica -> !replica.requireFacts().hasSource(active))
+                .thenComparingInt(replica -> -topology.config().priority(replica.site()))
+                .thenComparingLong(replica -> countNearer(candidates, replica, step)))
+        .toList();
+  }
+
+  private long countNearer(
+      List<ServerObservation> candidates, ServerObservation replica, StepContext step) {
+    return candidates.stream()
+        .filter(other -> isNearerEqual(other, replica, GAIN_TO_PREFER, step))
+        .count();
+  }
+
+  /** Returns whether the first replica is nearer, and has the same suitability and priority. */
+  private boolean isNearerEqual(
+      ServerObservation near, ServerObservation far, DistanceGain gain, StepContext step) {
+    return gain.isReached(roundTripMicros(near, step), roundTripMicros(far, step))
+        && topology.config().priority(near.site()) == topology.config().priority(far.site())
+        && suitability(near, step) == suitability(far, step);
+  }
+
+  /** Returns the round-trip time to the replica's site; -1 if it is local or unknown. */
+  private static long roundTripMicros(ServerObservation replica, StepContext step) {
+    return step.reachablePeer(replica.site()).map(PeerState::rttMicros).orElse(-1L);
+  }
+
+  private List<ServerObservation> findCandidates(ServerAddress active, StepContext step) {
     return directory.allObservations(step).stream()
         .filter(
             replica -> isAssignable(replica, step.nowNanos()) && !replica.address().equals(active))
@@ -393,12 +446,6 @@ public final class SemiSyncReplicaSelector {
                         replica.requireFacts(),
                         active,
                         stoppedReplicas().contains(replica.address())))
-        .sorted(
-            Comparator.comparing((ServerObservation replica) -> suitability(replica, step))
-                .thenComparingInt(
-                    replica -> backoffFor(replica.address()).consecutiveFailures(step.nowNanos()))
-                .thenComparing(replica -> !replica.requireFacts().hasSource(active))
-                .thenComparingInt(replica -> -topology.config().priority(replica.site())))
         .toList();
   }
 
@@ -509,6 +556,12 @@ public final class SemiSyncReplicaSelector {
           && step.nowNanos() - unacknowledgedSinceNanos < waitForBestNanos) {
         break;
       }
+      // The nearest site's next view is imminent. Blocked commits do not wait for it.
+      if (!activeFacts.semiSync().sourceEnabled()
+          && step.nowNanos() - unacknowledgedSinceNanos < BLOCKED_VIEW_WAIT_NANOS
+          && isNearerEqual(candidates.getFirst(), replica, GAIN_TO_PREFER, step)) {
+        break;
+      }
       if ((isLocal || replica.receivedAtNanos() >= unacknowledgedSinceNanos)
           && replica.polledAfterNanos() >= backoffFor(replica.address()).lastFailureAtNanos()
           && (topology.managesReplication() || topology.isDirectSourceOf(active, replica))
@@ -558,7 +611,8 @@ public final class SemiSyncReplicaSelector {
 
   /**
    * Begins or advances a {@link PlannedReplacement}. It begins when a more suitable replica has
-   * been available for {@link #REPLACEMENT_DELAY_NANOS}.
+   * been available for {@link #REPLACEMENT_DELAY_NANOS}, or a much nearer one for {@link
+   * #NEARER_REPLACEMENT_DELAY_NANOS}.
    *
    * @return whether the successor is ready, so that the assigned replica is to be dropped
    */
@@ -579,12 +633,42 @@ public final class SemiSyncReplicaSelector {
                     findBetterReplica(suitability(replica, step), active, activeFacts, step));
     betterReplicaSinceNanos =
         LeaseClock.trackTrueSince(better.isPresent(), betterReplicaSinceNanos, step.nowNanos());
+    Optional<ServerObservation> nearer =
+        assigned
+            .filter(_ -> confirmed && better.isEmpty())
+            .flatMap(replica -> findNearerReplica(replica, active, activeFacts, step));
+    nearerReplicaSinceNanos =
+        LeaseClock.trackTrueSince(nearer.isPresent(), nearerReplicaSinceNanos, step.nowNanos());
     if (better.isPresent()
         && step.nowNanos() - betterReplicaSinceNanos >= REPLACEMENT_DELAY_NANOS) {
       betterReplicaSinceNanos = LeaseClock.NEVER;
       replacement.begin(better.get().address(), step);
+    } else if (nearer.isPresent()
+        && step.nowNanos() - nearerReplicaSinceNanos >= NEARER_REPLACEMENT_DELAY_NANOS) {
+      nearerReplicaSinceNanos = LeaseClock.NEVER;
+      replacement.begin(nearer.get().address(), step);
     }
     return false;
+  }
+
+  /** A replica that is slow to apply is passed over, because it would lengthen a failover. */
+  private Optional<ServerObservation> findNearerReplica(
+      ServerObservation current, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+    if (topology.service().pools().size() < 3
+        || lease.entry().switchover().isPresent()
+        || ownership.isPaused()) {
+      return Optional.empty();
+    }
+    return findSuccessors(true, active, activeFacts, step)
+        .filter(replica -> isNearerEqual(replica, current, GAIN_TO_REPLACE, step))
+        .filter(replica -> !hasSlowBacklog(replica, step))
+        .findFirst();
+  }
+
+  private boolean hasSlowBacklog(ServerObservation replica, StepContext step) {
+    return directory.peerPool(replica.site(), step).stream()
+        .flatMap(pool -> pool.servers().stream())
+        .anyMatch(view -> view.address().equals(replica.address()) && view.backlog().isSlow());
   }
 
   private Optional<ServerObservation> findBetterReplica(
@@ -596,9 +680,15 @@ public final class SemiSyncReplicaSelector {
     if (current.compareTo(best) <= 0 || ownership.isPaused()) {
       return Optional.empty();
     }
-    boolean currentIsRemote = current != Suitability.LOCAL_OR_FAILED;
-    return rankedCandidates(active, step).stream()
+    return findSuccessors(current != Suitability.LOCAL_OR_FAILED, active, activeFacts, step)
         .filter(replica -> suitability(replica, step).compareTo(current) < 0)
+        .findFirst();
+  }
+
+  /** Returns the replicas that a planned replacement could assign now, best first. */
+  private Stream<ServerObservation> findSuccessors(
+      boolean currentIsRemote, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+    return rankedCandidates(active, step).stream()
         .filter(
             replica ->
                 topology.isDirectSourceOf(active, replica)
@@ -607,7 +697,6 @@ public final class SemiSyncReplicaSelector {
         .filter(replica -> replacement.isAttemptDue(replica.address(), step.nowNanos()))
         .filter(
             replica ->
-                replica.requireFacts().isReplicating() && isNearlyCaughtUp(replica, activeFacts))
-        .findFirst();
+                replica.requireFacts().isReplicating() && isNearlyCaughtUp(replica, activeFacts));
   }
 }

@@ -39,6 +39,13 @@ public final class ApplyBacklogEstimator {
   private final List<Sample> samples = new ArrayList<>();
 
   private @Nullable Sample previous;
+
+  /** The start of the period for the next {@link #recentRate}. */
+  private @Nullable Sample rateStart;
+
+  /** See {@link ApplyBacklog#applyRate}. */
+  private long recentRate;
+
   private long bootTimeSeconds;
   private long lastReceivedAtNanos;
 
@@ -86,7 +93,7 @@ public final class ApplyBacklogEstimator {
       addSample(sample, transactions);
       estimate = estimate(sample, transactions);
     }
-    current = trackPersistence(estimate, nowNanos);
+    current = trackPersistence(estimate, nowNanos).withApplyRate(transactions > 0 ? recentRate : 0);
   }
 
   /** Discards the samples after a restart, a reset or a jump of the executed position. */
@@ -99,14 +106,27 @@ public final class ApplyBacklogEstimator {
         || (facts.isMariaDb() && sample.executed() - before.executed() >= MIN_GTID_GAP)) {
       samples.clear();
       pendingGap = 0;
+      rateStart = null;
     } else if (facts.isMariaDb() && sample.received() - before.received() >= MIN_GTID_GAP) {
       pendingGap = sample.received() - before.received();
     }
     if (before == null || sample.received() != before.received()) {
       lastReceivedAtNanos = sample.atNanos();
     }
+    measureRecentRate(sample, before != null && sample.executed() > before.executed());
     bootTimeSeconds = bootTime;
     previous = sample;
+  }
+
+  private void measureRecentRate(Sample sample, boolean hasAdvanced) {
+    if (rateStart == null) {
+      recentRate = 0;
+      rateStart = sample;
+    } else if (sample.atNanos() - rateStart.atNanos() >= SAMPLE_SPACING_NANOS) {
+      recentRate = Math.round(1_000 * ratePerMilli(rateStart, sample));
+      rateStart = sample;
+    }
+    recentRate = hasAdvanced ? recentRate : 0;
   }
 
   private void addSample(Sample sample, long transactions) {

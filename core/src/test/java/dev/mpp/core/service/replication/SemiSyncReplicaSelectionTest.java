@@ -27,16 +27,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the choice of the semi-sync replica with three data sites and two witnesses. B has a higher
- * priority than C.
+ * Tests the choice of the semi-sync replica with three data sites and two witnesses. Unless a test
+ * says otherwise, B has a higher priority than C.
  */
 final class SemiSyncReplicaSelectionTest extends ControllerFixture {
   private static final SiteId C = new SiteId("c");
   private static final SiteId X = new SiteId("x");
 
-  SemiSyncReplicaSelectionTest() {
+  private long roundTripToBMicros = 1_000;
+  private long roundTripToCMicros = 1_000;
+
+  private void start(int priorityOfC) {
     Member witness = new Member(true, 0);
     var members =
         Map.of(
@@ -45,7 +50,7 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
             B,
             new Member(false, 50),
             C,
-            new Member(false, 10),
+            new Member(false, priorityOfC),
             W,
             witness,
             X,
@@ -101,24 +106,42 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
             blockers,
             Optional.empty());
     var links = Stream.of(reachable).map(m -> new LinkView(m, true, 1000, 100, none));
-    dispatch(new SiteEvent.PeerLinkChanged(site, true, 1000));
+    dispatch(
+        new SiteEvent.PeerLinkChanged(
+            site, true, site.equals(B) ? roundTripToBMicros : roundTripToCMicros));
     dispatch(
         new SiteEvent.PeerViewReceived(
             SiteFixtures.view(site, viewSequence, List.of(pool), links.toList())));
   }
 
+  @ParameterizedTest
+  @CsvSource({"50, 30000, 4000, c", "50, 4000, 30000, b", "10, 30000, 4000, b"})
+  void selectsNearestSiteOfHighestPriority(int priorityOfC, long toB, long toC, String expected) {
+    start(priorityOfC);
+    roundTripToBMicros = toB;
+    roundTripToCMicros = toC;
+    dispatch(new SiteEvent.PeerLinkChanged(B, true, toB));
+    dispatch(new SiteEvent.PeerLinkChanged(C, true, toC));
+    receiveView(C, THIRD_SERVER, List.of(), A, W, X);
+    assertEquals(
+        expected.equals("b") ? REMOTE_SERVER : THIRD_SERVER, selectedReplica(List.of(), A, W, X));
+  }
+
   @Test
   void selectsSiteWithQuorumWithoutActiveSite() {
+    start(10);
     assertEquals(REMOTE_SERVER, selectedReplica(List.of(), A, W, X));
   }
 
   @Test
   void skipsSiteThatReachesOnlyActiveSite() {
+    start(10);
     assertEquals(THIRD_SERVER, selectedReplica(List.of(), A));
   }
 
   @Test
   void skipsSiteWithoutLeaseStoreQuorum() {
+    start(10);
     assertEquals(
         THIRD_SERVER,
         selectedReplica(
@@ -128,6 +151,7 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
   /** B has not responded to its assignment, so a switchover to B could not complete. */
   @Test
   void doesNotSwitchOverToSiteThatWouldNotBeSelected() {
+    start(10);
     var readyIfSelected =
         List.of(new PromotionBlocker(PromotionBlocker.Kind.NOT_SEMI_SYNC_REPLICA, "", ""));
     assertEquals(REMOTE_SERVER, selectedReplica(readyIfSelected, A, W, X));

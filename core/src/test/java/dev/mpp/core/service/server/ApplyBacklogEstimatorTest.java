@@ -100,7 +100,7 @@ final class ApplyBacklogEstimatorTest {
               .received(uuid + ":1-1500")
               .version("8.4.3"));
     }
-    assertEquals(new ApplyBacklog(State.ESTIMATED, 1_000, 10_000, false), estimator.current());
+    assertEquals(new ApplyBacklog(State.ESTIMATED, 1_000, 10_000, false, 100), estimator.current());
   }
 
   @Test

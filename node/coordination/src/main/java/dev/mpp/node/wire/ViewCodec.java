@@ -8,6 +8,7 @@ import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitDelay;
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.FailoverPhase;
@@ -565,6 +566,7 @@ public final class ViewCodec {
         .setTransactions(backlog.transactions())
         .setCatchUpMillis(backlog.catchUpMillis())
         .setPersistent(backlog.persistent())
+        .setApplyRate(backlog.applyRate())
         .build();
   }
 
@@ -573,7 +575,8 @@ public final class ViewCodec {
         BACKLOG_STATE.decode(backlog.getState()),
         backlog.getTransactions(),
         backlog.getCatchUpMillis(),
-        backlog.getPersistent());
+        backlog.getPersistent(),
+        backlog.getApplyRate());
   }
 
   public static dev.mpp.proto.v1.ServerOverride encode(OverrideView o) {
@@ -656,6 +659,9 @@ public final class ViewCodec {
           .setLockQueue(vitals.activity().lockQueue())
           .setPreparedXa(vitals.activity().preparedXa())
           .setXaCommittedWhileReadOnly(vitals.activity().xaCommittedWhileReadOnly())
+          .setPacingDelayMicros(vitals.pacing().delayMicros())
+          .setPacingInsufficient(vitals.pacing().insufficient())
+          .setPacingError(vitals.pacing().error())
           .setLoginRefused(vitals.login().refused())
           .setLoginProblem(vitals.login().problem());
     }
@@ -796,7 +802,11 @@ public final class ViewCodec {
             vitals.getLockQueue(),
             vitals.getPreparedXa(),
             vitals.getXaCommittedWhileReadOnly()),
-        vitals.getBootTimeSeconds());
+        vitals.getBootTimeSeconds(),
+        new CommitPacing(
+            vitals.getPacingDelayMicros(),
+            vitals.getPacingInsufficient(),
+            vitals.getPacingError()));
   }
 
   private static ReplicationStatus decode(dev.mpp.proto.v1.ReplicationStatus r) {

@@ -8,6 +8,7 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
@@ -243,7 +244,14 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     FailoverPrediction.of(snapshot, service, nowNanos)
         .ifPresent(
             prediction -> {
-              builder.setFailoverPrediction(prediction.describe());
+              CommitPacing pacing = FailoverPrediction.findPacing(snapshot, service, nowNanos);
+              builder.setFailoverPrediction(
+                  prediction.describe()
+                      + (pacing.isDelaying()
+                          ? "; commits are delayed by "
+                              + pacing.formatDelay()
+                              + " (failover-budget)"
+                          : ""));
               prediction.millis().ifPresent(builder::setPredictedFailoverMillis);
             });
     entry.inSyncSites().forEach(site -> builder.addInSyncSites(site.name()));

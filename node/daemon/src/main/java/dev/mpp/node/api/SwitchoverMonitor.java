@@ -373,7 +373,10 @@ final class SwitchoverMonitor implements NodeControl.Watcher {
         readiness.standbys().stream()
             .filter(isTarget)
             .flatMap(s -> s.findings().stream())
-            .filter(d -> d.check().equals(CheckId.VERSION) || d.check().equals(CheckId.REPLICATION))
+            .filter(
+                d ->
+                    Set.of(CheckId.VERSION, CheckId.REPLICATION, CheckId.COLD_CACHE)
+                        .contains(d.check()))
             .map(d -> "; " + d.description() + " (" + d.remedy() + ")")
             .distinct()
             .collect(Collectors.joining());

@@ -563,6 +563,13 @@ final class SchemaKeys {
             "with `auto`, MPP switches back to the preferred site once that site has"
                 + " been ready for `hold-down`"),
         key(
+            "services[].failover-budget",
+            new Range(Unit.DURATION, "2s", "10m"),
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "the longest acceptable failover after a database crash, and at least twice `poll.interval`; MPP delays commits"
+                + " by up to 50 ms so that the standby keeps up (docs/concepts/failover-timing.md)"),
+        key(
             "services[].switchover-pause",
             new Range(Unit.DURATION, "2s", "20s"),
             new Literal("3s"),

@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pacing.FailoverBudget;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.settings.RpoBound;
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
  * @param siteFailback whether the role returns to the preferred site automatically
  * @param switchoverPause the maximum write pause of a switchover between sites
  * @param switchoverDrain how long a switchover waits for routers; zero disables the drain phase
+ * @param failoverBudget the predicted failover time that MPP delays commits to stay within; empty
+ *     if commits are never delayed
  * @param heartbeat MPP's heartbeat commits on the ACTIVE server
  * @param addressProbe how the nodes probe the load balancers at the sites' addresses
  * @param fence additional fencing measures
@@ -64,6 +67,7 @@ public record ServiceConfig(
     @ConfigKey("site-failback") SiteFailback siteFailback,
     @ConfigKey("switchover-pause") Duration switchoverPause,
     @ConfigKey("switchover-drain") Duration switchoverDrain,
+    @ConfigKey("failover-budget") Optional<Duration> failoverBudget,
     @ConfigKey("heartbeat") Heartbeat heartbeat,
     @ConfigKey("address-probe") AddressProbe addressProbe,
     @ConfigKey("fence") FenceConfig fence,
@@ -82,6 +86,11 @@ public record ServiceConfig(
   /** Returns the sites that have a pool of this service. */
   public Set<SiteId> siteIds() {
     return sites.stream().map(ServiceSite::site).collect(Collectors.toSet());
+  }
+
+  /** Returns {@code failover-budget} together with the interval at which it is checked. */
+  public Optional<FailoverBudget> findBudget() {
+    return failoverBudget.map(limit -> new FailoverBudget(limit, poll.interval()));
   }
 
   public ServiceKind kind() {

@@ -202,6 +202,10 @@ public final class NodeMetrics {
                     "Predicted write outage if the ACTIVE server crashed now; absent when unknown",
                     millis / 1e3));
     samples.gauge(
+        "mpp_service_commit_delay_seconds",
+        "The delay that MPP adds to commits to stay within failover-budget",
+        FailoverPrediction.findPacing(s, v, nowNanos).delayMicros() / 1e6);
+    samples.gauge(
         "mpp_service_failsafe",
         "Failsafe mode: 0 off or not ready, 1 ready, 2 running, 3 unknown to this node",
         switch (FailsafeCondition.of(s, v, nowNanos)) {

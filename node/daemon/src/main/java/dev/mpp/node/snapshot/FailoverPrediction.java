@@ -1,8 +1,10 @@
 package dev.mpp.node.snapshot;
 
 import dev.mpp.core.model.ApplyBacklog;
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -11,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,9 +22,6 @@ import java.util.stream.Stream;
  * Immutable. See docs/concepts/failover-timing.md.
  */
 public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
-  /** An allowance for all phases except the catch-up. */
-  private static final long OTHER_PHASES_MILLIS = 1_000;
-
   private static final Comparator<ApplyBacklog> FASTEST_FIRST =
       Comparator.comparing(ApplyBacklog::isSlow)
           .thenComparing(backlog -> !backlog.isEstimated())
@@ -67,6 +67,40 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
         .toList();
   }
 
+  /**
+   * Returns the prediction for the server that would normally take over: the fastest working
+   * standby of the ACTIVE site, or else the candidate of the best other site.
+   */
+  public static Optional<FailoverPrediction> ofBestSuccessor(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    Set<ServerAddress> localServers =
+        service.activeSite(nowNanos).stream()
+            .flatMap(site -> snapshot.freshServers(site, service.name(), nowNanos))
+            .map(ServerView::address)
+            .collect(Collectors.toSet());
+    List<FailoverPrediction> working =
+        ofEachSuccessor(snapshot, service, nowNanos).stream()
+            .filter(prediction -> prediction.backlog().state() != ApplyBacklog.State.UNREPORTED)
+            .filter(prediction -> prediction.backlog().state() != ApplyBacklog.State.STOPPED)
+            .toList();
+    return working.stream()
+        .filter(prediction -> localServers.contains(prediction.server()))
+        .min(Comparator.comparing(FailoverPrediction::backlog, FASTEST_FIRST))
+        .or(() -> working.stream().findFirst());
+  }
+
+  /** Returns the delay that MPP adds to the commits of the service's ACTIVE server. */
+  public static CommitPacing findPacing(
+      NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
+    return service.activeSite(nowNanos).stream()
+        .flatMap(site -> snapshot.freshServers(site, service.name(), nowNanos))
+        .filter(server -> server.state() == ServerState.ACTIVE && server.pollFailure().isEmpty())
+        .flatMap(server -> server.facts().stream())
+        .map(facts -> facts.vitals().pacing())
+        .findFirst()
+        .orElse(CommitPacing.NONE);
+  }
+
   private static boolean usesRelayLog(ServiceKind kind) {
     return switch (kind) {
       case FAILOVER -> true;
@@ -104,7 +138,7 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
   /** Returns the predicted time, or empty if it is unknown. */
   public OptionalLong millis() {
     return backlog.isEstimated()
-        ? OptionalLong.of(OTHER_PHASES_MILLIS + backlog.catchUpMillis())
+        ? OptionalLong.of(ApplyBacklog.OTHER_PHASES_MILLIS + backlog.catchUpMillis())
         : OptionalLong.empty();
   }
 
@@ -136,7 +170,8 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
       case UNREPORTED, ESTIMATED, MEASURING ->
           "enable parallel apply as advised by mpp mysql prepare "
               + server
-              + ", or check that server's applier threads, disk and load";
+              + ", or check that server's applier threads, disk and load; failover-budget in"
+              + " mpp.yml limits the backlog by delaying commits";
     };
   }
 

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteEvent.ChangeDone;
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -199,6 +200,25 @@ public interface MySqlServer extends AutoCloseable {
    */
   record SessionKillResult(
       boolean ok, long maxSessionId, long killedCount, long busyCount, String detail) {}
+
+  /**
+   * Returns the {@link GtidSet#progress} of the server's executed transactions; empty on failure.
+   * Blocks for at most the poll timeout.
+   */
+  default OptionalLong readCommitCount() {
+    return OptionalLong.empty();
+  }
+
+  /**
+   * Delays the commits of a writable server for the next three to five seconds, or restores the
+   * operator's settings if the delay is zero. The following polls report the pacing, or why it
+   * could not be set. Blocks for at most the poll timeout.
+   *
+   * @return whether the server has carried out the request
+   */
+  default boolean paceCommits(CommitPacing pacing) {
+    return false;
+  }
 
   /**
    * Returns sentences that say what happens to the application's scheduled events if another server

@@ -60,6 +60,7 @@ enum StolenPasswordAttack {
       true,
       "SELECT GET_LOCK('mpp_lease', 0)",
       "CALL mpp.promote_server(%s)"),
+  PACING("Delay commits by up to 50 ms", true, "CALL mpp.pace_commits(50000, NULL)"),
   DISARMING("Disarm the dead-man switch", true, "CALL mpp.disarm()");
 
   private static final Path SECURITY_DOC = Path.of("../../docs/concepts/security.md");

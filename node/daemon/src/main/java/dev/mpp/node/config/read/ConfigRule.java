@@ -114,6 +114,10 @@ enum ConfigRule {
       "semi-sync-strict",
       "@ needs \"rpo: zero\", semi-sync and at least two servers",
       "set \"rpo: zero\" and \"semi-sync: true\" and list a replica, or remove this key"),
+  BUDGET_POLL_INTERVAL(
+      "failover-budget",
+      "@ must be at least twice \"poll.interval\", because polls measure the standby's backlog",
+      "raise the budget, or shorten \"poll.interval\""),
   FAILSAFE_SEMI_SYNC(
       "failsafe",
       "@ needs \"logic: failover\", \"rpo: zero\" and semi-sync",

@@ -382,6 +382,12 @@ final class ConfigValidator {
     Duration retry = s.poll().retryInterval();
     Duration interval = s.poll().interval();
     reportIf(
+        s.failoverBudget()
+            .filter(budget -> budget.compareTo(interval.multipliedBy(2)) < 0)
+            .isPresent(),
+        block,
+        ConfigRule.BUDGET_POLL_INTERVAL);
+    reportIf(
         retry.compareTo(interval) > 0,
         block.block("poll"),
         ConfigRule.RETRY_INTERVAL_TOO_LONG,
@@ -770,6 +776,7 @@ final class ConfigValidator {
                   "readiness",
                   "lag-limit",
                   "site-failback",
+                  "failover-budget",
                   "switchover-pause",
                   "switchover-drain");
         };

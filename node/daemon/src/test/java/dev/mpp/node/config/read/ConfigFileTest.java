@@ -274,6 +274,13 @@ class ConfigFileTest {
   }
 
   @Test
+  void hasNoFailoverBudgetByDefault() throws Exception {
+    assertEquals(
+        Optional.empty(),
+        ConfigFixtures.load(dir, minimal()).config().services().getFirst().failoverBudget());
+  }
+
+  @Test
   void warnsThatFailsafeModeNeedsWitness() throws Exception {
     String text = edit(minimal(), "    mysql: ", "    failsafe: true\n    mysql: ");
     assertEquals(List.of(), ConfigFixtures.load(dir, text).warnings());

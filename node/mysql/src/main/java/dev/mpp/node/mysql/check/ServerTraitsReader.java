@@ -65,6 +65,11 @@ public final class ServerTraitsReader {
       "SELECT COALESCE(TIMESTAMPDIFF(MINUTE, UTC_TIMESTAMP(),"
           + " CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', @@global.time_zone)), '') AS minutes";
 
+  private static final String CACHED_BYTES_QUERY =
+      "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_data'";
+
+  private static final long CACHED_BYTES_STEP = 32 << 20;
+
   private static final String PLUGINS_QUERY =
       "SELECT PLUGIN_NAME AS name, PLUGIN_TYPE AS type FROM information_schema.PLUGINS"
           + " WHERE PLUGIN_STATUS = 'ACTIVE'";
@@ -115,8 +120,8 @@ public final class ServerTraitsReader {
   }
 
   /**
-   * Collects the server's variables, writability and free disk space into the profile, and returns
-   * its version.
+   * Collects the server's variables, writability, cache use and free disk space into the profile,
+   * and returns its version.
    */
   private String readSettingsAndVersion(ServerSession server) throws SQLException {
     Map<String, String> values = new HashMap<>();
@@ -134,6 +139,9 @@ public final class ServerTraitsReader {
     if (freeDiskBytes >= 0) {
       traitsOf(Kind.MEASURE).put(ServerProfile.DISK, Long.toString(freeDiskBytes));
     }
+    long cachedBytes = Rows.number(Rows.queryRow(connection, CACHED_BYTES_QUERY), "Value");
+    traitsOf(Kind.MEASURE)
+        .put(ServerProfile.CACHED, Long.toString(roundDown(cachedBytes & -CACHED_BYTES_STEP)));
     return values.getOrDefault("version", "");
   }
 
@@ -146,8 +154,7 @@ public final class ServerTraitsReader {
 
   /**
    * Returns the free space in the data directory if the server runs on this host, otherwise -1,
-   * because servers do not report it. The value is rounded down so that it does not change on every
-   * read.
+   * because servers do not report it.
    */
   private static long freeDiskBytes(String address, Map<String, String> variables) {
     String dataDir = variables.getOrDefault("datadir", "");
@@ -160,10 +167,15 @@ public final class ServerTraitsReader {
           isLocal && !dataDir.isEmpty()
               ? Files.getFileStore(Path.of(dataDir)).getUsableSpace()
               : -1;
-      return bytes < 8 ? bytes : bytes & -(Long.highestOneBit(bytes) >> 3);
+      return roundDown(bytes);
     } catch (IOException | RuntimeException e) {
       return -1; // The server runs in a container, or this process lacks permission.
     }
+  }
+
+  /** Rounds by up to an eighth, because every change of a profile is sent to all nodes. */
+  private static long roundDown(long bytes) {
+    return bytes < 8 ? bytes : bytes & -(Long.highestOneBit(bytes) >> 3);
   }
 
   private void readPlugins() throws SQLException {

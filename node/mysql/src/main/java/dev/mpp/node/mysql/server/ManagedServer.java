@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -68,6 +70,7 @@ final class ManagedServer implements MySqlServer {
   private final CommitHeartbeat heartbeats;
   private final SessionMonitor sessions;
   private final XaMonitor xa;
+  private final GroupCommitDelay commitDelay;
   private final LoginProbe loginProbe;
   private final HarmlessErrantRepairer errantRepair;
   private final ApplicationEventSwitcher events;
@@ -143,6 +146,7 @@ final class ManagedServer implements MySqlServer {
     heartbeats = new CommitHeartbeat(context);
     sessions = new SessionMonitor(context, heartbeats);
     xa = new XaMonitor(context);
+    commitDelay = new GroupCommitDelay(context);
     loginProbe = new LoginProbe(context, heartbeats);
     errantRepair = new HarmlessErrantRepairer(context);
     events = new ApplicationEventSwitcher(context);
@@ -226,6 +230,7 @@ final class ManagedServer implements MySqlServer {
               .vitals()
               .withLogin(mostUrgentLoginStatus(loginProbe.lastResult()))
               .withUnwritableReason(writeProblem)
+              .withPacing(commitDelay.current())
               .withActivity(xa.addTo(sessions.activity()))
               .withBootTime(context.flavor.poller().bootEpochSeconds());
       return new PollResult.Answered(
@@ -514,6 +519,9 @@ final class ManagedServer implements MySqlServer {
         log.info("{}: {}", address(), loginBlocker.tryEnableOfflineMode());
       }
       loginBlocker.refreshLockedAccounts();
+      if (context.readOnly && context.adminSession.isIdle() && !isSchemaCheckPostponed()) {
+        commitDelay.removeLeftover();
+      }
     }
     // Also applies to another site's server, which is not polled.
     if (fence.shouldRetryChannelStop() && !context.isPromoted()) {
@@ -752,6 +760,16 @@ final class ManagedServer implements MySqlServer {
     } finally {
       context.runningFences.decrementAndGet();
     }
+  }
+
+  @Override
+  public OptionalLong readCommitCount() {
+    return commitDelay.readCommitCount();
+  }
+
+  @Override
+  public boolean paceCommits(CommitPacing pacing) {
+    return commitDelay.set(pacing);
   }
 
   @Override

@@ -61,6 +61,9 @@ final class ManagedServerContext implements AutoCloseable {
   /** Opened only if {@code outside-channels} is configured. */
   final ReconnectingSession channelSession;
 
+  /** Opened when a standby falls behind, and only if {@code failover-budget} is configured. */
+  final ReconnectingSession pacingSession;
+
   final DeadManLock deadManLock;
   final JdbcSession.Slot tripwireSession = new JdbcSession.Slot();
 
@@ -111,6 +114,7 @@ final class ManagedServerContext implements AutoCloseable {
     eventsSession = new ReconnectingSession(connector, "events", READ_TIMEOUT_MILLIS);
     channelSession = new ReconnectingSession(connector, "channels", READ_TIMEOUT_MILLIS);
     diagnosisSession = new ReconnectingSession(connector, "diagnosis", READ_TIMEOUT_MILLIS);
+    pacingSession = new ReconnectingSession(connector, "pacing", READ_TIMEOUT_MILLIS);
     deadManLock = new DeadManLock(options, connector);
     connector.onTooManyConnections(this::freeConnectionSlots);
   }
@@ -276,6 +280,7 @@ final class ManagedServerContext implements AutoCloseable {
             helperSession,
             diagnosisSession,
             channelSession,
+            pacingSession,
             eventsSession)
         .forEach(ReconnectingSession::close);
     threads.forEach(Thread::interrupt);

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
@@ -10,6 +11,7 @@ import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -139,6 +141,16 @@ public final class MySqlServers {
     @Override
     public SessionKillResult killIdleClientSessions(long maxSessionId, Duration timeout) {
       return delegate.killIdleClientSessions(maxSessionId, timeout);
+    }
+
+    @Override
+    public OptionalLong readCommitCount() {
+      return delegate.readCommitCount();
+    }
+
+    @Override
+    public boolean paceCommits(CommitPacing pacing) {
+      return delegate.paceCommits(pacing);
     }
 
     @Override

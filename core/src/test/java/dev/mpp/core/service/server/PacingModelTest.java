@@ -1,0 +1,245 @@
+package dev.mpp.core.service.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.core.model.ApplyBacklog;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.pacing.FailoverBudget;
+import dev.mpp.core.pacing.PacingRule;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.DoubleSummaryStatistics;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs {@link PacingRule} and {@link ApplyBacklogEstimator} against a model: clients that each wait
+ * for their commit, an applier with a limited rate, and polls whose results arrive late.
+ */
+final class PacingModelTest {
+  private static final int STEP_MILLIS = 50;
+  private static final int REPORT_MILLIS = 600;
+  private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+
+  private int clients = 32;
+  private double latencyMillis = 10;
+  private double offeredRate = Double.MAX_VALUE;
+  private double applierRate = 2_000;
+  private boolean applierRunning = true;
+  private boolean hasSuccessor = true;
+
+  /** Both rates vary by up to this fraction, and keep each value for half a second. */
+  private double noise;
+
+  private int pollMillis = 1_000;
+  private Duration budget = Duration.ofSeconds(3);
+
+  private final SplittableRandom random = new SplittableRandom(126);
+  private final ApplyBacklogEstimator estimator = new ApplyBacklogEstimator();
+  private final Deque<Report> reports = new ArrayDeque<>();
+  private ApplyBacklog reported = ApplyBacklog.EMPTY;
+  private PacingRule.State state = PacingRule.State.IDLE;
+  private long nowMillis;
+  private double committed = 1;
+  private double applied = 1;
+  private double committedAtLastStep;
+  private boolean isMeasuring;
+  private double sourceFactor = 1;
+  private double applierFactor = 1;
+
+  private record Report(long arrivalMillis, ApplyBacklog backlog) {}
+
+  private record Period(
+      DoubleSummaryStatistics delayMillis, DoubleSummaryStatistics catchUpSeconds, double rate) {}
+
+  @ParameterizedTest
+  @CsvSource({
+    // clients, latency in ms, apply rate, poll interval in ms, budget in s
+    "32, 15, 1500, 1000, 3",
+    "32, 8, 2000, 1000, 3",
+    "32, 3, 3500, 1000, 3",
+    "1, 0.5, 1000, 1000, 3",
+    "4, 1, 200, 1000, 3",
+    "500, 40, 9000, 1000, 3",
+    "32, 8, 2000, 250, 2",
+    "32, 8, 2000, 5000, 10",
+    "32, 8, 2000, 1000, 30"
+  })
+  void settlesWithinBudgetAtApplyRateWithoutOscillation(
+      int clientCount, double latency, double rate, int poll, int budgetSeconds) {
+    clients = clientCount;
+    latencyMillis = latency;
+    applierRate = rate;
+    pollMillis = poll;
+    budget = Duration.ofSeconds(budgetSeconds);
+    double neededMillis = 1_000 * clients / applierRate - latencyMillis;
+    run(400);
+    Period steady = run(120);
+    assertEquals(neededMillis, steady.delayMillis().getMin(), 0.05 * neededMillis);
+    assertEquals(neededMillis, steady.delayMillis().getMax(), 0.05 * neededMillis);
+    assertEquals((budgetSeconds - 1) / 2.0, steady.catchUpSeconds().getMax(), 0.1);
+    assertEquals(applierRate, steady.rate(), 0.01 * applierRate);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"12, 2, 0", "8, 4.5, 13", "5.4, 8, 25"})
+  void limitsBacklogAfterSuddenOverload(double latency, double peakSeconds, int recoverySeconds) {
+    latencyMillis = latency;
+    Period onset = run(recoverySeconds);
+    Period later = run(60);
+    assertTrue(onset.catchUpSeconds().getMax() <= peakSeconds, onset::toString);
+    assertTrue(later.catchUpSeconds().getMax() <= 2, later::toString);
+    assertTrue(later.catchUpSeconds().getAverage() >= 0.8, later::toString);
+  }
+
+  @Test
+  void staysWithinBudgetWhenRatesFluctuate() {
+    noise = 0.3;
+    run(20);
+    Period period = run(600);
+    assertTrue(period.catchUpSeconds().getMax() <= 2, period::toString);
+    assertTrue(period.rate() >= 0.97 * applierRate, period::toString);
+  }
+
+  @Test
+  void neverDelaysAtHalfLoad() {
+    noise = 0.3;
+    offeredRate = 1_600;
+    assertEquals(0, run(600).delayMillis().getMax());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 50, 150, 300, 500, 700, 950})
+  void neverDelaysForLongTransaction(int millisAfterPoll) {
+    offeredRate = 1_000;
+    run(10 + millisAfterPoll / 1e3);
+    applierRate = 0.5; // Heartbeats in another GTID domain
+    assertEquals(0, run(60).delayMillis().getMax());
+    applierRate = 2_000;
+    assertEquals(0, run(1 + 60).delayMillis().getAverage(), 0.05);
+  }
+
+  @Test
+  void endsDelayWhenApplierBlocks() {
+    run(30);
+    applierRate = 0;
+    run(4);
+    assertEquals(0, run(60).delayMillis().getMax());
+  }
+
+  @Test
+  void endsDelayWhenApplierStops() {
+    run(30);
+    applierRunning = false;
+    run(2);
+    assertEquals(0, run(60).delayMillis().getMax());
+  }
+
+  @Test
+  void keepsDelayOverLostPollButNotWithoutSuccessor() {
+    run(30);
+    hasSuccessor = false;
+    assertTrue(run(1.5).delayMillis().getMin() > 5);
+    run(1);
+    assertEquals(0, run(60).delayMillis().getMax());
+  }
+
+  @Test
+  void endsDelayWhenLoadDrops() {
+    run(30);
+    offeredRate = 1_000;
+    run(3);
+    assertEquals(0, run(60).delayMillis().getMax());
+    assertTrue(state.isIdle());
+  }
+
+  @Test
+  void reportsThatMaximumDelayIsInsufficient() {
+    clients = 300;
+    run(8);
+    assertFalse(state.pacing().insufficient());
+    assertEquals(50, run(10).delayMillis().getMax());
+    assertTrue(state.pacing().insufficient());
+    clients = 4;
+    run(3);
+    assertFalse(state.pacing().insufficient());
+  }
+
+  private Period run(double seconds) {
+    var delays = new DoubleSummaryStatistics();
+    var catchUp = new DoubleSummaryStatistics();
+    double committedBefore = committed;
+    for (long end = nowMillis + Math.round(seconds * 1_000); nowMillis < end; ) {
+      nowMillis += STEP_MILLIS;
+      advanceServers();
+      if (nowMillis % pollMillis == 0) {
+        poll();
+      }
+      while (!reports.isEmpty() && reports.getFirst().arrivalMillis() <= nowMillis) {
+        reported = reports.removeFirst().backlog();
+      }
+      if (nowMillis % PacingRule.INTERVAL.toMillis() == 0) {
+        pace();
+      }
+      delays.accept(state.pacing().delayMicros() / 1e3);
+      catchUp.accept((committed - applied) / applierRate);
+    }
+    return new Period(delays, catchUp, (committed - committedBefore) / seconds);
+  }
+
+  private void advanceServers() {
+    if (nowMillis % 500 == 0) {
+      sourceFactor = 1 + noise * random.nextDouble(-1, 1);
+      applierFactor = 1 + noise * random.nextDouble(-1, 1);
+    }
+    double possibleRate = 1_000 * clients / (latencyMillis + state.pacing().delayMicros() / 1e3);
+    committed += sourceFactor * Math.min(offeredRate, possibleRate) * STEP_MILLIS / 1e3;
+    if (applierRunning) {
+      applied = Math.min(committed, applied + applierFactor * applierRate * STEP_MILLIS / 1e3);
+    }
+  }
+
+  private void poll() {
+    var replication =
+        new ServerFacts.ReplicationStatus(
+            "db1:3306", true, true, applierRunning, "", OptionalLong.of(0), position(committed));
+    estimator.onSuccessfulPoll(
+        new ServerFacts(
+            "8.4.0",
+            true,
+            position(applied),
+            Optional.of(replication),
+            ServerFacts.SemiSyncStatus.OFF,
+            true),
+        nowMillis * 1_000_000);
+    reports.addLast(new Report(nowMillis + REPORT_MILLIS, estimator.current()));
+  }
+
+  private void pace() {
+    double rate = (committed - committedAtLastStep) * 1_000 / PacingRule.INTERVAL.toMillis();
+    OptionalDouble measured =
+        isMeasuring && !state.isIdle() ? OptionalDouble.of(rate) : OptionalDouble.empty();
+    isMeasuring = !state.isIdle();
+    committedAtLastStep = committed;
+    state =
+        PacingRule.next(
+            state,
+            new FailoverBudget(budget, Duration.ofMillis(pollMillis)),
+            hasSuccessor ? reported : ApplyBacklog.UNREPORTED,
+            measured);
+  }
+
+  private static GtidSet position(double transactions) {
+    return GtidSet.parse(UUID + ":1-" + (long) transactions);
+  }
+}

@@ -1,0 +1,156 @@
+package dev.mpp.node.loop;
+
+import static dev.mpp.Records.with;
+import static dev.mpp.node.api.BacklogFixtures.active;
+import static dev.mpp.node.api.BacklogFixtures.backlog;
+import static dev.mpp.node.api.BacklogFixtures.standby;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.core.model.CommitPacing;
+import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.pacing.PacingRule;
+import dev.mpp.node.InMemoryServer;
+import dev.mpp.node.SnapshotWarnings;
+import dev.mpp.node.api.BacklogFixtures;
+import dev.mpp.node.api.SnapshotFixtures;
+import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.yaml.ConfigException;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests for which servers commits are delayed, and what operators see. Uses a simulated clock. */
+class CommitPacerTest {
+  private static final ServerView ACTIVE = active(CommitPacing.NONE);
+
+  @TempDir private Path dir;
+  private MppConfig config;
+  private NodeSnapshot snapshot;
+  private long elapsedNanos;
+  private long backlogMillis = 3_000;
+  private final List<CommitPacing> requests = new ArrayList<>();
+  private final List<String> journal = new ArrayList<>();
+
+  /** Its server commits twice as fast as the standby applies, whatever the delay is. */
+  private final CommitPacer pacer =
+      new CommitPacer(
+          () -> config,
+          () -> with(snapshot, "takenAtNanos", nowNanos()),
+          this::nowNanos,
+          (_, address) ->
+              new InMemoryServer(address, List.of(), Assertions::fail) {
+                @Override
+                public OptionalLong readCommitCount() {
+                  return OptionalLong.of(elapsedNanos / 500_000);
+                }
+
+                @Override
+                public boolean paceCommits(CommitPacing pacing) {
+                  assertEquals(ACTIVE.address(), address);
+                  return requests.add(pacing);
+                }
+              },
+          entry -> journal.add(entry.to()),
+          Runnable::run);
+
+  @BeforeEach
+  void configureBudget() throws Exception {
+    config = BacklogFixtures.config(dir, "failover-budget: 3s");
+  }
+
+  private long nowNanos() {
+    return SnapshotFixtures.NOW_NANOS + elapsedNanos;
+  }
+
+  /** Runs for 15 s, with the pool that the function builds around a standby that falls behind. */
+  private void run(Function<ServerView, List<ServerView>> pool) {
+    for (int step = 0; step < 60; step++) {
+      backlogMillis += step % 4 == 0 ? 1_000 : 0;
+      List<ServerView> servers = pool.apply(standby(backlog(backlogMillis)));
+      snapshot =
+          SnapshotFixtures.withServiceChanges(
+              BacklogFixtures.snapshot(servers.toArray(ServerView[]::new)),
+              "leaseEndNanos",
+              nowNanos() + 5_000_000_000L);
+      elapsedNanos += pacer.runOnce().toNanos();
+    }
+  }
+
+  private static List<String> warnings(CommitPacing pacing) {
+    return SnapshotWarnings.of(BacklogFixtures.snapshot(active(pacing)), SnapshotFixtures.NOW_NANOS)
+        .stream()
+        .filter(warning -> warning.code() == FaultCode.FAILOVER_BUDGET)
+        .map(warning -> warning.message())
+        .toList();
+  }
+
+  @Test
+  void warnsWhenMaximumDelayIsInsufficient() {
+    run(standby -> List.of(ACTIVE, standby));
+    assertEquals(List.of(), warnings(requests.getFirst()));
+    assertEquals(new CommitPacing(PacingRule.MAX_DELAY_MICROS, true, ""), requests.getLast());
+    assertTrue(warnings(requests.getLast()).getFirst().contains("delayed by 50.0 ms"));
+    assertEquals(List.of("ON"), journal);
+  }
+
+  @Test
+  void removesDelayWhenKeyIsRemoved() throws Exception {
+    run(standby -> List.of(ACTIVE, standby));
+    config = BacklogFixtures.config(dir, "");
+    requests.clear();
+    run(standby -> List.of(ACTIVE, standby));
+    assertEquals(List.of(CommitPacing.NONE), requests);
+    assertEquals(List.of("ON", "OFF"), journal);
+  }
+
+  @Test
+  void removesDelayWhenServerLosesRole() {
+    run(standby -> List.of(ACTIVE, standby));
+    requests.clear();
+    run(standby -> List.of(with(ACTIVE, "state", ServerState.STANDBY), standby));
+    assertEquals(List.of(CommitPacing.NONE), requests);
+  }
+
+  @Test
+  void ignoresServerThatCannotTakeOver() {
+    run(standby -> List.of(ACTIVE, with(standby, "type", ServerType.READ_ONLY)));
+    run(standby -> List.of(ACTIVE, with(standby, "state", ServerState.FAILED_ONLINE)));
+    assertEquals(List.of(), requests);
+  }
+
+  @Test
+  void ignoresSlowStandbyWhileAnotherKeepsUp() {
+    ServerView fast = with(standby(backlog(20)), "address", new ServerAddress("10.1.0.3", 3306));
+    run(standby -> List.of(ACTIVE, standby, fast));
+    assertEquals(List.of(), requests);
+  }
+
+  @Test
+  void doesNotDelayWithoutDeadManEvent() {
+    ServerView unguarded = with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.withDeadMan(false)));
+    run(standby -> List.of(unguarded, standby));
+    assertEquals(List.of(), requests);
+  }
+
+  @Test
+  void rejectsBudgetThatPollsCannotMeasure() {
+    var error =
+        assertThrows(
+            ConfigException.class,
+            () -> BacklogFixtures.config(dir, "failover-budget: 3s\n    poll: {interval: 2s}"));
+    assertTrue(error.getMessage().contains("at least twice"), error::getMessage);
+  }
+}

@@ -1,0 +1,4 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link PacingContract} against MariaDB. */
+class MariaDbPacingIT extends PacingContract {}

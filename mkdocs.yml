@@ -105,6 +105,7 @@ nav:
           - how-to/patch-host.md
       - Monitoring and automation:
           - how-to/ansible.md
+          - how-to/dashboard.md
           - how-to/monitoring.md
           - how-to/notifications.md
           - how-to/logging.md
@@ -237,6 +238,7 @@ nav:
           - decisions/0072-planned-stops.md
           - decisions/0073-running-work.md
           - decisions/0075-automatic-rejoin-by-default.md
+          - decisions/0082-dashboard-history.md
           - decisions/0076-evidence-of-loss.md
           - decisions/0077-unlogged-writes.md
           - decisions/0080-failover-budget.md

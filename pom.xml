@@ -104,6 +104,7 @@
     <jgroups.version>5.5.9.Final</jgroups.version>
     <surefire.version>3.5.4</surefire.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
+    <uplot.version>1.6.30</uplot.version>
   </properties>
 
   <dependencyManagement>

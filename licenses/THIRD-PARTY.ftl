@@ -84,6 +84,7 @@
   {"ids": "org.ow2.asm:asm", "license": "BSD-3-Clause", "files": ["asm/LICENSE.txt"]},
   {"ids": "org.reactivestreams:reactive-streams", "license": "MIT-0"},
   {"ids": "org.slf4j:slf4j-api", "license": "MIT", "files": ["slf4j/LICENSE.txt"]},
+  {"ids": "org.webjars.npm:uplot", "license": "MIT", "files": ["uplot/LICENSE.txt"]},
   {"ids": "org.xerial:sqlite-jdbc", "license": "Apache-2.0",
     "contains": "SQLite, the Zentus SQLite JDBC driver", "also": ["blessing", "BSD-2-Clause"],
     "files": ["sqlite-jdbc/LICENSE.zentus.txt"]},

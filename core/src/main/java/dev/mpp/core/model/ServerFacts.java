@@ -629,6 +629,7 @@ public record ServerFacts(
    * @param releasedBeforeDeadMan that count before the dead-man switch killed the waiting commits;
    *     empty unless the switch recorded it at the server's present position
    * @param failsafe the state of failsafe heartbeats, which depend on semi-sync ACKs
+   * @param ackWaits how long commits have waited for ACKs; read only while {@code sourceEnabled}
    */
   public record SemiSyncStatus(
       boolean sourceEnabled,
@@ -641,10 +642,11 @@ public record ServerFacts(
       boolean acknowledging,
       long releasedCommits,
       OptionalLong releasedBeforeDeadMan,
-      FailsafeStatus failsafe) {
+      FailsafeStatus failsafe,
+      AckWaits ackWaits) {
     public static final SemiSyncStatus OFF = new SemiSyncStatus(false, 0, 0, false, false);
 
-    /** Creates a status without failsafe mode. */
+    /** Creates a status without failsafe mode and ACK waits. */
     public SemiSyncStatus(
         boolean sourceEnabled,
         int clients,
@@ -667,7 +669,8 @@ public record ServerFacts(
           acknowledging,
           releasedCommits,
           releasedBeforeDeadMan,
-          FailsafeStatus.NONE);
+          FailsafeStatus.NONE,
+          AckWaits.NONE);
     }
 
     /** Creates a status without a record of the dead-man switch. */
@@ -725,7 +728,8 @@ public record ServerFacts(
           acknowledging,
           releasedCommits,
           releasedBeforeDeadMan,
-          status);
+          status,
+          ackWaits);
     }
 
     /**

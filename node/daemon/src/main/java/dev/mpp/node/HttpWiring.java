@@ -28,9 +28,10 @@ import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.node.operator.LocalNodeControl;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.resolve.ServiceDnsLookupCache;
+import dev.mpp.node.snapshot.HistoryRecorder;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory;
-import dev.mpp.node.snapshot.ServerHistory;
+import dev.mpp.scheduling.PeriodicWorker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,7 +55,8 @@ import org.jspecify.annotations.Nullable;
 final class HttpWiring implements AutoCloseable {
   private final RunningNode node;
   private final MppConfig config;
-  private final ServerHistory history;
+  private final HistoryRecorder history = new HistoryRecorder();
+  private final PeriodicWorker historySampler = new HistorySampler();
   private final OutageHistory outageHistory;
   private final StandbyReadiness.ProfileSource serverProfiles;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -67,14 +69,12 @@ final class HttpWiring implements AutoCloseable {
 
   HttpWiring(
       RunningNode node,
-      ServerHistory history,
       OutageHistory outageHistory,
       StandbyReadiness.ProfileSource serverProfiles) {
     this.serverProfiles = serverProfiles;
     this.outageHistory = outageHistory;
     this.node = node;
     this.config = node.config();
-    this.history = history;
   }
 
   /** Starts the server asynchronously. */
@@ -107,6 +107,7 @@ final class HttpWiring implements AutoCloseable {
   public void close() throws Exception {
     if (closed.compareAndSet(false, true)) {
       httpServer.exceptionally(_ -> () -> {}).join().close();
+      historySampler.close();
     }
   }
 
@@ -148,9 +149,10 @@ final class HttpWiring implements AutoCloseable {
       HttpAuthenticator logins =
           new HttpAuthenticator(new TokenFile(config.tokens()), provider, time::nanos, time);
       sources.add(new HttpAccessPolicy(config.dashboard(), logins));
+      historySampler.start();
       sources.add(
           new DashboardData(
-              () -> history.read(time.nanos(), time.wallMillis()),
+              (service, seconds) -> history.read(service, seconds, time.nanos(), time.wallMillis()),
               new ServiceDnsLookupCache(node::config),
               () -> peerDashboardUrls("http", s -> s.ports().http()),
               () ->
@@ -163,6 +165,22 @@ final class HttpWiring implements AutoCloseable {
         config.localSite().listenAddress(config.localSite().ports().http()),
         https,
         sources.toArray());
+  }
+
+  /** Samples the latest snapshot for the dashboard's time axis. */
+  private final class HistorySampler extends PeriodicWorker {
+    HistorySampler() {
+      super(Thread.ofVirtual().name("dashboard-history"));
+    }
+
+    @Override
+    protected Duration runOnce() {
+      NodeSnapshot snapshot = node.snapshot();
+      if (snapshot != null) {
+        history.sample(snapshot, node.nanos());
+      }
+      return HistoryRecorder.SAMPLE_INTERVAL;
+    }
   }
 
   /** Returns the URLs, by site, to which the dashboard falls back if this node fails. */

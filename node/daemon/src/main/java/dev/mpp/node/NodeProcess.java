@@ -62,7 +62,6 @@ import dev.mpp.node.replica.DivergedReplicaWarnings;
 import dev.mpp.node.replica.ExternalReplicaMonitor;
 import dev.mpp.node.snapshot.FailsafeWarnings;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.snapshot.ServerHistory;
 import dev.mpp.node.store.InheritedLeaseRecord;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
@@ -305,11 +304,9 @@ final class NodeProcess implements AutoCloseable {
               failoverMetrics.observe(timeline);
               node.journal(timeline.toJournalEntry());
             });
-    ServerHistory history = new ServerHistory();
     Optional<InstanceGroup> instanceGroup = config.peerInstance().map(peers::createInstanceGroup);
     Consumer<NodeSnapshot> snapshotListeners =
         next -> {
-          history.onSnapshot(next);
           modes.onSnapshot(next);
 
           dns.ifPresent(d -> d.onSnapshot(next));
@@ -358,7 +355,7 @@ final class NodeProcess implements AutoCloseable {
         site -> metricSources.add(samples -> CertificateMonitor.collectMetrics(site, samples)));
     HttpWiring http =
         registerForClose(
-            new HttpWiring(node, history, notifier.outageHistory(), serverProfiles)
+            new HttpWiring(node, notifier.outageHistory(), serverProfiles)
                 .start(https, metricSources));
     registerForClose(leaseStore).start();
     registerForClose(exchange).start();

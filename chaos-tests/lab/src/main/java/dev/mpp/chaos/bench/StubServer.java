@@ -66,7 +66,7 @@ public final class StubServer implements MySqlServer {
   }
 
   /** Returns the program that runs a node of the topology with stub servers. */
-  static Program nodeProgram(LabTopology topology, List<String> jvmOptions) {
+  public static Program nodeProgram(LabTopology topology, List<String> jvmOptions) {
     List<String> hosts = topology.dataSites().stream().map(LabSite::address).toList();
     List<String> options = new ArrayList<>(jvmOptions);
     options.add("-D" + HOSTS_PROPERTY + "=" + String.join(",", hosts));

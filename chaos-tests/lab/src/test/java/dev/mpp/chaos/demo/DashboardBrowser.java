@@ -11,6 +11,7 @@ import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
+import com.microsoft.playwright.options.ViewportSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -19,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
@@ -35,7 +37,8 @@ final class DashboardBrowser implements AutoCloseable {
   private static final int VISITS = 15;
   private static final String EVENTS_URL_PATTERN = "**/api/v1/events";
 
-  private static final List<Integer> VIEWPORT_WIDTHS = List.of(390, 1400, 2560);
+  private static final ViewportSize DESKTOP = new ViewportSize(1400, 900);
+  private static final ViewportSize PHONE = new ViewportSize(390, 844);
 
   private final Playwright playwright;
   private final com.microsoft.playwright.Browser chromium;
@@ -50,10 +53,22 @@ final class DashboardBrowser implements AutoCloseable {
         playwright
             .chromium()
             .launch(new LaunchOptions().setExecutablePath(program).setArgs(arguments()));
-    page = chromium.newPage();
+    page =
+        chromium
+            .newContext(
+                new NewContextOptions()
+                    .setViewportSize(DESKTOP)
+                    .setPermissions(List.of("clipboard-read", "clipboard-write")))
+            .newPage();
     page.setDefaultTimeout(TIMEOUT_MILLIS);
     PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
     page.onPageError(scriptErrors::add);
+    page.onConsoleMessage(
+        message -> {
+          if (message.text().contains("Content Security Policy")) {
+            scriptErrors.add(message.text());
+          }
+        });
   }
 
   /** Launches Chromium, or skips the test if Chromium or the Playwright driver is missing. */
@@ -209,10 +224,13 @@ final class DashboardBrowser implements AutoCloseable {
   }
 
   /**
-   * Asserts that axe-core finds no accessibility violations and that no script error has occurred.
+   * Asserts that axe-core finds no accessibility violations and that no script error or violation
+   * of the content security policy has occurred.
    */
-  void assertAccessibleAndErrorFree(String description) {
-    page.evaluate(loadAxeScript());
+  private void assertAccessibleAndErrorFree(String description) {
+    if (!page.evaluate("'axe' in window").equals(true)) {
+      page.evaluate(loadAxeScript());
+    }
     Object violations =
         page.evaluate(
             "async () => (await axe.run()).violations.flatMap(v => v.nodes.map(n =>"
@@ -230,24 +248,44 @@ final class DashboardBrowser implements AutoCloseable {
   }
 
   /**
-   * Takes screenshots at phone, desktop and wall-display widths in light and dark mode, and asserts
-   * that the page does not scroll horizontally.
+   * Takes screenshots at 390 px and at 1400 × 900 in light and dark mode. Asserts that the page is
+   * accessible, does not scroll horizontally, and wraps no command inside an option.
    */
-  void takeScreenshots(String name) {
-    for (int width : VIEWPORT_WIDTHS) {
-      page.setViewportSize(width, width == 2560 ? 1440 : 800);
-      for (ColorScheme scheme : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
+  void inspect(String name) {
+    for (ViewportSize size : List.of(PHONE, DESKTOP)) {
+      page.setViewportSize(size.width, size.height);
+      for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
         page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
-        String file =
-            "%s-%d-%s.png".formatted(name, width, scheme).toLowerCase(java.util.Locale.ROOT);
+        String file = "%s-%d-%s.png".formatted(name, size.width, scheme).toLowerCase(Locale.ROOT);
         page.screenshot(
             new Page.ScreenshotOptions()
-                .setFullPage(page.locator("dialog").count() == 0)
+                .setFullPage(size == PHONE && page.locator("dialog").count() == 0)
                 .setPath(screenshotDirectory.resolve(file)));
+        // One colour scheme at each width covers both layouts and both palettes.
+        if ((size == PHONE) == (scheme == ColorScheme.DARK)) {
+          assertAccessibleAndErrorFree(file);
+        }
       }
-      assertEquals(true, page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
+      assertEquals(true, page.evaluate("document.documentElement.scrollWidth <= innerWidth"), name);
+      assertEquals(
+          List.of(),
+          page.locator(".command code > span")
+              .evaluateAll(
+                  "parts => parts.filter(p => p.getClientRects().length > 1).map(p => p.textContent)"),
+          name);
     }
-    page.setViewportSize(1280, 800);
+  }
+
+  /** Asserts that the elements are completely visible without scrolling. */
+  void assertOnFirstScreen(String... selectors) {
+    for (String selector : selectors) {
+      assertEquals(
+          true,
+          page.locator(selector)
+              .evaluate(
+                  "e => e.offsetHeight > 0 && e.getBoundingClientRect().bottom + scrollY <= innerHeight"),
+          selector);
+    }
   }
 
   @Override

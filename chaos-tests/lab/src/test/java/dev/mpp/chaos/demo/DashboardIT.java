@@ -1,86 +1,280 @@
 package dev.mpp.chaos.demo;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import dev.mpp.chaos.bench.StubServer;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabPorts;
 import dev.mpp.chaos.lab.LabSite;
+import dev.mpp.chaos.lab.LabTopology;
 import dev.mpp.chaos.lab.ProcessKind;
+import dev.mpp.chaos.lab.Workload;
+import dev.mpp.chaos.process.HostRequirements;
 import dev.mpp.chaos.process.LabConsole;
 import dev.mpp.chaos.process.LabDirectory;
+import dev.mpp.chaos.process.LabNode.Program;
+import dev.mpp.cli.Main;
+import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.core.model.FaultCode;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /**
- * Follows a failover in the dashboard: the ACTIVE server is killed, the other site takes over, the
- * server returns, the user switches back, and the node serving the page is killed. Screenshots go
- * to {@code target/dashboard}; {@link DashboardPictures} captures the remaining states.
+ * Checks in a browser what the dashboard says about running deployments: where writes go, what is
+ * broken, and whether another failure would be survived. Screenshots go to {@code
+ * target/dashboard}; {@link DashboardPictures} captures further states.
  */
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
-@Timeout(400)
+@Timeout(600)
 @Tag("nightly")
 class DashboardIT {
   static final String SERVICE = "db.example.com";
 
+  private static final int PORT_OFFSET = 9_500;
+  private static final LabPorts PORTS = LabPorts.demo(PORT_OFFSET);
+  private static final Pattern POSITIVE_NUMBER = Pattern.compile("[1-9]");
+
   @TempDir private Path folder;
 
-  @Test
-  void showsFailoverAndPerformsSwitchover() throws Exception {
-    LabDirectory home = new LabDirectory(folder);
-    LabPorts ports = LabPorts.demo(9_500);
-    try (DashboardBrowser browser = DashboardBrowser.start(Path.of("target", "dashboard"));
-        Lab demo = Demo.prepare(home, 9_500, Optional.empty(), new LabConsole(System.out))) {
-      demo.startAll();
-      LabSite initialActive = demo.awaitReady();
-      LabSite initialStandby = demo.peer(initialActive);
-      Page page = browser.page();
-      page.navigate("http://%s:%d/".formatted(initialStandby.address(), ports.http()));
-      assertDashboardShows(page, "OK", initialActive);
-      assertThat(page.locator("#topology")).containsText("Pool OK");
-      assertThat(page.locator("#topology .checkpoints.OK")).hasCount(6);
-      assertThat(page.locator("#servers figure").first()).containsText("Replication lag (s)");
-      browser.assertAccessibleAndErrorFree("healthy");
-      browser.takeScreenshots("healthy");
+  private DashboardBrowser browser;
+  private Page page;
 
-      demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, initialActive);
-      assertDashboardShows(page, "DEGRADED", initialStandby);
-      Locator failover = page.locator("#timeline > .outage").first();
-      assertThat(page.locator(".recent-event").first()).containsText("Last failover");
-      assertThat(page.locator("#topology")).containsText("Pool down");
-      page.locator("article").getByText("docs/runbooks/servers.md#server-down").click();
+  @BeforeEach
+  void startBrowser() {
+    browser = DashboardBrowser.start(Path.of("target", "dashboard"));
+    page = browser.page();
+  }
+
+  @AfterEach
+  void closeBrowser() {
+    if (browser != null) {
+      browser.close();
+    }
+  }
+
+  @Test
+  void showsFailoverAndPerformsSwitchover() {
+    try (Lab demo = prepareDemo(1)) {
+      demo.startAll();
+      LabSite first = demo.awaitReady();
+      LabSite second = demo.peer(first);
+      open(second);
+      try (Workload _ = startClients(demo)) {
+        assertAnswers("OK", first, "Yes");
+        assertThat(latestValue("Commit rate")).hasText(Pattern.compile("\\d\\d+/s"));
+        assertThat(latestValue("ACK wait")).hasText(POSITIVE_NUMBER);
+        assertThat(latestValue("Predicted failover")).hasText(POSITIVE_NUMBER);
+        assertFalse(isOutageShaded());
+
+        demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, first);
+        assertAnswers("DEGRADED", second, "No");
+        assertThat(page.locator("#topology .server.DOWN")).containsText(first.address());
+        assertThat(page.locator(".link-label")).containsText("not replicating");
+        assertThat(page.locator(".blockers")).containsText(first.label());
+        assertThat(page.locator(".recent-event").first()).containsText("Last failover");
+        assertThat(page.locator("#markers .role")).hasText("Failover");
+        assertThat(page.locator("#markers .fault")).not().hasCount(0);
+        assertTrue(isOutageShaded());
+        inspectService("database-down");
+      }
+      page.getByText("Runbook: server-down").click();
       assertThat(page.locator("dialog.manual")).containsText("Database server problems");
       page.keyboard().press("Escape");
-      assertThat(failover.locator("h3")).hasText("Failover " + SERVICE);
+      Locator failover = page.locator("#timeline > .outage").first();
+      assertThat(failover.locator("h3")).hasText("Failover");
       failover.locator("summary").click();
-      assertThat(failover).containsText("ConfirmActive epoch 2");
-      browser.assertAccessibleAndErrorFree("after a failover");
-      browser.takeScreenshots("failover");
+      assertThat(failover.locator("details li").first()).isVisible();
 
-      demo.start(ProcessKind.MYSQL, initialActive);
-      assertDashboardShows(page, "OK", initialStandby);
-      switchOver(page, createOperatorToken(demo, initialStandby), initialActive);
-      assertDashboardShows(page, "OK", initialActive);
+      demo.restore();
+      assertAnswers("OK", second, "Yes");
+      switchOver(page, createOperatorToken(demo, second), first);
+      assertAnswers("OK", first, "Yes");
       assertThat(page.locator("#timeline")).containsText("by alice");
-
-      demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, initialStandby);
-      assertThat(page.locator("#queried-site"))
-          .containsText(initialStandby.label() + " is unreachable");
-      assertDashboardShows(page, "DEGRADED", initialActive);
     }
+  }
+
+  @Test
+  void listsTenServicesWorstFirst() {
+    // Twenty real servers would not fit on a CI machine. A stub commits no failsafe heartbeats.
+    LabTopology topology = LabTopology.demo(PORTS).withServices(10).withoutFailsafe();
+    List<String> options = List.of("-XX:TieredStopAtLevel=1");
+    try (Lab lab =
+        new Lab(
+            new LabDirectory(folder),
+            new LabConsole(System.out),
+            topology,
+            Optional.empty(),
+            HostRequirements.findServer(Optional.empty()),
+            site ->
+                site.witness()
+                    ? Program.installed(options)
+                    : StubServer.nodeProgram(topology, options))) {
+      lab.startAll();
+      LabSite queried = topology.dataSites().getFirst();
+      open(queried);
+      assertThat(page.locator("#services tr.OK")).hasCount(10);
+      assertCommandsOfRemediesAreComplete();
+
+      String down = topology.serviceName(3);
+      String paused = topology.serviceName(6);
+      var _ = lab.node(queried).runCli("pause", paused, "--reason", "switch firmware");
+      for (LabSite site : topology.dataSites().reversed()) {
+        String server = site.address() + ":" + topology.serverPort(3);
+        var _ =
+            lab.node(site)
+                .runCli("server", "set", server, "--state", "FAILED_OFFLINE", "--reason", "disks");
+      }
+      Locator rows = page.locator("#services tbody tr");
+      assertThat(rows.nth(0)).containsText(Pattern.compile("DOWN" + down + ".*Nowhere"));
+      assertThat(rows.nth(1)).containsText("DEGRADED" + paused);
+      assertThat(page.locator("#writes")).containsText("9 of 10");
+      assertThat(page.locator("#resilience")).containsText("8 of 10");
+      browser.assertOnFirstScreen("article", "#services");
+      browser.inspect("ten-services");
+
+      rows.nth(1).locator(".command").click();
+      assertThat(rows.nth(1).locator(".command.copied")).isVisible();
+      assertEquals("mpp resume " + paused, page.evaluate("navigator.clipboard.readText()"));
+
+      page.locator("#services th.service button").focus();
+      page.keyboard().press("Enter");
+      assertThat(rows.first()).containsText(topology.serviceName(0));
+      page.keyboard().press("Enter");
+      assertThat(rows.first()).containsText(topology.serviceName(9));
+
+      page.locator("#services a", pageText(paused)).press("Enter");
+      assertThat(page.locator("#resilience")).containsText("paused");
+      assertThat(page.locator("#topology .route")).containsText(paused);
+      assertThat(latestValue("Replication lag")).hasText("0 s");
+      inspectService("one-of-ten-services");
+      page.goBack();
+      assertThat(rows.first()).isVisible();
+    }
+  }
+
+  /**
+   * The dashboard finds commands in prose. Asserts for the remedy of every fault code that no
+   * option is cut off, and that the CLI understands every word.
+   */
+  private void assertCommandsOfRemediesAreComplete() {
+    int commands = 0;
+    for (FaultCode code : FaultCode.values()) {
+      String remedy = code.remedy().replaceAll("\\{}|HOST:PORT", "10.1.0.1:3306");
+      List<?> pieces =
+          (List<?>)
+              page.evaluate(
+                  "async text => (await import('./dashboard/copy.js')).splitCommands(text)",
+                  remedy);
+      for (Object piece : pieces) {
+        if (piece instanceof List<?> parts && parts.getFirst().toString().startsWith("mpp ")) {
+          commands++;
+          String command = parts.stream().map(Object::toString).collect(Collectors.joining(" "));
+          assertCliUnderstands(command.substring("mpp ".length()).split(" "), remedy);
+        } else {
+          assertFalse(piece.toString().startsWith(" --"), remedy);
+        }
+      }
+    }
+    assertTrue(commands > 20, "commands found: " + commands);
+  }
+
+  private static void assertCliUnderstands(String[] arguments, String remedy) {
+    try {
+      var _ = Main.commandLine(Terminal.system(), arguments).parseArgs(arguments);
+    } catch (CommandLine.MissingParameterException e) {
+      // A remedy may name a command without its arguments, but not an option without its value.
+      assertFalse(e.getMessage().contains("parameter for option"), remedy);
+    }
+  }
+
+  private Lab prepareDemo(int serversPerSite) {
+    return Demo.prepare(
+        new LabDirectory(folder),
+        PORT_OFFSET,
+        serversPerSite,
+        Optional.empty(),
+        new LabConsole(System.out));
+  }
+
+  private static Workload startClients(Lab demo) {
+    return new Workload(demo.endpoints(), 1, new Workload.Clients(1, 0, false));
+  }
+
+  /** Opens a site's dashboard as soon as its node is listening. */
+  private void open(LabSite site) {
+    await()
+        .pollInSameThread()
+        .atMost(Duration.ofMinutes(2))
+        .ignoreExceptions()
+        .until(() -> page.navigate("http://%s:%d/".formatted(site.address(), PORTS.http())).ok());
+  }
+
+  private Locator siteBox(LabSite site) {
+    return page.locator("#topology .site[data-box=%s]".formatted(site.label()));
+  }
+
+  private Locator latestValue(String series) {
+    return page.locator(".chart", pageText(series)).locator("b");
+  }
+
+  /**
+   * Returns whether the commit rate's canvas has pixels in the colour of a period without writes.
+   */
+  private boolean isOutageShaded() {
+    return (Boolean)
+        page.evaluate(
+            """
+            () => {
+              const canvas = document.querySelector(".chart canvas");
+              const color = getComputedStyle(document.querySelector(".palette .outage")).color;
+              const {data} = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+              return data.some((red, i) => i % 4 === 0 && `rgb(${red}, ${data[i + 1]}, ${data[i + 2]})` === color);
+            }
+            """);
+  }
+
+  /** Asserts the verdict band, and that the diagram leads through DNS to the same server. */
+  private void assertAnswers(String level, LabSite writer, String survivesFailure) {
+    assertThat(page.locator("#writes .level")).containsText(writer.label());
+    assertThat(page.locator("#topology .writer")).containsText(writer.address());
+    assertThat(page.locator("#topology .hop").last()).containsText(writer.address());
+    assertThat(page.locator("#connectors .write.OK")).hasCount(2);
+    assertThat(page.locator(".summary .level")).hasText(level);
+    assertThat(page.locator("#resilience .level")).hasText(survivesFailure);
+  }
+
+  private void inspectService(String name) {
+    browser.assertOnFirstScreen("article", "#topology-section", "#action .steps");
+    browser.inspect(name);
+  }
+
+  private static Page.LocatorOptions pageText(String text) {
+    return new Page.LocatorOptions().setHasText(text);
   }
 
   /** Starts a switchover from the dashboard, logging in with the token when prompted. */
   private static void switchOver(Page page, String token, LabSite target) {
     page.getByText("Switch over to " + target.label()).click();
-    page.getByLabel("Token").fill(token);
+    page.locator("input[name=token]").fill(token);
     page.keyboard().press("Enter");
     page.getByLabel("Reason").fill("disk replacement");
     Locator dialog = page.locator("dialog");
@@ -100,11 +294,5 @@ class DashboardIT {
         .filter(line -> !line.contains(" ")) // The other lines are explanatory text.
         .findFirst()
         .orElseThrow();
-  }
-
-  /** Asserts the status level in the headline and the ACTIVE server in the topology diagram. */
-  static void assertDashboardShows(Page page, String level, LabSite active) {
-    assertThat(page.locator("article > .level")).containsText(level);
-    assertThat(page.locator("#topology .ACTIVE.OK")).containsText(active.address());
   }
 }

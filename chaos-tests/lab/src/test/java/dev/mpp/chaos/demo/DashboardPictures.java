@@ -157,13 +157,16 @@ class DashboardPictures {
         page.navigate("http://%s:%d/".formatted(actions.standby().address(), PORTS.http()));
         situation.inject().accept(actions);
         page.waitForTimeout(15_000); // Lets the deployment reach a steady state.
-        browser.takeScreenshots(situation.name().replace(' ', '-'));
+        browser.inspect(situation.name().replace(' ', '-'));
         String markdown =
             "## %s%n%n```%n%s%n```%n%n%s%n%n"
                 .formatted(
                     situation.name(),
                     actions.runCli("status").strip(),
-                    page.locator("article").innerText().replaceAll("\\n+", "\n\n"));
+                    (page.locator("article").innerText()
+                            + "\n"
+                            + page.locator("#action").innerText())
+                        .replaceAll("\\n+", "\n\n"));
         Files.writeString(
             SCREENSHOT_DIRECTORY.resolve("situations.md"),
             markdown,
@@ -190,23 +193,20 @@ class DashboardPictures {
       Page page = browser.page();
       page.navigate("http://%s:%d/".formatted(second.address(), PORTS.http()));
       page.getByText("Drain " + first.label()).click();
-      browser.takeScreenshots("login");
-      page.getByLabel("Token").fill(DashboardIT.createOperatorToken(demo, second));
+      browser.inspect("login");
+      page.locator("input[name=token]").fill(DashboardIT.createOperatorToken(demo, second));
       page.keyboard().press("Enter");
       assertThat(page.locator("dialog")).containsText("Dry run");
-      browser.assertAccessibleAndErrorFree("command dialog");
-      browser.takeScreenshots("command");
+      browser.inspect("command");
       page.keyboard().press("Escape");
 
       browser.replayStatus(
           browser.captureStatus(
               "DOWN", () -> demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, first)));
-      browser.assertAccessibleAndErrorFree("during a failover");
-      browser.takeScreenshots("failover");
+      browser.inspect("failover");
       browser.simulateUnreachableNodes();
       assertThat(page.getByRole(AriaRole.ALERT)).containsText("Stale data");
-      browser.assertAccessibleAndErrorFree("stale data");
-      browser.takeScreenshots("stale");
+      browser.inspect("stale");
     }
   }
 }

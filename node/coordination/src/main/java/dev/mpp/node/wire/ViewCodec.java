@@ -3,6 +3,7 @@ package dev.mpp.node.wire;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Severity;
+import dev.mpp.core.model.AckWaits;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CheckpointClass;
@@ -638,6 +639,8 @@ public final class ViewCodec {
         .setFailsafeEnabled(s.failsafe().enabled())
         .setFailsafePermitValid(s.failsafe().permitValid())
         .setFailsafeSourceHeartbeat(s.failsafe().sourceHeartbeat())
+        .setAckWaitCommits(s.ackWaits().commits())
+        .setAckWaitMicros(s.ackWaits().totalMicros())
         .setAcknowledging(s.acknowledging());
     s.releasedBeforeDeadMan().ifPresent(builder.getSemiSyncBuilder()::setReleasedBeforeDeadMan);
     Vitals vitals = facts.vitals();
@@ -836,7 +839,8 @@ public final class ViewCodec {
             ? OptionalLong.of(s.getReleasedBeforeDeadMan())
             : OptionalLong.empty(),
         new FailsafeStatus(
-            s.getFailsafeEnabled(), s.getFailsafePermitValid(), s.getFailsafeSourceHeartbeat()));
+            s.getFailsafeEnabled(), s.getFailsafePermitValid(), s.getFailsafeSourceHeartbeat()),
+        new AckWaits(s.getAckWaitCommits(), s.getAckWaitMicros()));
   }
 
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {

@@ -29,6 +29,7 @@ import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.FailoverPrediction;
 import dev.mpp.node.snapshot.FailsafeCondition;
+import dev.mpp.node.snapshot.FailsafeWriter;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
 import dev.mpp.node.snapshot.NodeSnapshot.Service;
@@ -240,6 +241,10 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           .setRequestedBy(m.requestedBy())
           .setReason(m.reason())
           .setHandedOver(m.position().isPresent());
+    }
+    if (FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos)) {
+      FailsafeWriter.findRecorded(snapshot, service, nowNanos)
+          .ifPresent(writer -> builder.setFailsafeWriter(writer.server().toString()));
     }
     FailoverPrediction.of(snapshot, service, nowNanos)
         .ifPresent(

@@ -2,13 +2,16 @@ package dev.mpp.node.http;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.json.NotableEvent;
 import dev.mpp.node.http.login.HttpProblemException;
 import dev.mpp.proto.v1.Dashboards;
 import dev.mpp.proto.v1.History;
+import dev.mpp.proto.v1.HistoryRequest;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.NameServers;
 import dev.mpp.proto.v1.OperatorGrpc;
+import dev.mpp.proto.v1.PromotionBlockersRequest;
 import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.proto.v1.Timeline;
 import io.grpc.MethodDescriptor;
@@ -116,11 +119,16 @@ final class ApiController {
             JournalRequest.newBuilder().setNewest(true).setMax(1000).build(),
             Timeline.getDefaultInstance(),
             (query, http) -> timeline(query)));
-    registerParameterless(
+    endpoints.put(
         "history",
-        "Get recent server history",
-        History.getDefaultInstance(),
-        http -> dashboardData.history().get());
+        new QueryEndpoint<>(
+            "Get a service's recent commit rate, ACK wait, lag and predicted failover time",
+            HistoryRequest.getDefaultInstance(),
+            History.getDefaultInstance(),
+            (query, http) ->
+                dashboardData
+                    .history()
+                    .apply(findService(query.getService()), query.getSeconds())));
     registerParameterless(
         "name-servers",
         "Get each name server's current answers",
@@ -165,6 +173,13 @@ final class ApiController {
         path,
         new QueryEndpoint<>(
             summary, emptyRequest, replyPrototype, (q, http) -> handler.apply(http)));
+  }
+
+  /** Resolves a service name by the operator API's rules, which yield HTTP 400 for a wrong name. */
+  private ServiceName findService(String name) {
+    var request = PromotionBlockersRequest.newBuilder().setService(name).build();
+    return new ServiceName(
+        gateway.invoke(OperatorGrpc.getListPromotionBlockersMethod(), request).getService());
   }
 
   /** Reads a page of the journal and groups its entries into notable events. */

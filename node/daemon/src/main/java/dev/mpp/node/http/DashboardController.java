@@ -14,9 +14,11 @@ import io.micronaut.http.annotation.Produces;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
 
 /**
  * Serves the dashboard's self-contained static files. They reveal nothing about the deployment and
@@ -27,24 +29,24 @@ import java.util.Map;
 @Requires(beans = OperatorGateway.class)
 @ExecuteOn(NodeHttpServer.BLOCKING_ROUTES)
 final class DashboardController {
-  private static final Map<String, String> CONTENT_TYPES =
-      Map.of(
-          "dashboard.js",
-          "text/javascript; charset=utf-8",
+  private static final Set<String> SCRIPTS =
+      Set.of(
           "api.js",
-          "text/javascript; charset=utf-8",
-          "dom.js",
-          "text/javascript; charset=utf-8",
-          "model.js",
-          "text/javascript; charset=utf-8",
-          "views.js",
-          "text/javascript; charset=utf-8",
-          "manual.js",
-          "text/javascript; charset=utf-8",
+          "charts.js",
           "commands.js",
-          "text/javascript; charset=utf-8",
-          "icon.svg",
-          "image/svg+xml");
+          "copy.js",
+          "dashboard.js",
+          "dom.js",
+          "manual.js",
+          "model.js",
+          "topology.js",
+          "views.js");
+
+  private static final String SCRIPT_TYPE = "text/javascript; charset=utf-8";
+
+  /** Names the version of the chart library's WebJar, which is part of the paths of its files. */
+  private static final String UPLOT_PROPERTIES =
+      "/META-INF/maven/org.webjars.npm/uplot/pom.properties";
 
   /** A cross-origin navigation carries no session cookie, but a reload from this page does. */
   private static final String RELOAD_PAGE =
@@ -77,7 +79,7 @@ final class DashboardController {
     if (HttpAccessPolicy.isCrossOrigin(request)) {
       return HttpResponse.ok(RELOAD_PAGE).contentType(MediaType.TEXT_HTML_TYPE);
     }
-    String style = readResource("dashboard.css");
+    String style = readChartLibrary("uPlot.min.css") + readResource("dashboard.css");
     String hash = Base64.getEncoder().encodeToString(AccessToken.sha256(style));
     return HttpResponse.ok(
             readResource("index.html").replace(STYLE_PLACEHOLDER, "<style>" + style + "</style>"))
@@ -99,19 +101,24 @@ final class DashboardController {
   HttpResponse<String> asset(HttpRequest<?> request, @PathVariable("name") String name)
       throws IOException {
     accessPolicy.authorizePage(request);
-    if (name.equals("manual")) {
-      String path = request.getParameters().getFirst("page").orElse("");
-      return HttpResponse.ok(ManualPages.read(path).orElseThrow(HttpProblemException::notFound))
-          .header(HttpHeaders.CACHE_CONTROL, "no-cache")
-          .header(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8");
-    }
-    String type = CONTENT_TYPES.get(name);
-    if (type == null) {
-      throw HttpProblemException.notFound();
-    }
-    return HttpResponse.ok(readResource(name))
+    return switch (name) {
+      case "manual" -> {
+        String path = request.getParameters().getFirst("page").orElse("");
+        yield respond(
+            ManualPages.read(path).orElseThrow(HttpProblemException::notFound),
+            "text/plain; charset=utf-8");
+      }
+      case "icon.svg" -> respond(readResource(name), "image/svg+xml");
+      case "uplot.js" -> respond(readChartLibrary("uPlot.iife.min.js"), SCRIPT_TYPE);
+      case String script when SCRIPTS.contains(script) -> respond(readResource(name), SCRIPT_TYPE);
+      default -> throw HttpProblemException.notFound();
+    };
+  }
+
+  private static HttpResponse<String> respond(String content, String contentType) {
+    return HttpResponse.ok(content)
         .header(HttpHeaders.CACHE_CONTROL, "no-cache")
-        .header(HttpHeaders.CONTENT_TYPE, type);
+        .header(HttpHeaders.CONTENT_TYPE, contentType);
   }
 
   /**
@@ -121,6 +128,14 @@ final class DashboardController {
   private String peerOrigins(HttpRequest<?> request) {
     var urls = dashboardData.peerUrls(request.isSecure()).values();
     return accessPolicy.canRead(request) && !urls.isEmpty() ? " " + String.join(" ", urls) : "";
+  }
+
+  private static String readChartLibrary(String file) throws IOException {
+    Properties webJar = new Properties();
+    webJar.load(new StringReader(readResource(UPLOT_PROPERTIES)));
+    return readResource(
+        "/META-INF/resources/webjars/uplot/%s/dist/%s"
+            .formatted(webJar.getProperty("version"), file));
   }
 
   private static String readResource(String name) throws IOException {

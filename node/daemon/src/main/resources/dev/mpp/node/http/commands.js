@@ -1,6 +1,7 @@
 // Login and operator commands. Each command opens a dialog that shows a dry run and asks for a reason.
 import {fetchJson} from "./api.js";
-import {byId, h} from "./dom.js";
+import {withCommands} from "./copy.js";
+import {byId, h, levelText} from "./dom.js";
 
 const switchoverHint = cluster => cluster
   ? "New connections go to the new writer. Existing sessions continue."
@@ -20,8 +21,8 @@ const sendJson = (path, method, body) => fetchJson(path, {
 });
 
 function renderError(error) {
-  const message = h("p", {class: "DOWN"}, h("span", {class: "level"}, error.message));
-  return error.remedy ? [message, h("p", {}, error.remedy)] : [message];
+  const message = h("p", {}, levelText("DOWN", error.message));
+  return error.remedy ? [message, h("p", {}, withCommands(error.remedy))] : [message];
 }
 
 /**
@@ -86,7 +87,7 @@ function renderOpenIdLink() {
 function openLoginDialog(onLoggedIn = () => {}) {
   openDialog("Log in", [
     renderOpenIdLink(),
-    h("p", {class: "muted"}, "Enter an access token created with ", h("code", {}, "mpp token add"), "."),
+    h("p", {class: "muted"}, "Enter an access token created with ", withCommands("mpp token add"), "."),
     h("label", {}, "Token",
       h("input", {name: "token", type: "password", required: true, autocomplete: "current-password", autofocus: true})),
   ], "Log in", async (form, dialog) => {
@@ -111,8 +112,8 @@ function renderReply(reply) {
   const messages = distinctMessages(reply);
   if (reply.writePauseMillis) messages.push(`Writes were paused for ${formatSeconds(reply.writePauseMillis)}.`);
   return [
-    h("p", {class: "OK"}, h("span", {class: "level"}, done ? "Done" : "In progress. The dashboard updates automatically.")),
-    ...messages.map(message => h("p", {}, message)),
+    h("p", {}, levelText("OK", done ? "Done" : "In progress. The dashboard updates automatically.")),
+    ...messages.map(message => h("p", {}, withCommands(message))),
   ];
 }
 
@@ -143,7 +144,7 @@ function openCommandDialog(command) {
     const pause = reply.writePauseMillis != null ? `Writes will pause for about ${formatSeconds(reply.writePauseMillis)}.` : command.pauseHint;
     preview.replaceChildren(
       h("p", {}, h("b", {}, possible ? "Dry run" : "Command refused")),
-      h("ul", {}, distinctMessages(reply).map(message => h("li", {}, message)), possible && pause ? h("li", {}, pause) : null));
+      h("ul", {}, distinctMessages(reply).map(message => h("li", {}, withCommands(message))), possible && pause ? h("li", {}, pause) : null));
   }, error => {
     if (error.status === 401) setSession(null);
     preview.replaceChildren(...renderError(error));
@@ -152,7 +153,7 @@ function openCommandDialog(command) {
 
 function commandButton(label, command) {
   const click = () => openCommandDialog({submitLabel: label, ...command});
-  return h("button", {type: "button", "data-key": label, click}, `${label}…`);
+  return h("button", {type: "button", "data-key": command.title, click}, `${label}…`);
 }
 
 /** Returns buttons for the commands that apply to a service in its current state. */

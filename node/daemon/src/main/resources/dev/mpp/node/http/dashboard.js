@@ -2,24 +2,36 @@
 // Outdated data must never look current, so the age of a status includes its delay in transit. A stale page shows a
 // warning and, if the node has stopped responding, redirects to the dashboard of another site.
 import {fetchJson, parseMessage} from "./api.js";
+import {drawHistory} from "./charts.js";
 import * as commands from "./commands.js";
-import {byId, collapsible, formatTime, h, renderIfChanged} from "./dom.js";
+import {setKnownNames} from "./copy.js";
+import {byId, formatTime, h, renderIfChanged} from "./dom.js";
 import * as model from "./model.js";
+import {drawConnectors, renderTopology} from "./topology.js";
 import * as views from "./views.js";
 
 const STALE_AFTER_MILLIS = 5000;
 const RECONNECT_AFTER_MILLIS = 10000;
-const NAME_SERVER_POLL_MILLIS = 5000;
-const HISTORY_POLL_MILLIS = 60000;
+const NAME_SERVER_POLL_MILLIS = 2000;
+const READINESS_POLL_MILLIS = 3000;
+const HISTORY_POLL_MILLIS = 2000;
+const JOURNAL_POLL_MILLIS = 60000;
 const MAX_ROLE_CHANGES = 20;
+const HISTORY_RANGES = {"5 min": 300, "15 min": 900, "1 h": 3600};
 
-const queryPanels = new Map();
+// The width below which dashboard.css stacks the sites of the topology.
+const narrowScreen = matchMedia("(max-width: 44rem)");
+
 let otherDashboards = [];
 let status = null;
 let timelineEvents = [];
 let roleChanges = [];
-let history = {servers: []};
+let readiness = [];
+let history = null;
 let nameServers = [];
+let topology = null;
+let historySeconds = 900;
+let serviceOrder = {column: "status", reversed: false};
 let eventSource = null;
 
 // The browser's clock minus the node's clock, estimated from the status event with the smallest delay.
@@ -32,47 +44,35 @@ let connectedAt = 0;
 
 // ---- Queries ----------------------------------------------------------------------------------
 
-/** Returns a panel that fetches `path` whenever it is expanded. Panels are cached so that results survive rendering. */
-function queryPanel(title, path, renderReply) {
-  if (!queryPanels.has(path)) queryPanels.set(path, createQueryPanel(title, path, renderReply));
-  return queryPanels.get(path);
+/** Returns the only service or the one that the URL's fragment names, or undefined for the overview. */
+function selectedServiceName() {
+  const names = status.services.map(({service}) => service);
+  return names.length === 1 ? names[0] : names.find(name => `#${encodeURIComponent(name)}` === location.hash);
 }
 
-function createQueryPanel(title, path, renderReply) {
-  const output = h("div", {"aria-live": "polite"});
-  const load = async () => {
-    output.replaceChildren("…");
-    try {
-      const reply = await fetchJson(path);
-      output.replaceChildren(...renderReply(reply), h("p", {class: "muted"}, `Checked at ${formatTime(Date.now())}`));
-    } catch (error) {
-      output.replaceChildren(h("p", {}, `Request failed: ${error.message}`));
-    }
-  };
-  return h("details", {toggle: event => event.target.open && load()}, h("summary", {"data-key": path}, title), output);
-}
+const serviceQuery = () => `service=${encodeURIComponent(selectedServiceName() ?? "")}`;
 
-function serviceQueryPanels({service, activeSite, otherSites}) {
-  const query = `service=${encodeURIComponent(service)}`;
-  return [
-    activeSite ? queryPanel("Failover readiness", `ready?${query}`, views.renderReadiness) : null,
-    otherSites.map(site => queryPanel(`Promotion blockers at ${site}`, `why-not?${query}&site=${site}`, views.renderBlockers)),
-  ];
-}
-
-/** Returns a function that fetches `path` immediately and then periodically, except while the tab is hidden. */
-function createPoller(path, intervalMillis, onReply) {
+/**
+ * Returns a function that fetches currentPath() immediately and then periodically, except while the tab is hidden or
+ * the path is null. A reply is discarded if a later request has already been answered or the path has changed.
+ */
+function createPoller(currentPath, intervalMillis, onReply, onFailure = () => {}) {
   let timer = 0;
+  let requests = 0;
+  let latestAnswered = 0;
   return async function poll() {
     clearTimeout(timer);
     timer = setTimeout(poll, intervalMillis);
-    if (document.hidden) return;
-    try {
-      onReply(await fetchJson(path));
-      renderPage();
-    } catch {
-      // Keep the previous data. checkFreshness() reports an unreachable node.
-    }
+    const path = currentPath();
+    if (document.hidden || !path) return;
+    const request = ++requests;
+    // After a failure the previous data remains. checkFreshness() reports an unreachable node.
+    const reply = await fetchJson(path).catch(() => null);
+    if (request < latestAnswered || path !== currentPath()) return;
+    latestAnswered = request;
+    if (reply) onReply(reply);
+    else onFailure();
+    renderPage();
   };
 }
 
@@ -87,59 +87,89 @@ function announceToScreenReader(text) {
   region.textContent = text;
 }
 
-function renderHeader(services) {
+function renderHeader(services, selected) {
   const redirectedFrom = otherDashboards.find(({site}) => location.search === `?from=${site}`)?.site;
   byId("queried-site").textContent = `Connected to ${status.local.site}${redirectedFrom ? ` (${redirectedFrom} is unreachable)` : ""}`;
   byId("clock").textContent = formatTime(status.wallMillis - status.ageMillis, "short");
-  announceToScreenReader(services.map(({service, level, texts}) => `${service}: ${level}, ${texts.description}`).join(". "));
+  renderIfChanged("breadcrumb", {name: selected?.service, hasOverview: services.length > 1}, ({name, hasOverview}) =>
+    name ? [hasOverview ? [h("a", {href: "#"}, "All services"), " / "] : null, h("b", {}, name)] : h("b", {}, "All services"));
+  announceToScreenReader(services.map(({service, level, verdict}) => `${service}: ${level}, ${verdict.description}`).join(". "));
   document.title = services.length ? `${services[0].level} · MPP` : "MPP";
 }
 
-/** With one service, its controls appear below the topology. With several, each card contains its own. */
-function renderServicesAndControls(sites, services) {
-  const singleService = services.length === 1;
-  const cards = services.map(({texts, ...service}) => ({...service, textFields: Object.keys(texts).filter(field => texts[field])}));
-  const renderCardControls = service => singleService ? null : collapsible(`service ${service.service}`, "Actions and diagnostics",
-    h("div", {class: "actions"}, commands.serviceButtons(service)), serviceQueryPanels(service));
-  document.body.classList.toggle("multi-service", !singleService);
-  renderIfChanged("services", cards, () => views.renderServices(cards, renderCardControls));
-  document.querySelectorAll("article").forEach((card, i) => views.updateServiceTexts(card, services[i].texts));
-
-  const controls = {service: singleService ? cards[0] : null, siteActions: model.listSiteActions(sites, services)};
-  renderIfChanged("controls", controls, ({service, siteActions}) => [
-    h("div", {class: "actions"}, service && commands.serviceButtons(service), commands.siteButtons(siteActions)),
-    service && serviceQueryPanels(service),
-  ]);
-}
-
 /** Returns the button for the command that applies to a server now, or null. A node controls only its own servers. */
-function serverButton(server, services) {
+function serverButton(server, service) {
   if (!server.isLocal || server.pollFailure) return null;
   if (server.state.startsWith("FAILED") || server.state === "RECOVERING") return commands.recoverButton(server.address);
-  const service = services.find(candidate => candidate.service === server.service);
-  const canSwitchOver = service?.activeSite === server.site && !service.paused && !service.switchingOver && !service.observed;
+  const canSwitchOver = service.activeSite === server.site && !service.paused && !service.switchingOver && !service.observed;
   const isCandidate = server.state === "STANDBY" && server.promotable && server.level === "OK";
   return canSwitchOver && isCandidate ? commands.localSwitchoverButton(server) : null;
+}
+
+function sortBy(column) {
+  serviceOrder = {column, reversed: column === serviceOrder.column && !serviceOrder.reversed};
+  renderPage();
+}
+
+function renderOverview(sites, services, siteActions) {
+  renderIfChanged("verdict", services, views.renderOverallVerdict);
+  renderIfChanged("services", {services, serviceOrder},
+    () => views.renderServiceTable(model.sortServices(services, serviceOrder), serviceOrder, sortBy));
+  renderIfChanged("sites", {sites: sites.map(site => model.describeSite(site, sites)), siteActions},
+    ({sites: described}) => views.renderSites(described, commands.siteButtons(siteActions)));
+}
+
+function selectRange(seconds) {
+  historySeconds = seconds;
+  renderPage();
+  pollHistory();
+}
+
+function renderHistory(service) {
+  renderIfChanged("ranges", historySeconds, () => Object.entries(HISTORY_RANGES).map(([label, seconds]) =>
+    h("button", {type: "button", "data-key": label, "aria-pressed": `${seconds === historySeconds}`, click: () => selectRange(seconds)}, label)));
+  byId("history").hidden = history?.service !== service.service;
+  if (byId("history").hidden) return;
+  const {markers, outages} = model.buildAnnotations(service, timelineEvents, status.wallMillis);
+  drawHistory(history, markers, outages, status.wallMillis);
+}
+
+function renderService(service, sites, siteActions) {
+  renderIfChanged("verdict", service, views.renderVerdict);
+  renderIfChanged("action", {service, siteActions},
+    () => views.renderAction(service, [commands.serviceButtons(service), commands.siteButtons(siteActions)]));
+  topology = model.buildTopology(service, sites, nameServers, narrowScreen.matches);
+  renderIfChanged("topology", topology, renderTopology);
+  drawConnectors(topology);
+  renderIfChanged("servers", service, () => views.renderServers(service.servers, server => serverButton(server, service)));
+  renderHistory(service);
 }
 
 function renderPage() {
   if (!status) return;
   const sites = model.listSites(status);
-  const servers = model.listServers(status, sites);
-  const services = model.listServices(status, sites);
-  renderHeader(services);
-  renderServicesAndControls(sites, services);
-  renderIfChanged("warnings", model.listWarnings(status, services), views.renderWarnings);
-  const narrow = byId("topology").clientWidth < 480;
-  renderIfChanged("topology", {...model.buildTopology(sites, servers), narrow}, views.renderTopology);
-  renderIfChanged("timeline", timelineEvents.map(event => model.describeEvent(event, status.local.site)), views.renderTimeline);
-  byId("role-changes-section").hidden = !roleChanges.length;
-  renderIfChanged("role-changes", roleChanges, views.renderRoleChanges);
-  renderIfChanged("servers", model.attachHistory(servers, history),
-    serverList => views.renderServers(serverList, server => serverButton(server, services)));
-  renderIfChanged("connectivity", model.buildConnectivity(sites), views.renderConnectivity);
-  const routes = status.services.map(({service, activeSite, addresses}) => ({service, activeSite, addresses}));
-  renderIfChanged("name-servers", {nameServers, routes}, views.renderNameServers);
+  const services = model.listServices(status, sites, readiness);
+  const name = selectedServiceName();
+  const selected = services.find(({service}) => service === name);
+  const siteActions = model.listSiteActions(sites, services);
+  setKnownNames([...sites.map(({site}) => site), ...services.map(({service}) => service)]);
+  byId("main").hidden = false;
+  byId("main").className = selected ? "service-page" : "overview-page";
+  renderHeader(services, selected);
+  // Draining a site moves all services, so the button belongs to the page that shows them all.
+  if (selected) renderService(selected, sites, services.length === 1 ? siteActions : []);
+  else renderOverview(sites, services, siteActions);
+
+  const isShown = ({service}) => !selected || !service || service === name;
+  const warnings = model.listWarnings(status, services);
+  const timings = roleChanges.filter(isShown).slice(0, MAX_ROLE_CHANGES);
+  byId("warnings-section").hidden = !warnings.length;
+  renderIfChanged("warnings", warnings, views.renderWarnings);
+  renderIfChanged("timeline", timelineEvents.filter(isShown).map(event => model.describeEvent(event, !selected)), views.renderTimeline);
+  byId("role-changes-section").hidden = !timings.length;
+  renderIfChanged("role-changes", timings, views.renderRoleChanges);
+  renderIfChanged("network", {links: model.listLinks(sites), nameServers, service: name}, views.renderNetwork);
+  byId("network-section").hidden = !byId("network").childElementCount;
 }
 
 // ---- Live updates -----------------------------------------------------------------------------
@@ -178,7 +208,7 @@ function checkFreshness() {
 function redirectIfReachable({url}) {
   const icon = new Image();
   icon.addEventListener("load", () => {
-    if (isNodeUnresponsive()) location.replace(`${url}?from=${status?.local.site || ""}`);
+    if (isNodeUnresponsive()) location.replace(`${url}?from=${status?.local.site || ""}${location.hash}`);
   });
   icon.src = `${url}dashboard/icon.svg?${Date.now()}`;
 }
@@ -188,6 +218,7 @@ function onStatus(next) {
   const journalChanged = isFirst || next.lastEventSequence !== status.lastEventSequence || next.local.site !== status.local.site;
   const rolesChanged = isFirst || next.services.some((service, i) =>
     service.activeSite !== status.services[i]?.activeSite || service.activeConfirmed !== status.services[i]?.activeConfirmed);
+  const verdictsChanged = rolesChanged || next.services.some((service, i) => service.verdict.faultCode !== status.services[i].verdict.faultCode);
   status = next;
   clockOffsetMillis = Math.min(clockOffsetMillis, Date.now() - next.wallMillis);
   statusSentAt = next.wallMillis + clockOffsetMillis;
@@ -197,7 +228,8 @@ function onStatus(next) {
   if (journalChanged) pollTimeline();
   if (journalChanged) pollTimings();
   if (rolesChanged) pollNameServers();
-  if (rolesChanged) pollHistory();
+  if (verdictsChanged) pollReadiness();
+  if (isFirst) pollHistory();
 }
 
 function connect() {
@@ -214,10 +246,29 @@ function connect() {
   }, () => { /* Retried at the next reconnect. */ });
 }
 
-const pollTimeline = createPoller("timeline", HISTORY_POLL_MILLIS, reply => { timelineEvents = reply.events; });
-const pollTimings = createPoller("timings", HISTORY_POLL_MILLIS, reply => { roleChanges = reply.roleChanges.slice(0, MAX_ROLE_CHANGES); });
-const pollNameServers = createPoller("name-servers", NAME_SERVER_POLL_MILLIS, reply => { nameServers = reply.nameServers; });
-const pollHistory = createPoller("history", HISTORY_POLL_MILLIS, reply => { history = reply; });
+const pollTimeline = createPoller(() => status.services.length > 1 ? `timeline?${serviceQuery()}` : "timeline", JOURNAL_POLL_MILLIS,
+  reply => { timelineEvents = reply.events; });
+const pollTimings = createPoller(() => "timings", JOURNAL_POLL_MILLIS, reply => { roleChanges = reply.roleChanges; });
+const pollNameServers = createPoller(() => selectedServiceName() && "name-servers", NAME_SERVER_POLL_MILLIS,
+  reply => { nameServers = reply.nameServers; });
+// An outdated forecast could promise a failover that is no longer possible.
+const pollReadiness = createPoller(() => `ready?${serviceQuery()}`, READINESS_POLL_MILLIS,
+  reply => { readiness = reply.services; }, () => { readiness = []; });
+const pollHistory = createPoller(() => selectedServiceName() && `history?${serviceQuery()}&seconds=${historySeconds}`, HISTORY_POLL_MILLIS,
+  reply => { history = reply; });
+
+function pollAll() {
+  if (status) [pollTimeline, pollTimings, pollNameServers, pollReadiness, pollHistory].forEach(poll => poll());
+}
+
 connect();
 setInterval(checkFreshness, 1000);
-addEventListener("resize", renderPage);
+narrowScreen.addEventListener("change", renderPage);
+new ResizeObserver(() => topology && byId("topology").clientWidth && drawConnectors(topology)).observe(byId("topology"));
+document.addEventListener("visibilitychange", pollAll);
+addEventListener("hashchange", () => {
+  renderPage();
+  pollAll();
+  byId("main").focus({preventScroll: true});
+  scrollTo(0, 0);
+});

@@ -1,10 +1,14 @@
-// Pure functions that convert a StatusReply into the models that views.js renders.
+// Pure functions that convert a StatusReply into the models that the page renders.
 
-const LEVELS_WORST_FIRST = ["UNKNOWN", "DOWN", "DEGRADED", "OBSERVING", "OK"];
+const LEVELS_WORST_FIRST = ["DOWN", "UNKNOWN", "DEGRADED", "OBSERVING", "OK"];
 const DISPLAY_LEVELS = {OK: "OK", OK_INFO: "OK", OK_WARN: "DEGRADED", OK_CRITICAL: "DOWN", FAIL: "DOWN"};
-const MAX_SERVER_BOXES = 4;
-const MIN_CHART_STEPS = 4;
 const CHECKPOINT_CLASSES = {EXTERNAL: "External", EDGE: "Edge", INTERNAL: "Internal"};
+
+// With these faults the queried node sees no writable server, but cannot rule one out.
+const UNCERTAIN_FAULTS = ["node-stalled", "quorum-lost", "peer-not-proven-down", "fence-failed"];
+
+// Every site that is not next in line has these blockers, even in a healthy deployment.
+const ROUTINE_BLOCKERS = ["LEASE_HELD", "OUTRANKED", "NOT_SEMI_SYNC_REPLICA"];
 
 /** Maps a health level to OK, DEGRADED, DOWN or UNKNOWN, which are also CSS classes. */
 export const displayLevel = (health, stale) => stale ? "UNKNOWN" : DISPLAY_LEVELS[health] || "UNKNOWN";
@@ -39,58 +43,39 @@ function isSwitchoverTarget(site, serviceName) {
     && (pool.eligible || lacksOnlySemiSync(pool)));
 }
 
-/** Returns the services, worst first. `texts` holds the parts that may change every second. */
-export function listServices(status, sites) {
-  return status.services.map(({service, verdict, activeSite, observed, paused, switchover, addresses, failoverPrediction}) => ({
-    service,
-    level: verdict.level,
-    sinceWallMillis: verdict.sinceWallMillis,
-    runbook: verdict.runbook,
-    recentEventKinds: verdict.recentEvents.map(event => event.kind),
-    activeSite,
-    observed,
-    paused: !!paused,
-    switchingOver: !!switchover,
-    cluster: sites.some(site => site.pools.some(pool => pool.service === service && pool.cluster)),
-    otherSites: addresses.map(entry => entry.site).filter(site => site !== activeSite),
-    targetSites: sites.filter(site => site.site !== activeSite && isSwitchoverTarget(site, service)).map(site => site.site),
-    texts: {
-      description: verdict.description || verdict.summary,
-      headline: verdict.headline,
-      detail: [...verdict.details, failoverPrediction].filter(Boolean).join("\n"),
-      faultCode: verdict.faultCode,
-      dataRisks: verdict.dataRisks.join("\n"),
-      remedy: verdict.remedySteps.join("\n"),
-      ...Object.fromEntries(verdict.recentEvents.map(({kind, facts}) => [`last-${kind}`, facts.join("\n")])),
-      reason: switchover?.reason,
-    },
-  })).sort(compareWorstFirst);
-}
+// ---- Servers ----------------------------------------------------------------------------------
 
-function describeServer(site, pool, view, includeServiceInName) {
+/** `observedWriter` is the primary of a service in observe mode, in which no server is ACTIVE. */
+function describeServer(site, pool, view, failsafeWriter, observedWriter) {
   // After a failed poll, the facts are left over from an earlier poll.
-  const {replication, vitals, galera} = view.pollFailure ? {} : view.facts || {};
-  const isReplica = !!replication?.source && view.state !== "ACTIVE" && !site.stale;
+  const {replication, vitals, galera, semiSync, readOnly, writableByAdministrators} = view.pollFailure || site.stale ? {} : view.facts || {};
+  const address = formatAddress(view);
+  const isReplica = !!replication?.source && view.state !== "ACTIVE" && address !== observedWriter;
+  const isWritable = readOnly === false && !writableByAdministrators;
   const isReplicating = isReplica && replication.ioThreadRunning && replication.sqlThreadRunning;
-  const replicationStopped = isReplica && !isReplicating;
   const promotable = view.type !== "READ_ONLY";
   const state = view.override?.seeding ? "SEEDING" : isInHoldDown(view) ? "RECOVERING" : view.state;
   const stateName = !promotable && state === "STANDBY" ? "READ_ONLY" : state;
-  const galeraLabel = galera && !site.stale ? galera.description : "";
-  const lagLabel = isReplicating && replication.lagSeconds != null ? `lag ${replication.lagSeconds} s` : "";
+  const inFailsafeMode = address === failsafeWriter;
+  const level = state.startsWith("FAILED") && !site.stale ? "DOWN" : displayLevel(view.status, site.stale);
   return {
     site: site.site,
     service: pool.service,
-    address: formatAddress(view),
+    address,
     cluster: !!pool.cluster,
-    name: includeServiceInName ? `${pool.service.split(".")[0]} ${view.host}` : view.host,
+    name: pool.servers.some(other => other !== view && other.host === view.host) ? address : view.host,
     state,
-    stateLabel: site.stale ? `was ${stateName}` : stateName,
-    level: replicationStopped && view.status === "OK" ? "DEGRADED" : displayLevel(view.status, site.stale),
-    message: isInHoldDown(view) ? view.causeDetail : view.message || (isReplica ? replication.error : ""),
+    stateLabel: inFailsafeMode ? "ACTIVE" : site.stale ? `was ${stateName}` : stateName,
+    level: inFailsafeMode ? "OK" : isReplica && !isReplicating && level === "OK" ? "DEGRADED" : level,
+    note: inFailsafeMode ? "Writable in failsafe mode" : view.pollFailure && !site.stale ? `Poll failed (${view.pollFailure})` : galera?.description,
+    message: site.stale ? "" : isInHoldDown(view) ? view.causeDetail : view.message || (isReplica ? replication.error : ""),
+    isWriter: inFailsafeMode || (pool.cluster ? state === "ACTIVE" && !site.stale : isWritable && !isReplica && level !== "DOWN"),
     source: isReplica ? replication.source : null,
     isReplicating,
-    replicationLabel: replicationStopped ? "replication stopped" : galeraLabel || lagLabel,
+    isApplying: isReplica && replication.sqlThreadRunning,
+    lagSeconds: isReplicating ? replication.lagSeconds : null,
+    sendsAcks: !!semiSync?.acknowledging,
+    waitsForAcks: semiSync && semiSync.sourceEnabled && semiSync.operational,
     isLocal: site.isLocal,
     promotable,
     pollFailure: view.pollFailure,
@@ -99,75 +84,201 @@ function describeServer(site, pool, view, includeServiceInName) {
   };
 }
 
-export function listServers(status, sites) {
-  return sites.flatMap(site => site.pools.flatMap(pool =>
-    pool.servers.map(view => describeServer(site, pool, view, status.services.length > 1))));
+/** Describes the arrow that leads to a server, or returns null. A server that should replicate but does not has one too. */
+function describeReplication(server, servers) {
+  const source = server.source ? servers.find(other => other.address === server.source) : servers.find(other => other.isWriter);
+  if (server.isWriter || (!server.source && (!source || server.cluster))) return null;
+  const link = {source: server.source ?? source.address, sourceSite: source?.site, isLocal: source?.site === server.site};
+  if (!server.source) return server.level === "UNKNOWN" ? {...link, level: "UNKNOWN", text: "unknown"} : {...link, level: "DOWN", text: "not replicating"};
+  if (!server.isReplicating) return {...link, level: "DOWN", text: server.isApplying ? "disconnected" : "replication stopped"};
+  const mode = server.sendsAcks && source?.waitsForAcks !== false ? "semi-sync" : "async";
+  return {...link, level: "OK", text: `${mode} · lag ${server.lagSeconds == null ? "unknown" : `${server.lagSeconds} s`}`};
 }
 
-/** If a site has too many servers to draw, keeps the first unhealthy servers and summarizes the rest in one box. */
-function limitServerBoxes(servers) {
-  if (servers.length <= MAX_SERVER_BOXES) return servers;
-  const unhealthy = servers.filter(server => server.level !== "OK").slice(0, MAX_SERVER_BOXES - 1);
-  const rest = servers.filter(server => !unhealthy.includes(server));
-  const counts = Object.entries(Object.groupBy(rest, server => server.stateLabel))
-    .map(([label, group]) => `${group.length} ${label}`);
-  return [...unhealthy, {name: `${rest.length} servers`, stateLabel: counts.join(", ")}];
+// ---- Services ---------------------------------------------------------------------------------
+
+/** Answers where writes go. */
+function describeWrites({verdict, activeSite, failsafeWriter}, servers, localSite) {
+  const writers = servers.filter(server => server.isWriter);
+  const locations = writers.map(({site, name}) => `${site} · ${name}`);
+  if (writers.length > 1 && !writers[0].cluster) return {level: "DOWN", text: `${writers.length} writable servers`, note: locations.join(", ")};
+  if (verdict.level === "DOWN") {
+    return UNCERTAIN_FAULTS.includes(verdict.faultCode)
+      ? {level: "UNKNOWN", text: "Unknown", note: `${localSite} cannot confirm a writable server`}
+      : {level: "DOWN", text: "Nowhere", note: "Clients cannot write"};
+  }
+  if (!writers.length) return {level: "UNKNOWN", text: "Unknown", note: activeSite ? `${activeSite} holds the lease, but reports no writable server` : ""};
+  const note = failsafeWriter ? "Failsafe mode, without a lease" : writers.length > 1 ? `Also ${locations.slice(1).join(", ")}` : "";
+  return {level: "OK", text: locations[0], note};
 }
 
-function siteNote(site) {
-  if (site.stale) return "unreachable";
-  if (isIsolated(site)) return "isolated";
-  return site.maintenanceMode || (site.witness ? "votes" : "");
+/** Answers whether the service would survive the loss of its ACTIVE site, by the forecast of `mpp ready`. */
+function describeResilience({verdict, observed, paused, failsafeWriter, noFailoverTargetReason}, readiness) {
+  const no = note => ({level: "DOWN", text: "No", note});
+  if (verdict.level === "DOWN") {
+    return UNCERTAIN_FAULTS.includes(verdict.faultCode) ? {level: "UNKNOWN", text: "Unknown", note: ""} : no("The service is already down");
+  }
+  if (observed) return no("MPP only observes the service");
+  if (paused) return no("Automatic failover is paused");
+  if (failsafeWriter) return no("Writes stop if the replica or its link fails");
+  if (noFailoverTargetReason) return no(noFailoverTargetReason);
+  if (!readiness) return {level: "UNKNOWN", text: "Checking…", note: ""};
+  if (!readiness.failoverPossible) return no(readiness.summary);
+  const next = readiness.sites.find(site => site.role === "FAILOVER_ROLE_NEXT")?.site ?? "Another server";
+  return {level: "OK", text: "Yes", note: `${next} is ready to take over`};
 }
 
-const isInService = server => server.state === "ACTIVE" || server.state === "STANDBY";
-
-const POOL_LEVELS_WORST_FIRST = {FAIL: "DOWN", down: "DOWN", recovering: "DEGRADED", degraded: "DEGRADED", OK: "OK"};
-
-/** A pool's own status stays OK when its servers fail, so the condition also considers the servers. */
-function poolCondition({status, servers}) {
-  if (status === "FAIL") return "FAIL";
-  if (servers.every(isInService)) return "OK";
-  if (servers.some(isInService)) return "degraded";
-  return servers.some(isInHoldDown) ? "recovering" : "down";
+function listBlockers(readiness, addresses) {
+  const isCandidate = ({site, role}) => role !== "FAILOVER_ROLE_ACTIVE" && addresses.some(entry => entry.site === site);
+  return (readiness?.sites ?? []).filter(isCandidate).flatMap(({site, blockers}) =>
+    blockers.filter(({kind}) => !ROUTINE_BLOCKERS.includes(kind)).map(({description, remedy}) => ({site, description, remedy})));
 }
 
-function summarizePools({stale, pools}) {
-  if (stale) return {level: "UNKNOWN", text: "Pool unknown"};
-  if (!pools.length) return {level: "UNKNOWN", text: "No pools"};
-  const conditions = pools.map(poolCondition);
-  const worst = Object.keys(POOL_LEVELS_WORST_FIRST).find(condition => conditions.includes(condition));
-  const affected = conditions.filter(condition => condition === worst).length;
-  const servers = pools.flatMap(pool => pool.servers);
+/** Returns the services, worst first. `readiness` lists the available ServiceReadiness messages. */
+export function listServices(status, sites, readiness) {
+  const readinessByService = new Map(readiness.map(entry => [entry.service, entry]));
+  const pools = Map.groupBy(sites.flatMap(site => site.pools.map(pool => ({site, pool}))), ({pool}) => pool.service);
+  return status.services.map(entry => {
+    const {service, verdict, activeSite, observed, paused, switchover, addresses, failoverPrediction, failsafeWriter} = entry;
+    const ownPools = pools.get(service) ?? [];
+    const forecast = readinessByService.get(service);
+    const servers = ownPools.flatMap(({site, pool}) =>
+      pool.servers.map(view => describeServer(site, pool, view, failsafeWriter, observed && forecast?.activeServer)));
+    const lags = servers.map(server => server.lagSeconds).filter(lag => lag != null);
+    return {
+      service,
+      level: verdict.level,
+      verdict,
+      details: [...verdict.details, failoverPrediction, switchover?.reason && `reason: ${switchover.reason}`].filter(Boolean),
+      writes: describeWrites(entry, servers, status.local.site),
+      resilience: describeResilience(entry, forecast),
+      readiness: forecast,
+      blockers: listBlockers(forecast, addresses),
+      servers: servers.map(server => ({...server, link: describeReplication(server, servers)})),
+      lagSeconds: lags.length ? Math.max(...lags) : null,
+      addresses,
+      activeSite,
+      observed,
+      paused: !!paused,
+      switchingOver: !!switchover,
+      cluster: ownPools.some(({pool}) => pool.cluster),
+      targetSites: sites.filter(site => site.site !== activeSite && isSwitchoverTarget(site, service)).map(site => site.site),
+    };
+  }).sort(compareWorstFirst);
+}
+
+const compareText = (a, b) => a.localeCompare(b, "en", {numeric: true});
+
+// The order of each sortable column when it is first selected. Columns with a level start with the worst.
+const SERVICE_ORDERS = {
+  status: compareWorstFirst,
+  service: (a, b) => compareText(a.service, b.service),
+  writes: (a, b) => compareWorstFirst(a.writes, b.writes) || compareText(a.writes.text, b.writes.text),
+  resilience: (a, b) => compareWorstFirst(a.resilience, b.resilience),
+  lag: (a, b) => (b.lagSeconds ?? -1) - (a.lagSeconds ?? -1),
+};
+
+export function sortServices(services, {column, reversed}) {
+  return services.toSorted((a, b) => (reversed ? -1 : 1) * SERVICE_ORDERS[column](a, b) || SERVICE_ORDERS.service(a, b));
+}
+
+// ---- Sites and topology -----------------------------------------------------------------------
+
+function siteNote(site, hasWriter) {
+  if (site.stale) return {level: "DOWN", text: hasWriter ? "MPP node unreachable" : "unreachable"};
+  if (isIsolated(site)) return {level: "DOWN", text: "isolated"};
+  return site.maintenanceMode ? {level: "DEGRADED", text: site.maintenanceMode} : null;
+}
+
+const isPassing = checkpoint => displayLevel(checkpoint.status) === "OK";
+
+function countPassing(checkpoints) {
+  const passing = checkpoints.filter(isPassing).length;
+  return {level: passing === checkpoints.length ? "OK" : passing ? "DEGRADED" : "DOWN", text: `${passing}/${checkpoints.length} up`};
+}
+
+/** Counts a site's passing checkpoints, in total and in each class. Returns null if there are no current results. */
+function summarizeCheckpoints({stale, checkpoints}) {
+  if (stale || !checkpoints.length) return null;
+  const classes = Object.entries(CHECKPOINT_CLASSES)
+    .map(([kind, label]) => ({label, members: checkpoints.filter(checkpoint => checkpoint.kind === kind)}))
+    .filter(({members}) => members.length)
+    .map(({label, members}) => ({
+      label,
+      ...countPassing(members),
+      failures: members.filter(member => !isPassing(member)).map(({spec, message}) => `${spec.replace(/^\w+:/, "")} ${message}`),
+    }));
+  return {...countPassing(checkpoints), classes};
+}
+
+export function describeSite(site, sites, hasWriter = false) {
   return {
-    level: POOL_LEVELS_WORST_FIRST[worst],
-    text: `${pools.length === 1 ? "Pool" : `${affected}/${pools.length} pools`} ${worst}`,
-    serverCount: `${servers.filter(isInService).length}/${servers.length} in service`,
+    site: site.site,
+    note: siteNote(site, hasWriter),
+    checkpoints: summarizeCheckpoints(site),
+    brokenLinks: sites.filter(other => other !== site && !other.witness && arePartitioned(site, other)).map(other => other.site),
   };
 }
 
-export const isPassing = checkpoint => displayLevel(checkpoint.status) === "OK";
-
-/** Counts a site's passing checkpoints in each class. */
-export function summarizeCheckpoints({stale, checkpoints}) {
-  return Object.entries(CHECKPOINT_CLASSES).map(([kind, label]) => {
-    const all = checkpoints.filter(checkpoint => checkpoint.kind === kind);
-    if (stale || !all.length) return {label, level: "UNKNOWN", text: stale ? "unknown" : "none"};
-    const passing = all.filter(isPassing).length;
-    return {label, level: passing === all.length ? "OK" : passing ? "DEGRADED" : "DOWN", text: `${passing}/${all.length} up`};
-  });
+/** Arranges a site's servers so that each local replica is below its source. The writable server comes first. */
+function nestReplicas(servers) {
+  const remaining = new Set(servers);
+  const take = ({link, ...server}) => {
+    const replicas = [...remaining].filter(other => other.link?.isLocal && other.link.source === server.address);
+    replicas.forEach(replica => remaining.delete(replica));
+    return {server, link, replicas: replicas.map(take)};
+  };
+  // Only a replication cycle leaves a local replica to become a root.
+  const rootsFirst = servers.toSorted((a, b) => b.isWriter - a.isWriter || !!a.link?.isLocal - !!b.link?.isLocal);
+  return rootsFirst.flatMap(server => remaining.delete(server) ? [take({...server, link: server.link && {...server.link, isLocal: false}})] : []);
 }
 
-export function buildTopology(sites, servers) {
+/** Describes what the service name resolves to. Without name servers, uses the addresses of the site that has the writer. */
+function describeRoute({service, addresses, servers, level, writes, observed}, nameServers) {
+  const writerSites = new Set(level === "DOWN" ? [] : servers.filter(server => server.isWriter).map(server => server.site));
+  const answers = nameServers.flatMap(({name, answers: all}) => all.filter(answer => answer.service === service).map(answer => ({name, ...answer})));
+  const resolved = [...new Set(answers.length
+    ? answers.flatMap(answer => answer.addresses)
+    : addresses.filter(entry => writerSites.has(entry.site)).flatMap(entry => entry.addresses))];
+  const leadsTo = entry => resolved.some(address => entry.addresses.includes(address));
+  const isExplained = address => addresses.some(entry => writerSites.has(entry.site) && entry.addresses.includes(address));
+  const hasStrayAnswer = !resolved.every(isExplained);
+  const strayLevel = writes.level === "UNKNOWN" ? "UNKNOWN" : "DOWN";
+  const targets = addresses.filter(entry => leadsTo(entry) && (writerSites.has(entry.site) || hasStrayAnswer))
+    .map(({site}) => ({site, level: writerSites.has(site) ? "OK" : strayLevel}));
+  const silent = answers.filter(answer => !answer.addresses.length).length;
+  const route = {title: answers.length ? "DNS answer" : "Address", answer: resolved.join(", ") || "none", targets};
+  if (!resolved.length) return {...route, level: answers.length && !observed ? "DOWN" : "UNKNOWN", note: ""};
+  if (hasStrayAnswer) return {...route, level: strayLevel, note: strayLevel === "DOWN" ? "not writable" : ""};
+  return {...route, level: silent ? "DEGRADED" : "OK", note: silent ? `from ${answers.length - silent} of ${answers.length} name servers` : ""};
+}
+
+function witnessLinkLevel(witness, site) {
+  if (witness.stale && site.stale) return "UNKNOWN";
+  const reports = [[witness, site], [site, witness]].filter(([from]) => !from.stale);
+  return reports.some(([from, to]) => reportsLinkDown(from, to)) ? "DOWN" : "OK";
+}
+
+/**
+ * Builds the model of a service's diagram. Two sites side by side keep their places during a failover. In any other
+ * layout the site with the writer comes first, next to the DNS answer.
+ */
+export function buildTopology(service, sites, nameServers, narrow) {
+  const dataSites = sites.filter(site => service.addresses.some(entry => entry.site === site.site));
+  const route = describeRoute(service, nameServers);
+  const isTarget = ({site}) => route.targets.some(target => target.site === site);
+  if (narrow || dataSites.length > 2) dataSites.sort((a, b) => isTarget(b) - isTarget(a));
   return {
-    partitions: sites.flatMap((a, i) => sites.slice(i + 1).filter(b => arePartitioned(a, b)).map(b => [a.site, b.site])),
-    sites: sites.map(site => ({
-      site: site.site,
-      note: siteNote(site),
-      pool: site.witness ? null : summarizePools(site),
-      checkpoints: site.checkpoints.length ? summarizeCheckpoints(site) : [],
-      level: site.stale || isIsolated(site) ? "DOWN" : "",
-      servers: limitServerBoxes(servers.filter(server => server.site === site.site)),
+    service: service.service,
+    route: {...route, targets: route.targets.filter(target => dataSites.some(({site}) => site === target.site))},
+    sites: dataSites.map(site => {
+      const servers = service.servers.filter(server => server.site === site.site);
+      return {...describeSite(site, dataSites, servers.some(server => server.isWriter)), servers: nestReplicas(servers)};
+    }),
+    witnesses: sites.filter(site => site.witness).map(witness => ({
+      site: witness.site,
+      note: siteNote(witness),
+      links: dataSites.map(site => ({site: site.site, level: witnessLinkLevel(witness, site)})),
     })),
   };
 }
@@ -175,7 +286,7 @@ export function buildTopology(sites, servers) {
 /** Returns the node's warnings, plus any site maintenance that no service description mentions. */
 export function listWarnings(status, services) {
   const maintenance = status.siteMaintenance
-    .filter(({reason}) => !services.some(service => service.texts.description.includes(reason)))
+    .filter(({reason}) => !services.some(service => service.verdict.description.includes(reason)))
     .map(({site, mode, requestedBy, reason}) => ({message: `${site}: ${mode}, requested by ${requestedBy}: ${reason}`}));
   const warnings = status.warnings.map(({message, code, runbook}) => ({message, code, runbook}));
   return [...warnings, ...maintenance];
@@ -192,30 +303,16 @@ export function listSiteActions(sites, services) {
   });
 }
 
-/** Adds each server's time series. All charts start at `firstStep`, which skips the initial steps without data. */
-export function attachHistory(servers, history) {
-  return {
-    stepMillis: history.stepMillis,
-    endWallMillis: history.endWallMillis,
-    firstStep: Math.min(...history.servers
-      .flatMap(({states}) => [states.search(/[^-]/), Math.max(0, states.length - MIN_CHART_STEPS)]).filter(step => step >= 0)),
-    servers: servers.map(server => ({
-      ...server,
-      series: history.servers.find(series =>
-        series.site === server.site && series.service === server.service && series.server === server.address),
-    })),
-  };
+/** Lists the links that each reachable site reports, without the fields that change with every message. */
+export function listLinks(sites) {
+  return sites.filter(site => !site.stale && site.links.length).map(({site, links}) =>
+    ({site, links: links.map(({peer, up, rttMicros}) => ({peer, up, rttMillis: Math.ceil(rttMicros / 1000)}))}));
 }
 
-/** Omits the fields that change with every probe, which would cause needless rendering. */
-export function buildConnectivity(sites) {
-  return sites.filter(site => !site.witness).map(({site, stale, checkpoints, links}) => ({
-    site,
-    stale,
-    checkpoints: checkpoints.map(({spec, kind, status, message}) => ({spec, kind, status, message})),
-    links: links.map(({peer, up, rttMicros}) => ({peer, up, rttMillis: Math.ceil(rttMicros / 1000)})),
-  }));
-}
+// ---- Events -----------------------------------------------------------------------------------
+
+const ROLE_CHANGE_KINDS = ["failover", "switchover-completed"];
+const OUTAGE_KINDS = [...ROLE_CHANGE_KINDS, "write-outage"];
 
 // Titles by journal kind. Other kinds are capitalized.
 const EVENT_TITLES = {
@@ -231,14 +328,29 @@ function eventTitle({kind, sinceWallMillis}) {
 }
 
 /** Adds a title and a subject to a timeline event. Command output appears only in the event's journal entries. */
-export function describeEvent(event, localSite) {
+export function describeEvent(event, includeService) {
   const entry = event.entries.at(-1);
-  const subjects = new Set([entry.service, event.writeOutage ? "" : entry.subject].filter(Boolean));
+  const subjects = new Set([includeService && entry.service, event.writeOutage ? "" : entry.subject].filter(Boolean));
   return {
     ...event,
     title: eventTitle(entry),
-    subject: [...subjects].join(" · ") || localSite,
+    subject: [...subjects].join(" · "),
     text: entry.summary ?? entry.text,
     user: entry.user,
   };
+}
+
+/** Returns the markers and the periods without writes for a service's time axis. */
+export function buildAnnotations({service, verdict, writes}, events, nowMillis) {
+  const entries = events.filter(event => event.service === service).map(event => event.entries.at(-1));
+  const markers = entries.filter(({kind}) => kind === "fault" || ROLE_CHANGE_KINDS.includes(kind)).map(entry => ({
+    wallMillis: entry.wallMillis,
+    kind: ROLE_CHANGE_KINDS.includes(entry.kind) ? "role" : entry.sinceWallMillis ? "cleared" : "fault",
+    label: eventTitle(entry),
+    text: entry.summary ?? entry.text,
+  }));
+  const outages = entries.filter(entry => OUTAGE_KINDS.includes(entry.kind) && entry.sinceWallMillis)
+    .map(entry => ({startMillis: entry.sinceWallMillis, endMillis: entry.wallMillis}));
+  if (writes.level === "DOWN" && verdict.level === "DOWN" && verdict.sinceWallMillis) outages.push({startMillis: verdict.sinceWallMillis, endMillis: nowMillis});
+  return {markers, outages};
 }

@@ -17,7 +17,7 @@ import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.http.RawHttp.RawResponse;
-import dev.mpp.node.snapshot.ServerHistory;
+import dev.mpp.node.snapshot.HistoryRecorder;
 import dev.mpp.proto.v1.DnsLookupResult;
 import dev.mpp.proto.v1.NameServer;
 import dev.mpp.proto.v1.NameServers;
@@ -82,10 +82,12 @@ final class ApiControllerTest {
   }
 
   static DashboardData dashboardData() {
-    ServerHistory history = new ServerHistory();
-    history.onSnapshot(CONTROL.snapshot());
+    HistoryRecorder history = new HistoryRecorder();
+    history.sample(CONTROL.snapshot(), SnapshotFixtures.NOW_NANOS);
+    long laterNanos = SnapshotFixtures.NOW_NANOS + 1_000_000_000L;
     return new DashboardData(
-        () -> history.read(SnapshotFixtures.NOW_NANOS, SnapshotFixtures.WALL_MILLIS),
+        (service, seconds) ->
+            history.read(service, seconds, laterNanos, SnapshotFixtures.WALL_MILLIS),
         () -> NAME_SERVERS,
         () -> Map.of("site2", "http://10.2.0.10:7480"),
         () -> Map.of("site2", "https://10.2.0.10:7443"));
@@ -110,7 +112,8 @@ final class ApiControllerTest {
     "'/api/v1/plan?lost_sites=site1,site2', /sites/1/role, FAILOVER_ROLE_LOST",
     "/api/v1/ready, /services/0/service, mysql.eraser.com",
     "/api/v1/timeline?max=5, /site, site1",
-    "/api/v1/history, /servers/0/server, 10.1.0.1:3306",
+    "/api/v1/history, /service, mysql.eraser.com",
+    "/api/v1/history?service=mysql.eraser.com&seconds=60, /predictedFailoverMillis/0, 1000",
     "/api/v1/dashboards, /dashboards/0/url, http://10.2.0.10:7480/",
     "/api/v1/name-servers, /nameServers/0/answers/0/addresses/0, 10.1.0.1",
   })
@@ -129,6 +132,7 @@ final class ApiControllerTest {
   @ParameterizedTest
   @CsvSource({
     "/api/v1/why-not?service=other.test, 400, there is no service other.test",
+    "/api/v1/history?service=other.test, 400, there is no service other.test",
     "/api/v1/journal?max=many, 400, max",
     "/api/v1/journal?max=1e999999999, 400, max must be a 32-bit integer",
     "/api/v1/journal?newest=yes, 400, newest must be true or false",
@@ -272,6 +276,9 @@ final class ApiControllerTest {
             "model.js",
             "commands.js",
             "views.js",
+            "topology.js",
+            "charts.js",
+            "copy.js",
             "manual.js",
             "icon.svg")) {
       String path = name.isEmpty() ? "/" : "/dashboard/" + name;
@@ -280,7 +287,9 @@ final class ApiControllerTest {
       assertFalse(file.body().matches("(?s).*(https?://(?!www.w3.org/2000/svg)|innerHTML|eval).*"));
       size += file.body().length();
     }
-    assertTrue(size < 200_000, () -> "too much for a first look");
+    RawResponse chartLibrary = get("/dashboard/uplot.js");
+    chartLibrary.assertStatus(200, "var uPlot=").assertHeadContains("text/javascript");
+    assertTrue(size + chartLibrary.body().length() < 200_000, () -> "too much for a first look");
     RawResponse page = get("/");
     assertFalse(page.body().matches("(?s).*(<script>| style=| on\\w+=).*"));
     String style = page.body().replaceFirst("(?s).*<style>(.+)</style>.*", "$1");

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.TcpProxy;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
+import dev.mpp.core.model.AckWaits;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.ServerFacts;
@@ -338,6 +339,8 @@ abstract class ReplicationContract extends RealServerPairTestBase {
     insertAsync(72).get(DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     assertTrue(firstManaged.semiSync().operational());
     assertEquals(1, firstManaged.semiSync().clients());
+    AckWaits waits = firstManaged.semiSync().ackWaits();
+    assertTrue(waits.commits() > 0 && waits.totalMicros() > 0, waits::toString);
 
     secondManaged.assertSucceeds(new ServerCommand.StopIoThread());
     assertFalse(secondManaged.facts().isIoThreadStarted());

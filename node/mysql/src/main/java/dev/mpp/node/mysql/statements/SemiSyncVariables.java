@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.core.model.AckWaits;
+import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.ServerFacts.SemiSyncStatus;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
@@ -162,7 +164,11 @@ public record SemiSyncVariables(String sourcePrefix, String replicaPrefix) {
         Math.max(0, Rows.number(values, sourcePrefix + "_no_tx")),
         row.containsKey("commits_without_ack")
             ? OptionalLong.of(Rows.number(row, "commits_without_ack"))
-            : OptionalLong.empty());
+            : OptionalLong.empty(),
+        FailsafeStatus.NONE,
+        new AckWaits(
+            Math.max(0, Rows.number(values, sourcePrefix + "_tx_waits")),
+            Math.max(0, Rows.number(values, sourcePrefix + "_tx_wait_time"))));
   }
 
   /**

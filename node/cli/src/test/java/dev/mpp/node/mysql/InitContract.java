@@ -283,8 +283,11 @@ abstract class InitContract extends RealServerTestBase {
         .assertErrContains("unknown site oslo");
     assertTrue(Files.notExists(bundles));
 
-    init(options).assertOutContains("Wrote the bundles");
+    init(options + " --dry-run --no-auto-rejoin").assertOutOmits("rejoin");
+    init(options).assertOutContains("Wrote the bundles").assertOutContains("as powerful as root");
     Map<String, String> files = readBundles();
+    assertTrue(loadBundle("rome").services().getFirst().autoRejoin().isPresent());
+    assertEquals(files.get("hosts/paris/secrets/rejoin"), files.get("hosts/rome/secrets/rejoin"));
     for (String site : List.of("paris", "rome", "witness")) {
       assertEquals(files.get("hosts/paris/mpp.yml"), files.get("hosts/" + site + "/mpp.yml"));
       assertTrue(loadBundle(site).services().getFirst().observe());

@@ -39,6 +39,7 @@ class ConfigDocumentTest {
   void packagedExampleLoadsWithoutWarnings() throws Exception {
     Path secret = ConfigFixtures.writeSecret(dir, "s3cret", "rw-------");
     Files.createLink(secret.resolveSibling("repl"), secret);
+    Files.createLink(secret.resolveSibling("rejoin"), secret);
     for (String name : List.of("site1.crt", "site1.key", "ca.crt")) {
       TestProcesses.writeSecret(dir.resolve("tls").resolve(name), "");
     }

@@ -243,3 +243,4 @@ nav:
           - decisions/0077-unlogged-writes.md
           - decisions/0080-failover-budget.md
           - decisions/0074-takeover-from-a-dead-node.md
+          - decisions/0078-needless-fences.md

@@ -73,6 +73,43 @@ BEGIN
   CALL mpp.execute_sql(CONCAT('SET GLOBAL ', p_prefix, '_enabled = ', p_enabled));
 END */;;
 
+-- Completes commits that wait for the ACK of transactions which the semi-sync replica received on an earlier
+-- connection. Semi-sync stays on (rule R35 in docs/safety.md).
+--
+-- MariaDB logs no further commit behind two waiting groups. The procedure therefore interrupts the wait of the
+-- given statement, which completes its group. The caller has verified that the replica has that group.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.unblock_commits(IN p_query_id BIGINT UNSIGNED)
+SQL SECURITY DEFINER
+COMMENT 'MPP: completes commits that the semi-sync replica already has'
+BEGIN
+  DECLARE CONTINUE HANDLER FOR 1957 BEGIN END; -- the statement has already ended
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('unblock_commits'); END IF;
+  IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+      WHERE QUERY_ID = p_query_id AND STATE LIKE '%semi-sync ACK%' AND USER <> 'system user') THEN
+    KILL QUERY ID p_query_id;
+  END IF;
+END */;;
+
+-- The MySQL variant commits a heartbeat, whose ACK covers all earlier commits. It skips the GTIDs of heartbeats
+-- that are waiting themselves. p_query_id is ignored.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.unblock_commits*/;;
+/*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.unblock_commits(IN p_query_id BIGINT UNSIGNED)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: completes commits that the semi-sync replica already has'
+BEGIN
+  DECLARE stream VARCHAR(80) DEFAULT CONCAT(LEFT(@@GLOBAL.server_uuid, 24), '6d707068626e');
+  DECLARE unused, owned TEXT;
+  DECLARE gtid VARCHAR(80);
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('unblock_commits'); END IF;
+  SET owned = COALESCE(REGEXP_SUBSTR(@@GLOBAL.gtid_owned, CONCAT(stream, '[0-9:#]+')), '');
+  SET unused = GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), REGEXP_REPLACE(owned, '#[0-9]+', ''));
+  SET gtid = CONCAT(stream, ':', REGEXP_SUBSTR(GTID_SUBTRACT(unused, @@GLOBAL.gtid_executed), '[0-9]+', 38));
+  IF ${read-only} = 0 THEN
+    CALL mpp.commit_heartbeat(gtid);
+  END IF;
+END */;;
+
 -- Kills all binlog dump threads, so that no replica can send further ACKs on an existing connection.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.kill_dump_threads*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_dump_threads()

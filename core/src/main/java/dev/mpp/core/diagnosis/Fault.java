@@ -602,6 +602,11 @@ public record Fault(
                 FaultCode.REPLICATION_LAG,
                 "it is applying a large transaction or long statement",
                 "wait, because a restart would repeat that work; SHOW PROCESSLIST at {} shows what the applier is doing");
+        case OVERLOADED ->
+            serverFault(
+                FaultCode.SERVER_UNREACHABLE,
+                shortDescription,
+                "find the expensive queries with SHOW PROCESSLIST on {}, and check its disk");
         case TOO_MANY_CONNECTIONS -> serverFault(FaultCode.CONNECTIONS_EXHAUSTED, shortDescription);
         case ACCOUNT_LIMIT ->
             serverFault(
@@ -654,7 +659,7 @@ public record Fault(
             faultNeedingLocalCommand(
                 FaultCode.CANNOT_PROMOTE,
                 detail,
-                "fix the reported error, unless the promotion was only slow; then run mpp recover {}");
+                "fix the reported error, unless it is a timeout; then run mpp recover {}");
         case HOLD_DOWN -> faultNeedingLocalCommand(FaultCode.RECOVERING, detail);
         case MANUAL_RECOVERY ->
             faultNeedingLocalCommand(FaultCode.RECOVERING, detail, "mpp recover {}");

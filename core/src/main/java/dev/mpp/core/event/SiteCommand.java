@@ -199,16 +199,39 @@ public sealed interface SiteCommand {
     }
   }
 
-  /** Changes how a source server waits for semi-sync ACKs. */
-  record SetSemiSync(ServiceName service, ServerAddress server, long commandId, Action action)
+  /**
+   * Changes how a source server waits for semi-sync ACKs.
+   *
+   * @param replicaPosition for {@link Action#UNBLOCK_COMMITS}, what the semi-sync replica has
+   *     received
+   */
+  record SetSemiSync(
+      ServiceName service,
+      ServerAddress server,
+      long commandId,
+      Action action,
+      Optional<GtidSet> replicaPosition)
       implements SiteCommand {
+    public SetSemiSync(ServiceName service, ServerAddress server, long commandId, Action action) {
+      this(service, server, commandId, action, Optional.empty());
+    }
+
     public enum Action {
       ON,
       OFF,
       /** Turns semi-sync off and on again, which releases the waiting commits. */
       RESTART,
       /** Leaves the setting unchanged and kills the sessions of all acknowledging replicas. */
-      DISCONNECT_REPLICAS
+      DISCONNECT_REPLICAS,
+      /**
+       * Leaves the setting unchanged and completes waiting commits that the replica has received
+       * (R35).
+       */
+      UNBLOCK_COMMITS;
+
+      public boolean changesSetting() {
+        return this != DISCONNECT_REPLICAS && this != UNBLOCK_COMMITS;
+      }
     }
 
     public boolean isEnabling() {

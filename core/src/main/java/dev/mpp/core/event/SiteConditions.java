@@ -24,6 +24,13 @@ public interface SiteConditions {
    */
   boolean isDisconnected(long nowNanos);
 
+  /**
+   * Returns whether this process may keep acting for the site while it holds no lease (R30). One of
+   * two instances may not if it could miss its replacement and has further services, because it
+   * would fence the servers that the other instance promotes for them.
+   */
+  boolean mayActWithoutLease();
+
   /** Returns whether any proposal of this process has been committed. */
   boolean hasHadQuorum();
 

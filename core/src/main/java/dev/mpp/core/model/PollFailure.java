@@ -30,6 +30,11 @@ public enum PollFailure {
       "the server is running",
       ", but its replication status is blocked while it applies a large transaction or long statement",
       Liveness.UNKNOWN),
+  /** Reported only for an ACTIVE server that keeps answering the refreshes of its dead-man lock. */
+  OVERLOADED(
+      "the server is overloaded",
+      ": it answers simple statements, but MPP's polls time out",
+      Liveness.ALIVE),
   RESET("connection lost", Liveness.UNKNOWN),
   TOO_MANY_CONNECTIONS("too many connections", Liveness.ALIVE),
   ACCOUNT_LIMIT("the manager account has reached its connection limit", Liveness.ALIVE),
@@ -105,6 +110,7 @@ public enum PollFailure {
       case NO_GREETING -> "no-greeting";
       case NO_ANSWER -> "no-answer";
       case APPLIER_BUSY -> "applier-busy";
+      case OVERLOADED -> "overloaded";
       case RESET -> "reset";
       case TOO_MANY_CONNECTIONS -> "too-many-connections";
       case ACCOUNT_LIMIT -> "account-limit";
@@ -143,6 +149,14 @@ public enum PollFailure {
    */
   public boolean provesServerAlive() {
     return liveness == Liveness.ALIVE;
+  }
+
+  /** Returns whether the poll ran out of time, which a slow server causes as well as a dead one. */
+  public boolean isTimeout() {
+    return this == CONNECT_TIMEOUT
+        || this == NO_GREETING
+        || this == NO_ANSWER
+        || this == OVERLOADED;
   }
 
   /** Returns whether the connection was refused or the server reported that it is shutting down. */

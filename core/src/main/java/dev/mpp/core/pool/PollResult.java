@@ -15,10 +15,15 @@ public sealed interface PollResult {
   /**
    * MPP could not connect, authenticate or query in time.
    *
-   * @param servingEvidence a sentence on what shows that the server is serving anyway; empty if
-   *     nothing does. An ACTIVE server with such evidence keeps its role
+   * @param reasonToKeep why an ACTIVE server keeps its role anyway; empty if it does not
+   * @param serving whether that reason shows that the server is serving clients
    */
-  record ConnectFailure(String error, String servingEvidence) implements PollResult {
+  record ConnectFailure(String error, String reasonToKeep, boolean serving) implements PollResult {
+    /** Takes a sentence on what shows that the server is serving, or an empty string. */
+    public ConnectFailure(String error, String servingEvidence) {
+      this(error, servingEvidence, !servingEvidence.isEmpty());
+    }
+
     public ConnectFailure(String error) {
       this(error, "");
     }
@@ -43,7 +48,7 @@ public sealed interface PollResult {
    * still serving, otherwise no cause.
    */
   default HealthCause cause() {
-    return this instanceof ConnectFailure failure && !failure.servingEvidence().isEmpty()
+    return this instanceof ConnectFailure failure && failure.serving()
         ? HealthCause.Kind.UNREACHABLE_BUT_SERVING.withDetail("")
         : HealthCause.NONE;
   }

@@ -54,7 +54,7 @@ final class PoolRules {
   FAILED_*  healthy                                             unchanged, M6/M7
   -- in a failover pool, these rows take precedence --
   ACTIVE    replication failure    (or being promoted)          unchanged, floor OK_WARN
-  ACTIVE    connect, any count     a replica shows it serves *  unchanged, floor OK_WARN
+  ACTIVE    connect, any count     serving, or no successor *   unchanged, floor OK_WARN
   STANDBY   healthy *, PRIMARY     no server may be writable    promote, M1
   STANDBY   healthy *, PRIMARY     SECONDARY ACTIVE, auto       unchanged, floor, M5
   STANDBY   healthy *, PRIMARY     SECONDARY ACTIVE, hostile    fence it, then promote, M11
@@ -207,7 +207,7 @@ final class PoolRules {
                 server,
                 LastPoll.CONNECT_FAILURE,
                 ConnectFailureMessage.format(server.address, failure.error()),
-                failure.servingEvidence());
+                failure.reasonToKeep());
         case PollResult.NeverReached failure ->
             onNeverReached(server, ConnectFailureMessage.format(server.address, failure.error()));
         case PollResult.ReplicationFailure failure ->
@@ -255,11 +255,10 @@ final class PoolRules {
    * Counts a failed poll. At the failure limit, marks the server failed and fences it if it may be
    * writable, unless an exception such as a pause or override applies.
    *
-   * @param servingEvidence why an ACTIVE server is believed to be serving clients, which keeps it
-   *     ACTIVE in a failover pool; an empty string if there is no evidence
+   * @param reasonToKeep why an ACTIVE server keeps its role; empty if it does not
    */
   private void onFailedPoll(
-      MutableServer server, LastPoll kind, String error, String servingEvidence) {
+      MutableServer server, LastPoll kind, String error, String reasonToKeep) {
     countFailure(server, kind, error);
     server.cancelReservation();
     if (server.hasForcedState()) {
@@ -267,13 +266,13 @@ final class PoolRules {
     }
     boolean offline = kind == LastPoll.CONNECT_FAILURE;
     boolean active = server.state == ServerState.ACTIVE && server.pending == Pending.NONE;
-    boolean stillServing = active && !servingEvidence.isEmpty();
-    if (stillServing && server.consecutiveFailures >= config.failureLimit()) {
-      server.message = PoolMessage.of(error + "; kept ACTIVE: " + servingEvidence);
+    boolean kept = active && !reasonToKeep.isEmpty();
+    if (kept && server.consecutiveFailures >= config.failureLimit()) {
+      server.message = PoolMessage.of(error + "; kept ACTIVE: " + reasonToKeep);
     }
     boolean activeOrPromoting =
         server.state == ServerState.ACTIVE || server.pending == Pending.PROMOTING;
-    if (stillServing
+    if (kept
         || (active && (paused || server.override.pinsActive()))
         || (activeOrPromoting && !offline)) {
       server.floor = server.floor.worse(HealthLevel.OK_WARN);

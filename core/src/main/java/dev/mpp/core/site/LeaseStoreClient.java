@@ -19,6 +19,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -71,6 +72,15 @@ final class LeaseStoreClient {
    * leadership for that reason for this long.
    */
   private static final long LEADERSHIP_COOLDOWN_NANOS = 300_000_000_000L;
+
+  /**
+   * A returning site connects to the members one by one, and then catches up with the lease store.
+   * For this long, neither a missing link nor a stale copy shows a partial partition.
+   */
+  private static final long RECONNECT_GRACE_NANOS = 15_000_000_000L;
+
+  /** When each site was last out of contact with all members. */
+  private final Map<SiteId, Long> lostAtNanos = new HashMap<>();
 
   private long cooldownUntilNanos = LeaseClock.NEVER;
   private long peerStaleSinceNanos = LeaseClock.NEVER;
@@ -394,9 +404,11 @@ final class LeaseStoreClient {
             || nowNanos - lastLeadershipRequestAtNanos >= LEADERSHIP_RETRY_NANOS;
     isLeader = leader.equals(Optional.of(services.config.localSite()));
     leaderSinceNanos = LeaseClock.trackTrueSince(isLeader, leaderSinceNanos, nowNanos);
+    trackLostSites(nowNanos);
     boolean stale =
         isLeader
             && dataSitePeers()
+                .filter(peer -> !isReconnecting(peer, nowNanos))
                 .anyMatch(peer -> reportsStaleness(peer, /* behind= */ true, nowNanos));
     peerStaleSinceNanos = LeaseClock.trackTrueSince(stale, peerStaleSinceNanos, nowNanos);
     if (exiting || !due || leader.isEmpty()) {
@@ -408,6 +420,21 @@ final class LeaseStoreClient {
             : requestLeadershipIfUseful(leader.get(), nowNanos);
     lastLeadershipRequestAtNanos = command.isPresent() ? nowNanos : lastLeadershipRequestAtNanos;
     return command;
+  }
+
+  private void trackLostSites(long nowNanos) {
+    long sinceNanos = nowNanos - PeerState.UNREACHABLE_AFTER_NANOS;
+    for (PeerState target : services.peers.values()) {
+      if (target.lastContactAtNanos() < sinceNanos
+          && services.peers.values().stream()
+              .allMatch(peer -> reportedContactAtNanos(peer, target.site) < sinceNanos)) {
+        lostAtNanos.put(target.site, nowNanos);
+      }
+    }
+  }
+
+  private boolean isReconnecting(PeerState peer, long nowNanos) {
+    return lostAtNanos.getOrDefault(peer.site, LeaseClock.NEVER) > nowNanos - RECONNECT_GRACE_NANOS;
   }
 
   /**
@@ -492,7 +519,9 @@ final class LeaseStoreClient {
                                 && clock.entry().inSyncSites().contains(peer.site));
     Optional<SiteId> next =
         findBetterLeader(isHolder.or(needsToClaim), isHolder, nowNanos)
-            .or(() -> findBetterLeader(_ -> true, _ -> true, nowNanos));
+            .or(
+                () ->
+                    findBetterLeader(peer -> !isReconnecting(peer, nowNanos), _ -> true, nowNanos));
     if (next.isEmpty()
         && peerStaleSinceNanos != LeaseClock.NEVER
         && nowNanos - peerStaleSinceNanos >= leaseNanos / 2

@@ -744,6 +744,12 @@ public final class SiteController {
   /** Gives the services' handlers read access to the state of the site. */
   private final class Conditions implements SiteConditions {
     @Override
+    public boolean mayActWithoutLease() {
+      InstanceElection instances = services.election;
+      return instances == null || instances.isLinkUp() || services.managed.size() <= 1;
+    }
+
+    @Override
     public Optional<PoolHealth> stepDownReason() {
       return process.stepDownReason;
     }

@@ -189,12 +189,12 @@ abstract class PoolReferenceModel extends ModelServerSet {
         String error = "Could not connect to mysql host " + server.host + ": " + f.error();
         countFailure(server, "connect", error);
         server.servingPerReplica =
-            !f.servingEvidence().isEmpty() && server.hasState("ACTIVE") && !server.isBusy();
+            !f.reasonToKeep().isEmpty() && server.hasState("ACTIVE") && !server.isBusy();
         onFailedPoll(server, true, error);
         if (server.servingPerReplica
             && server.consecutiveFailures >= failureLimit
             && trustsReplicaEvidence()) {
-          server.message = error + "; kept ACTIVE: " + f.servingEvidence();
+          server.message = error + "; kept ACTIVE: " + f.reasonToKeep();
         }
         server.servingPerReplica = false;
       } else if (result instanceof PollResult.ReplicationFailure f) {

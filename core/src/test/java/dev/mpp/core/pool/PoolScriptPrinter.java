@@ -84,7 +84,7 @@ final class PoolScriptPrinter {
           }
         }
         case PollResult.ConnectFailure f ->
-            line.append(f.servingEvidence().isEmpty() ? "=connect:" : "=vouched:")
+            line.append(f.reasonToKeep().isEmpty() ? "=connect:" : "=vouched:")
                 .append(quoted(f.error()));
         case PollResult.NeverReached f -> line.append("=unanswered:").append(quoted(f.error()));
         case PollResult.ReplicationFailure f ->

@@ -67,6 +67,7 @@ final class ColdStartTest extends ControllerFixture {
   @Test
   void lastActiveServerSkipsHoldDownWhileRoleIsVacant() {
     becomeActive();
+    recordStandbyInSync();
     advanceWithPollTimeouts(4);
     assertEquals(ServerState.FAILED_OFFLINE, state());
     for (int i = 0; i < 50 && leaseEntry().holder().isPresent(); i++) {

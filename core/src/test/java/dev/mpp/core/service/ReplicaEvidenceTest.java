@@ -58,6 +58,17 @@ final class ReplicaEvidenceTest extends ControllerFixture {
     }
   }
 
+  /**
+   * Lets B take over without being in sync, so that only the evidence can keep the server ACTIVE.
+   */
+  private void useAsynchronousReplication() {
+    leaseState = SiteFixtures.vacantLeaseLastActiveAt(SERVICE, A);
+    start(draft -> draft.rpoZero = false, FIRST_SERVER);
+    becomeActive();
+    poll(writable());
+    commands.clear();
+  }
+
   private String message() {
     return poolServer(FIRST_SERVER).message();
   }
@@ -143,12 +154,14 @@ final class ReplicaEvidenceTest extends ControllerFixture {
   /** Progress reported just after the failure happened before it. */
   @Test
   void failsAtThresholdDespiteEarlierReplicaProgress() {
+    useAsynchronousReplication();
     failPollsFor(PollFailure.NO_ANSWER, 900, 200, true);
     assertFailedAndFenced();
   }
 
   @Test
   void staysActiveWhenOnlyMppCannotReachServer() {
+    useAsynchronousReplication();
     failPollsFor(PollFailure.CONNECT_TIMEOUT, 8_000, 900, true);
     assertStaysActive();
     assertEquals(8, poolServer(FIRST_SERVER).consecutiveFailures());
@@ -156,7 +169,21 @@ final class ReplicaEvidenceTest extends ControllerFixture {
 
   @Test
   void failsWhenReplicaIsConnectedButIdle() {
+    useAsynchronousReplication();
     failPollsFor(PollFailure.NO_GREETING, 4_000, 900, false);
+    assertFailedAndFenced();
+  }
+
+  @Test
+  void overloadedServerStaysActiveUntilItsCommitsStop() {
+    useAsynchronousReplication();
+    failPollsFor(PollFailure.OVERLOADED, 20_000, 4_000, true);
+    failPollsFor(PollFailure.OVERLOADED, 8_000, 4_000, false);
+    assertStaysActive();
+    Fault fault = Fault.ofPool(A, view(), true).getFirst();
+    assertEquals("the server is overloaded", fault.detail());
+    assertContains(fault.remedy(), "SHOW PROCESSLIST");
+    failPollsFor(PollFailure.OVERLOADED, 4_000, 4_000, false);
     assertFailedAndFenced();
   }
 

@@ -196,6 +196,7 @@ final class SiteControllerTest extends ControllerFixture {
   @Test
   void releasesAfterFailedFenceOnlyOnceDeadManSwitchHasFired() {
     becomeActive();
+    recordStandbyInSync();
     timeOutPolls(FIRST_SERVER, 4);
     assertEquals(ServerState.FAILED_OFFLINE, state());
     assertNotReleasedFor(3500);
@@ -212,7 +213,9 @@ final class SiteControllerTest extends ControllerFixture {
       pollAfter(1000, writable().noDeadMan());
       commit();
     }
+    recordStandbyInSync();
     timeOutPolls(FIRST_SERVER, 4);
+    assertEquals(ServerState.FAILED_OFFLINE, state());
     assertNotReleasedFor(20_000);
   }
 

@@ -42,7 +42,7 @@ final class BugScript {
           case ENABLED_BEFORE_RECORD -> BugScript::killNodeAtFirstPermit;
           case RECORD_REMOVED_EARLY -> BugScript::killNodeAfterFailsafeIsTurnedOff;
           case PERMIT_IGNORED -> BugScript::killNodeBehindFirewall;
-          case RELEASE_IS_FENCE -> script -> script.world.faults.dropMpp(script.active);
+          case RELEASE_IS_FENCE -> BugScript::failServerBehindFirewall;
           case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
           case STOP_BEFORE_FENCE -> BugScript::loseActiveNode;
           case LAN_TAKEOVER -> BugScript::isolateSiteWhoseLanIsCut;
@@ -168,6 +168,11 @@ final class BugScript {
     boolean lies = world.bugs.isEnabled(InjectedBug.HOOK_LIES);
     hooks.unreachableIsFenced = lies;
     hooks.scriptedRun = SimFenceHooks.Run.DOES_NOTHING;
+    failServerBehindFirewall();
+  }
+
+  /** MPP would keep the server ACTIVE, because its replica still receives from it. */
+  private void failServerBehindFirewall() {
     world.faults.dropMpp(active);
     new SimOperator(world).declareFailed(active);
   }

@@ -122,7 +122,7 @@ final class SimCommandExecutor {
                   server.startReplication(
                       r.ackMode(), () -> server.replicateFrom(world.server(r.source()))));
       case SiteCommand.SetSemiSync c ->
-          sendChange(c.server(), c.commandId(), server -> server.waitForReplicas(c.action()));
+          sendChange(c.server(), c.commandId(), server -> server.setSemiSync(c));
       case SiteCommand.PreferLeadership p -> world.leaseStore.requestLeadership(site);
       case SiteCommand.YieldLeadership y -> world.leaseStore.transferLeadership(site, y.member());
       case SiteCommand.AppendJournal j -> journal(j);
@@ -333,7 +333,9 @@ final class SimCommandExecutor {
                 server -> tryMakeWritable(server, w, deadlineNanos),
                 ok -> reportWritableDone(w, ok));
     long processGeneration = site.processGeneration;
-    if (world.bugs.isEnabled(InjectedBug.UNCONDITIONAL_PROMOTION)) {
+    if (world.server(w.server()).promotionTimesOut) {
+      reply(w.budgetNanos(), false, ok -> reportWritableDone(w, ok));
+    } else if (world.bugs.isEnabled(InjectedBug.UNCONDITIONAL_PROMOTION)) {
       world.time.after(random.oneIn(2) ? random.nanosBetweenMillis(0, 12_000) : 0, promote);
     } else {
       world.time.after(

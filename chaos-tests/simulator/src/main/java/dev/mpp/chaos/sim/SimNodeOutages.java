@@ -105,8 +105,8 @@ final class SimNodeOutages {
       }
       restore(stopped);
       expectRecovery(situation);
-    } else if (activeSite.hasStandby()) {
-      // An instance without a lease fences its server, because the other one may be acting (R30).
+    } else if (activeSite.hasStandby() && outage != Outage.OTHER_NODES_DOWN) {
+      // An instance that takes over without the other one's state fences the server first (R32).
       world.advance(durationNanos);
       restore(stopped);
       expectRecovery(situation);

@@ -31,6 +31,9 @@ final class SimPoller {
   private boolean pollInFlight;
   private boolean accessDenied;
 
+  /** The time after which every poll fails although the server works; 0 if polls are answered. */
+  private long forcedTimeoutNanos;
+
   /** The true time of the next poll, or {@code Long.MAX_VALUE} if none is scheduled. */
   private long nextPollNanos = Long.MAX_VALUE;
 
@@ -46,6 +49,11 @@ final class SimPoller {
   void setAccessDenied(boolean on) {
     accessDenied = on;
     pollWithin(0);
+  }
+
+  /** Makes all further polls time out, as on an overloaded server that keeps its dead-man lock. */
+  void timeOutAfter(long timeoutNanos) {
+    forcedTimeoutNanos = timeoutNanos;
   }
 
   void onProcessStarted() {
@@ -90,6 +98,9 @@ final class SimPoller {
     } else if (server.frozen || site.losesPacketsTo(server)) {
       delayNanos = TIMEOUT_NANOS;
       answer = unreachable("no answer in 700 ms", false);
+    } else if (forcedTimeoutNanos > 0) {
+      delayNanos = forcedTimeoutNanos;
+      answer = unreachable("no answer", false);
     } else if (accessDenied) {
       delayNanos = random.nanosBetweenMillis(0, 3);
       answer = accessDeniedEvent(server);

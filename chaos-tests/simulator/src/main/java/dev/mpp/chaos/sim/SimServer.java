@@ -5,7 +5,7 @@ import dev.mpp.chaos.sim.base.SimClock;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.chaos.sim.base.SimTransactionLog;
 import dev.mpp.chaos.sim.base.WritePeriod;
-import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CommitDelay;
@@ -175,6 +175,9 @@ final class SimServer {
   boolean promotionFailsEarly;
 
   boolean promotionFailsLate;
+
+  /** Makes promotions run out of time before they change anything. */
+  boolean promotionTimesOut;
 
   /**
    * How far the injected bug sets the clock back, which delays the event scheduler by the same
@@ -1070,9 +1073,15 @@ final class SimServer {
     ioThreadConnected = false;
   }
 
-  void waitForReplicas(Action mode) {
-    switch (mode) {
-      case ON, OFF -> waitForReplicas(mode == Action.ON);
+  void setSemiSync(SiteCommand.SetSemiSync command) {
+    switch (command.action()) {
+      case UNBLOCK_COMMITS -> {
+        service.catchUp();
+        if (command.replicaPosition().orElseThrow().hasReached(executed())) {
+          releaseWaitingCommits();
+        }
+      }
+      case ON, OFF -> waitForReplicas(command.isEnabling());
       case RESTART -> {
         waitForReplicas(false);
         waitForReplicas(true);

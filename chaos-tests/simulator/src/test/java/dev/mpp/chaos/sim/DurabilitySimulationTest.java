@@ -384,6 +384,28 @@ final class DurabilitySimulationTest {
     advanceSeconds(30); // The checker fails if the former site takes over without these commits.
   }
 
+  /** No replica is connected, so no unknown replica can be acknowledging the commits. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void strictModeWaitsUntilPartitionedPairShrinksInSyncSet(boolean heals) {
+    Scenario pair = new Scenario(1, 2, Set.of());
+    world = new SimWorld(SimDeployment.of(pair, BugSelection.NONE), 1, BugSelection.NONE, trace);
+    world.configureStrict(true);
+    awaitActive();
+    long promotions = world.checker.promotions();
+    world.faults.changeLinks(() -> world.net.isolate(active.site, true));
+    advanceSeconds(16);
+    assertTrue(active.isWritable(), this::trace);
+    if (heals) {
+      world.faults.changeLinks(() -> world.net.isolate(active.site, false));
+      advanceSeconds(20);
+      awaitAcknowledgedWrite();
+      assertEquals(promotions, world.checker.promotions(), this::trace);
+    } else {
+      runUntil(12, () -> !active.isWritable());
+    }
+  }
+
   /** The pair cannot shrink its in-sync set, and the count of connections returns to one. */
   @Test
   void strictModeSuspendsWritesWhenUnknownReplicaJoinsPartitionedPair() {

@@ -582,6 +582,18 @@ final class MultiServerSimulationTest {
     runUntil(15_000, target::isWritable);
   }
 
+  @Test
+  void drainRetriesTargetWhosePromotionTimedOut() {
+    deploy(SimDeployment.faultFree(), 1);
+    SimServer target = serversAt(1 - active.site).getFirst();
+    target.promotionTimesOut = true;
+    drainActiveSite();
+    runUntil(10_000, () -> writableServer().isEmpty());
+    runUntil(10_000, active::isWritable);
+    target.promotionTimesOut = false;
+    runUntil(70_000, target::isWritable);
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void blocksRollbackWithoutWritesOfBrieflyWritableTarget(long seed) {

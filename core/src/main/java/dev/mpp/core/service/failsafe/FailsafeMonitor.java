@@ -123,16 +123,10 @@ public final class FailsafeMonitor implements WriterContinuity {
 
   // The writer's site
 
-  /**
-   * Returns the local server that may continue without a lease if its permit is valid. A site with
-   * two instances has none, because its other instance may be acting.
-   */
+  /** Returns the local server that may continue without a lease if its permit is valid. */
   Optional<LocalServerState> grantedServer() {
     return servingGrant()
-        .filter(
-            _ ->
-                lease.entry().isHeldBySite(topology.localSite())
-                    && topology.config().instancePair().isEmpty())
+        .filter(_ -> lease.entry().isHeldBySite(topology.localSite()) && site.mayActWithoutLease())
         .map(grant -> localPool.localServerOrNull(grant.server()));
   }
 

@@ -6,7 +6,6 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -14,7 +13,6 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
-import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
@@ -42,7 +40,6 @@ import dev.mpp.core.settings.StallPolicy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -55,19 +52,11 @@ public final class PollResultHandler {
   private static final long FAST_POLL_DURATION_NANOS = 5_000_000_000L;
   private static final long FAST_POLL_INTERVAL_NANOS = 50_000_000L;
 
-  /** The interval between a peer's routine views plus their transit time. */
-  private static final long VIEW_DELAY_NANOS = 600_000_000L;
-
-  /** Longer than the interval between heartbeats and between the polls that see them. */
-  private static final long PROGRESS_WINDOW_NANOS = 3_000_000_000L;
-
-  /** A server that shuts down closes its port first and sends its last commits within this time. */
-  private static final long SHUTDOWN_DRAIN_NANOS = 1_000_000_000L;
+  /** Two positions of a replica must reach the ACTIVE site before its failure limit. */
+  private static final long EVIDENCE_POLL_INTERVAL_NANOS = 250_000_000L;
 
   /** Within this time, the replicas of a former ACTIVE server get a new source. */
   private static final long REPOINT_WINDOW_NANOS = 5_000_000_000L;
-
-  private record ReplicaProgress(long progress, long advancedAtNanos) {}
 
   /** A generous bound on the time from a poll at another site to the arrival of its view. */
   private static final long MAX_VIEW_LATENCY_NANOS = 2_000_000_000L;
@@ -94,11 +83,8 @@ public final class PollResultHandler {
 
   private final Map<ServerAddress, HeartbeatLagEstimator> lagEstimators = new HashMap<>();
 
-  /** Each replica's progress in receiving from an ACTIVE server that this process cannot poll. */
-  private final Map<ServerAddress, ReplicaProgress> replicaProgress = new HashMap<>();
-
-  private long activeUnreachableSinceNanos = LeaseClock.NEVER;
-  private long activeRefusingSinceNanos = LeaseClock.NEVER;
+  private final ServingEvidence servingEvidence;
+  private final FutileFenceRule futileFence;
 
   private long diskFullSinceNanos = LeaseClock.NEVER;
 
@@ -137,6 +123,8 @@ public final class PollResultHandler {
     this.poolDriver = poolDriver;
     this.fencing = fencing;
     this.stallFailover = stallFailover;
+    this.servingEvidence = new ServingEvidence(context);
+    this.futileFence = new FutileFenceRule(context, pairPeer, strictMode);
   }
 
   /**
@@ -191,9 +179,7 @@ public final class PollResultHandler {
     }
     recordPollFailure(server, null, "", step);
     if (active) {
-      activeUnreachableSinceNanos = LeaseClock.NEVER;
-      activeRefusingSinceNanos = LeaseClock.NEVER;
-      replicaProgress.clear();
+      servingEvidence.reset();
     }
     if (server.polls.hasIoThreadChanged() || positionAwaited) {
       // A promotion at another site may be waiting for this.
@@ -470,15 +456,27 @@ public final class PollResultHandler {
         localPool.pollWithin(server.address, topology.service().retryIntervalNanos(), step);
         return;
       }
-      String servingEvidence =
-          localPool.isActive(event.server()) ? findServingEvidence(event, step) : "";
-      submitToPool(
-          event.server(),
-          server.polls.facts().isEmpty() && servingEvidence.isEmpty()
-              ? new PollResult.NeverReached(event.error())
-              : new PollResult.ConnectFailure(event.error(), servingEvidence),
-          step);
+      submitToPool(event.server(), evaluateFailure(server, event, step), step);
     }
+  }
+
+  private PollResult evaluateFailure(
+      LocalServerState server, SiteEvent.PollFailed poll, StepContext step) {
+    if (localPool.isActive(server.address)) {
+      String evidence = servingEvidence.onPollFailed(server, poll.failure(), step);
+      if (!evidence.isEmpty()) {
+        return new PollResult.ConnectFailure(poll.error(), evidence);
+      }
+      if (futileFence.isFenceFutile(server, poll.failure(), step)) {
+        return new PollResult.ConnectFailure(
+            poll.error(),
+            "no other server could take over",
+            poll.failure() == PollFailure.OVERLOADED);
+      }
+    }
+    return server.polls.facts().isEmpty()
+        ? new PollResult.NeverReached(poll.error())
+        : new PollResult.ConnectFailure(poll.error());
   }
 
   /**
@@ -532,7 +530,9 @@ public final class PollResultHandler {
    * in-sync replica once its ACTIVE server is lost.
    */
   public void pollQuicklyIfAwaited(StepContext step) {
-    pollReplicasOfRefusingServer(step);
+    servingEvidence.update(step);
+    positionAwaited = false;
+    pollReplicasOfFailingServer(step);
     LeaseEntry entry = lease.entry();
     boolean activeMissing =
         topology.service().rpoZero()
@@ -556,7 +556,6 @@ public final class PollResultHandler {
             activeMissing || assigned.isPresent() || !stopped.isEmpty(),
             fastPollSinceNanos,
             step.nowNanos());
-    positionAwaited = false;
     if (fastPollSinceNanos == LeaseClock.NEVER
         || (stopped.isEmpty()
             && step.nowNanos() - fastPollSinceNanos >= FAST_POLL_DURATION_NANOS)) {
@@ -576,22 +575,33 @@ public final class PollResultHandler {
   }
 
   /**
-   * Polls local replicas quickly while their remote source appears down. The ACTIVE site accepts a
-   * refused connection as a crash only after these replicas have disconnected.
+   * Polls local replicas quickly while their remote source fails its polls. The ACTIVE site accepts
+   * a refused connection as a crash only after these replicas have disconnected. After another
+   * failure, it keeps the server if they are still receiving ({@link ServingEvidence}).
    */
-  private void pollReplicasOfRefusingServer(StepContext step) {
+  private void pollReplicasOfFailingServer(StepContext step) {
     if (!ownership.isHeldByOtherSite()) {
       return;
     }
     for (ServerObservation source :
         directory.observationsAt(lease.entry().holder().orElseThrow(), step)) {
-      if (source.pollFailure().filter(PollFailure::indicatesServerDown).isPresent()
-          && source.facts().filter(facts -> !facts.isReadOnly()).isPresent()) {
-        for (LocalServerState replica : localPool.localServers()) {
-          if (replica.polls.isConnectedToSource()
-              && (!topology.hasMoreThanTwoServers() || replica.polls.hasSource(source.address()))) {
-            localPool.pollWithin(replica.address, 2 * FAST_POLL_INTERVAL_NANOS, step);
-          }
+      if (source.pollFailure().isEmpty()
+          || source.facts().filter(facts -> !facts.isReadOnly()).isEmpty()) {
+        continue;
+      }
+      boolean down = source.pollFailure().get().indicatesServerDown();
+      boolean undecided =
+          source.state() == ServerState.ACTIVE
+              && source.consecutiveFailures() < topology.service().pool().failureLimit();
+      for (LocalServerState replica : localPool.localServers()) {
+        if ((down || undecided)
+            && replica.polls.isConnectedToSource()
+            && (!topology.hasMoreThanTwoServers() || replica.polls.hasSource(source.address()))) {
+          positionAwaited |= !down;
+          localPool.pollWithin(
+              replica.address,
+              down ? 2 * FAST_POLL_INTERVAL_NANOS : EVIDENCE_POLL_INTERVAL_NANOS,
+              step);
         }
       }
     }
@@ -599,121 +609,6 @@ public final class PollResultHandler {
 
   private static boolean isHealthyActive(SiteView.ServerView poolServer) {
     return poolServer.state() == ServerState.ACTIVE && poolServer.consecutiveFailures() <= 0;
-  }
-
-  // An ACTIVE server that cannot be polled
-
-  /**
-   * Checks whether the replicas show that an ACTIVE server which cannot be polled is still serving.
-   * A replica that keeps receiving transactions proves that the server commits. The polls then fail
-   * because of a password, connection limit or network path, and a failover would only interrupt
-   * clients.
-   *
-   * <pre>
-   * poll failure             a replica makes progress         otherwise
-   * -----------------------  -------------------------------  ------------------------------
-   * shutting down            down                             down
-   * refused                  if local: a firewall, as below   down
-   * timeout, lost session    serving until 3 s after it       down
-   * error from the server    serving until 3 s after it       serving until a replica could
-   *                                                           have shown progress, then down
-   * writable, no privileges  serving                          serving
-   * </pre>
-   *
-   * <p>Progress counts only from a position read after the failures began, because earlier
-   * transactions are reported with a delay. The failover of a killed or frozen server is therefore
-   * not delayed. An isolated site receives no remote evidence, and its lease expires regardless.
-   *
-   * @return a sentence naming the evidence; empty if there is none
-   */
-  private String findServingEvidence(SiteEvent.PollFailed poll, StepContext step) {
-    activeUnreachableSinceNanos =
-        LeaseClock.trackTrueSince(true, activeUnreachableSinceNanos, step.nowNanos());
-    boolean refused = poll.failure() == PollFailure.REFUSED;
-    activeRefusingSinceNanos =
-        refused
-            ? LeaseClock.trackTrueSince(true, activeRefusingSinceNanos, step.nowNanos())
-            : activeRefusingSinceNanos;
-    if ((poll.failure().indicatesServerDown() && !refused)
-        || !lease.canActAsHolder(step.nowNanos())) {
-      return "";
-    }
-    if (poll.failure() == PollFailure.MISSING_PRIVILEGES) {
-      // A REVOKE is replicated, so the replicas may be unobservable too.
-      return "it reports that it is writable";
-    }
-    boolean hasConnectedReplica = false;
-    String evidence = "";
-    // After this delay, a peer's view postdates the first failure.
-    long viewDelayNanos = topology.service().pollIntervalNanos() + VIEW_DELAY_NANOS;
-    for (SiteId site : topology.service().pools().keySet()) {
-      boolean isLocal = site.equals(topology.localSite());
-      for (ServerObservation other : directory.observationsAt(site, step)) {
-        GtidSet received =
-            other.facts().map(facts -> receivedFromActive(facts, poll.server())).orElse(null);
-        if (received == null
-            || other.address().equals(poll.server())
-            || (refused && !(isLocal && other.requireFacts().hasSource(poll.server())))) {
-          continue;
-        }
-        if (refused) {
-          // Refusals reach the failure limit before the replica's next regular poll.
-          localPool.pollWithin(other.address(), 0, step);
-        }
-        if (isLocal && other.receivedAtNanos() < activeUnreachableSinceNanos) {
-          continue;
-        }
-        hasConnectedReplica = true;
-        boolean readAfterFailure =
-            isLocal || step.nowNanos() - activeUnreachableSinceNanos >= viewDelayNanos;
-        if (readAfterFailure
-            && recordProgress(other.address(), received.progress(), step.nowNanos())) {
-          evidence = "replica " + other.address() + " is still receiving from it";
-          long advancedAtNanos =
-              Objects.requireNonNull(replicaProgress.get(other.address())).advancedAtNanos();
-          if (refused && advancedAtNanos - activeRefusingSinceNanos > SHUTDOWN_DRAIN_NANOS) {
-            localPool.localServer(poll.server()).writability.markFirewalled();
-          }
-        }
-      }
-    }
-    boolean tooEarlyToTell =
-        step.nowNanos() - activeUnreachableSinceNanos < viewDelayNanos + PROGRESS_WINDOW_NANOS;
-    return evidence.isEmpty()
-            && poll.failure().provesServerAlive()
-            && hasConnectedReplica
-            && tooEarlyToTell
-        ? "its error response shows that it is running; waiting to see whether its"
-            + " replicas still receive writes"
-        : evidence;
-  }
-
-  /**
-   * Stores a replica's progress and returns whether it has advanced within {@link
-   * #PROGRESS_WINDOW_NANOS}.
-   */
-  private boolean recordProgress(ServerAddress address, long position, long nowNanos) {
-    ReplicaProgress before =
-        replicaProgress.getOrDefault(address, new ReplicaProgress(position, LeaseClock.NEVER));
-    long advancedAtNanos = position > before.progress() ? nowNanos : before.advancedAtNanos();
-    replicaProgress.put(address, new ReplicaProgress(position, advancedAtNanos));
-    return advancedAtNanos != LeaseClock.NEVER
-        && nowNanos - advancedAtNanos <= PROGRESS_WINDOW_NANOS;
-  }
-
-  /**
-   * Returns what a connected replica has received. Returns null if it is disconnected or replicates
-   * from another server of the service, which may only be passing on older transactions.
-   */
-  private @Nullable GtidSet receivedFromActive(ServerFacts facts, ServerAddress active) {
-    boolean hasOtherSource =
-        !facts.hasSource(active)
-            && topology.service().pools().values().stream()
-                .flatMap(List::stream)
-                .anyMatch(facts::hasSource);
-    return facts.isConnectedToSource() && !hasOtherSource
-        ? facts.replication().orElseThrow().received()
-        : null;
   }
 
   private HealthCause diagnoseHealthyServer(LocalServerState server, long nowNanos) {

@@ -213,6 +213,7 @@ public final class Promotion {
   private CommandRouter.ResultHandler adoptionHandler = (_, _) -> {};
   private boolean semiSyncRequested;
   private boolean retried;
+  private boolean timedOut;
   private long writableSentAtNanos = LeaseClock.NEVER;
 
   /**
@@ -301,6 +302,13 @@ public final class Promotion {
         : stage == Stage.OTHERS && prepared && !formerWriterFenced
             ? "once the former ACTIVE server can no longer accept writes"
             : applierWork.isEmpty() ? "(" + stage + ")" : "which " + applierWork;
+  }
+
+  /**
+   * Returns whether the last statement to make the server writable failed by running out of time.
+   */
+  boolean hasTimedOut() {
+    return timedOut;
   }
 
   String failure() {
@@ -498,6 +506,7 @@ public final class Promotion {
       return false;
     }
     boolean failedQuickly = nowNanos - writableSentAtNanos < writableBudgetNanos / 2;
+    timedOut = !failedQuickly;
     // The second attempt switches semi-sync off, when clients may already be committing.
     if (retried || !(failedQuickly || hasPartner()) || strictMode.isEnforced()) {
       fail("could not be made writable: " + result.detail());

@@ -388,10 +388,14 @@ public final class PromotionCoordinator implements FenceListener {
     } else if (current != null && current.stage() == Promotion.Stage.DONE) {
       completePromotion(current, server, step);
     } else if (!retrying && !localPool.isActive(result.server())) {
-      server.health.recordPromotionFailure(
-          result.ok()
-              ? HealthCause.NONE
-              : HealthCause.Kind.PROMOTION_FAILED.withDetail(result.detail()));
+      if (!result.ok() && current != null && current.server == server && current.hasTimedOut()) {
+        server.health.recordPromotionTimeout(result.detail(), step.nowNanos());
+      } else {
+        server.health.recordPromotionFailure(
+            result.ok()
+                ? HealthCause.NONE
+                : HealthCause.Kind.PROMOTION_FAILED.withDetail(result.detail()));
+      }
       server.fence.request("making the server writable did not complete: " + result.detail(), step);
     }
   }

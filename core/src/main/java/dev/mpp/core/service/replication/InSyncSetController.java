@@ -32,6 +32,7 @@ import dev.mpp.core.service.replication.SemiSyncAction.ReadCatchUpTarget;
 import dev.mpp.core.service.replication.SemiSyncAction.ReleaseCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.RemoveReplica;
 import dev.mpp.core.service.replication.SemiSyncAction.RestartSemiSync;
+import dev.mpp.core.service.replication.SemiSyncAction.UnblockCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.VerifyActiveServer;
 import dev.mpp.core.service.replication.SemiSyncAction.Wait;
 import dev.mpp.core.service.replication.SemiSyncAssessment.BlockedCommits;
@@ -378,6 +379,10 @@ public final class InSyncSetController {
     } else if (semiSyncOn && activeProblem.isNone()) {
       replicaProblem =
           replicaMonitor.findReplicaProblem(facts, replica, active.polls.factsAtNanos());
+      if (replicaProblem.kind() == Kind.COMMITS_STALLED
+          && isUnblockingInStrictMode(active, replica)) {
+        replicaProblem = SemiSyncProblem.NONE; // The planner limits this wait.
+      }
     }
     // The command that resumes writes fails unless its own commits receive ACKs promptly.
     boolean betterReplicaAvailable =
@@ -405,6 +410,15 @@ public final class InSyncSetController {
             active.unknownReplicas.isSuspected()));
   }
 
+  private boolean isUnblockingInStrictMode(
+      LocalServerState active, Optional<ServerObservation> replica) {
+    return commitsBlockedDuringAssignment
+        && strictMode.forbidsAsync()
+        && !plannedReplacement.isSwitching()
+        && replicaMonitor.assessBlockedCommits(active.polls, replica)
+            == BlockedCommits.ACK_WILL_NOT_COME;
+  }
+
   /** Confirms or expires a pending assignment. */
   private void observeAssignment(
       ServerFacts facts, Optional<ServerObservation> replica, StepContext step) {
@@ -415,7 +429,7 @@ public final class InSyncSetController {
         ackingReplica, semiSyncOn, strictMode.forbidsAsync(), step)) {
       // The ACTIVE server counts the new client a moment later.
       restartCatchUp(step.nowNanos() + QUICK_POLL_NANOS);
-      replicaMonitor.onAssignmentConfirmed(step.nowNanos());
+      replicaMonitor.onAssignmentConfirmed(facts, step.nowNanos());
       commitsBlockedDuringAssignment = semiSyncOn;
     }
   }
@@ -620,6 +634,12 @@ public final class InSyncSetController {
         }
       }
       case KillAckSessions _ -> send(Action.DISCONNECT_REPLICAS, active, step);
+      case UnblockCommits _ ->
+          send(
+              Action.UNBLOCK_COMMITS,
+              replica.map(observed -> observed.requireFacts().executedOrReceived()),
+              active,
+              step);
       case AssignReplica _ -> assignReplica(active, step);
       case CompleteReplacement _ -> endUnblocking(active, step);
       case DropAssignment drop -> dropAssignedReplica(drop.cause(), step);
@@ -731,9 +751,16 @@ public final class InSyncSetController {
 
   /** Sends a semi-sync command unless one is pending. */
   private void send(Action action, LocalServerState active, StepContext step) {
+    send(action, Optional.empty(), active, step);
+  }
+
+  private void send(
+      Action action, Optional<GtidSet> replicaPosition, LocalServerState active, StepContext step) {
     if (commands.canSend(step.nowNanos())) {
       long commandId = commands.begin(action, step);
-      step.emit(new SiteCommand.SetSemiSync(topology.name(), active.address, commandId, action));
+      step.emit(
+          new SiteCommand.SetSemiSync(
+              topology.name(), active.address, commandId, action, replicaPosition));
       pollSoon(active, step);
     }
   }

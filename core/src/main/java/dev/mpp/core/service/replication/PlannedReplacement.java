@@ -105,7 +105,7 @@ final class PlannedReplacement {
   void update(List<ServerObservation> candidates, ServerFacts active, StepContext step) {
     long elapsedNanos = step.nowNanos() - stopRequestedAtNanos;
     if (stage == Stage.SWITCHING) {
-      if (elapsedNanos >= SemiSyncPlanner.PLANNED_STRICT_WAIT_NANOS) {
+      if (elapsedNanos >= SemiSyncPlanner.STRICT_WAIT_NANOS) {
         end();
       }
       return;

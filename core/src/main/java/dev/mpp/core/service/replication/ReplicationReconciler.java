@@ -97,10 +97,9 @@ public final class ReplicationReconciler {
 
   /** Issues the replication commands that are due. Called after every event. */
   public void reconcile(StepContext step) {
-    Optional<SemiSyncAssignment> assignment =
-        topology.hasMoreThanTwoServers()
-            ? replicaSelector.activeSiteAssignment(step)
-            : Optional.empty();
+    // The holder may already have reloaded an mpp.yml with a third server, even if this site has
+    // not.
+    Optional<SemiSyncAssignment> assignment = replicaSelector.activeSiteAssignment(step);
     assignment
         .filter(request -> !request.acknowledges() && isExecutable(request, step))
         .ifPresent(request -> executeStopRequest(request, step));

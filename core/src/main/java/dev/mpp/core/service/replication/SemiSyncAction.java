@@ -17,6 +17,11 @@ sealed interface SemiSyncAction {
   /** Makes the best candidate the semi-sync replica. */
   record AssignReplica() implements SemiSyncAction {}
 
+  /**
+   * Completes the waiting commits that the new replica already has, while semi-sync stays on (R35).
+   */
+  record UnblockCommits() implements SemiSyncAction {}
+
   /** Ends a replacement whose blocked commits have completed. */
   record CompleteReplacement() implements SemiSyncAction {}
 

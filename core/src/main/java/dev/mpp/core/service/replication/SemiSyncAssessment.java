@@ -23,7 +23,7 @@ record SemiSyncAssessment(
     COMMAND_PENDING,
     /** The poll began before the last command's answer or before a change of the replica. */
     OUTDATED,
-    /** The poll is outdated, but the last command only killed sessions and changed no setting. */
+    /** The poll is outdated, but the last command changed no setting. */
     OUTDATED_SAME_SETTINGS,
     /** The poll is new enough, but a command with an unknown result may still take effect. */
     UNSETTLED,

@@ -46,7 +46,7 @@ final class SemiSyncCommandTracker {
 
   /** Starts to await a command, and returns the ID with which the caller must emit it. */
   long begin(Action action, StepContext step) {
-    if (isPending() && lastAction != Action.DISCONNECT_REPLICAS) {
+    if (isPending() && lastAction.changesSetting()) {
       recordUnknownResult(step.nowNanos()); // The superseded command's answer will be ignored.
     }
     lastAction = action;
@@ -60,7 +60,7 @@ final class SemiSyncCommandTracker {
     ackSessionsKilled = lastAction == Action.DISCONNECT_REPLICAS && ok;
     ackSessionsKilledAtNanos = ackSessionsKilled ? nowNanos : ackSessionsKilledAtNanos;
     pollsValidFromNanos = nowNanos;
-    if (!ok && lastAction != Action.DISCONNECT_REPLICAS) {
+    if (!ok && lastAction.changesSetting()) {
       recordUnknownResult(nowNanos);
     }
   }
@@ -79,9 +79,9 @@ final class SemiSyncCommandTracker {
       return PollValidity.COMMAND_PENDING;
     }
     if (!polls.wasPolledSince(pollsValidFromNanos)) {
-      return lastAction == Action.DISCONNECT_REPLICAS
-          ? PollValidity.OUTDATED_SAME_SETTINGS
-          : PollValidity.OUTDATED;
+      return lastAction.changesSetting()
+          ? PollValidity.OUTDATED
+          : PollValidity.OUTDATED_SAME_SETTINGS;
     }
     return nowNanos < unsettledUntilNanos ? PollValidity.UNSETTLED : PollValidity.CURRENT;
   }

@@ -18,6 +18,7 @@ import dev.mpp.core.service.replication.SemiSyncAction.ReadCatchUpTarget;
 import dev.mpp.core.service.replication.SemiSyncAction.ReleaseCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.RemoveReplica;
 import dev.mpp.core.service.replication.SemiSyncAction.RestartSemiSync;
+import dev.mpp.core.service.replication.SemiSyncAction.UnblockCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.VerifyActiveServer;
 import dev.mpp.core.service.replication.SemiSyncAction.Wait;
 import dev.mpp.core.service.replication.SemiSyncAssessment.Candidate;
@@ -43,8 +44,9 @@ import java.util.Optional;
  *   <li>When the replica is lost or no longer wanted: remove it from the set, then disable
  *       semi-sync.
  *   <li>To replace it: remove it from the set, kill its session on the ACTIVE server, assign the
- *       next replica while commits wait for at most 3 s, then add that replica (R19). If the old
- *       replica still works, a {@link PlannedReplacement} prepares the next replica first.
+ *       next replica while commits wait (3 s at most, or 10 s in strict mode), then add that
+ *       replica (R19). If the old replica still works, a {@link PlannedReplacement} prepares the
+ *       next replica first.
  * </ul>
  */
 final class SemiSyncPlanner {
@@ -52,10 +54,10 @@ final class SemiSyncPlanner {
   private static final long REPLACEMENT_WAIT_NANOS = 3_000_000_000L;
 
   /**
-   * The same limit for a planned replacement in strict mode, where it ends in a fence. Allows for a
-   * failed assignment and the return to the former replica.
+   * The same limit in strict mode, where it ends in a fence. Allows for a failed assignment and a
+   * second one.
    */
-  static final long PLANNED_STRICT_WAIT_NANOS = 10_000_000_000L;
+  static final long STRICT_WAIT_NANOS = 10_000_000_000L;
 
   /** Allows for one more poll, which may show that the new replica has unblocked the commits. */
   private static final long UNBLOCKING_MARGIN_NANOS = 200_000_000L;
@@ -198,23 +200,26 @@ final class SemiSyncPlanner {
       // A prepared replica received the commits on its new connection, so the ACK is on its way.
       case ACK_WILL_NOT_COME ->
           assessment.replacement().planned()
-              ? awaitAck(assessment)
-              : releaseOrFence(new RestartSemiSync(), assessment.strictness());
-      case WAITING -> awaitAck(assessment);
+              ? unlessTooLate(new AwaitProgress(), assessment)
+              : assessment.strictness() == Strictness.ASYNC_ALLOWED
+                  ? new RestartSemiSync()
+                  : unlessTooLate(new UnblockCommits(), assessment);
+      case WAITING -> unlessTooLate(new AwaitProgress(), assessment);
     };
   }
 
-  private static SemiSyncAction awaitAck(SemiSyncAssessment assessment) {
+  private static SemiSyncAction unlessTooLate(
+      SemiSyncAction action, SemiSyncAssessment assessment) {
     return assessment.replacement().elapsedNanos()
             < waitLimitNanos(assessment) + UNBLOCKING_MARGIN_NANOS
-        ? new AwaitProgress()
+        ? action
         : releaseOrFence(
             new AbandonReplacement(SemiSyncProblem.COMMITS_STALLED), assessment.strictness());
   }
 
   private static long waitLimitNanos(SemiSyncAssessment assessment) {
-    return assessment.replacement().planned() && assessment.strictness() != Strictness.ASYNC_ALLOWED
-        ? PLANNED_STRICT_WAIT_NANOS
+    return assessment.strictness() != Strictness.ASYNC_ALLOWED
+        ? STRICT_WAIT_NANOS
         : REPLACEMENT_WAIT_NANOS;
   }
 

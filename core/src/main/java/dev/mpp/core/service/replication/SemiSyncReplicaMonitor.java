@@ -60,7 +60,8 @@ final class SemiSyncReplicaMonitor {
     return relayLog;
   }
 
-  void onAssignmentConfirmed(long nowNanos) {
+  void onAssignmentConfirmed(ServerFacts active, long nowNanos) {
+    stalledProgress = active.executed().progress();
     stalledSinceNanos = nowNanos;
     assignmentConfirmedAtNanos = nowNanos;
   }

@@ -84,8 +84,8 @@ public final class SemiSyncReplicaSelector {
    */
   private static final long ASSIGNMENT_TIMEOUT_NANOS = 4_000_000_000L;
 
-  /** Leaves time to assign the former replica again before strict mode fences the server. */
-  private static final long MAX_PLANNED_ASSIGNMENT_TIMEOUT_NANOS = 7_000_000_000L;
+  /** Leaves time to assign another replica before strict mode fences the server. */
+  private static final long MAX_STRICT_ASSIGNMENT_TIMEOUT_NANOS = 7_000_000_000L;
 
   /**
    * How long a more suitable replica must have been available before it replaces the assigned one.
@@ -328,8 +328,8 @@ public final class SemiSyncReplicaSelector {
 
     long distanceAllowanceNanos = 2 * (assignment.budgetNanos() - CHANGE_SOURCE_BUDGET_NANOS);
     long timeoutNanos =
-        strict && replacement.isSwitching()
-            ? Math.min(assignment.budgetNanos(), MAX_PLANNED_ASSIGNMENT_TIMEOUT_NANOS)
+        strict && commitsBlocked
+            ? Math.min(assignment.budgetNanos(), MAX_STRICT_ASSIGNMENT_TIMEOUT_NANOS)
             : (commitsBlocked ? BLOCKED_ASSIGNMENT_TIMEOUT_NANOS : ASSIGNMENT_TIMEOUT_NANOS)
                 + distanceAllowanceNanos;
     if (!confirmed && step.nowNanos() - assignedAtNanos >= timeoutNanos) {

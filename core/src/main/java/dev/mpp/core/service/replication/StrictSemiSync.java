@@ -11,6 +11,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.consistency.OlderCopyDetector;
 import dev.mpp.core.service.server.FenceReason;
@@ -68,6 +69,11 @@ public final class StrictSemiSync {
 
   /** Since when nothing has shown that a configured replica receives the commits. */
   private long unverifiedSinceNanos = LeaseClock.NEVER;
+
+  /**
+   * When the ACTIVE server's last poll that {@link #excludeTimeWithoutAcks} has seen was processed.
+   */
+  private long lastPollAtNanos = LeaseClock.NEVER;
 
   /** The last observed progress of the configured replica that sends ACKs. */
   private long replicaProgress;
@@ -194,6 +200,7 @@ public final class StrictSemiSync {
       connectionChanged = false;
       return;
     }
+    excludeTimeWithoutAcks(active);
     boolean receiving = trackReplicaProgress(active, step);
     connectionChanged =
         active.polls.requireFacts().semiSync().clients() != 1 || (connectionChanged && !receiving);
@@ -209,6 +216,22 @@ public final class StrictSemiSync {
           "no configured replica is seen to receive the commits; an unknown replica may be sending the semi-sync ACKs",
           step);
     }
+  }
+
+  /**
+   * Stops the timer between two polls if no replica is connected and nothing was committed. The
+   * commits are then waiting, and {@link SemiSyncPlanner} decides for how long.
+   */
+  private void excludeTimeWithoutAcks(LocalServerState active) {
+    ServerFacts facts = active.polls.requireFacts();
+    long polledAtNanos = active.polls.factsAtNanos();
+    if (unverifiedSinceNanos != LeaseClock.NEVER
+        && polledAtNanos > lastPollAtNanos
+        && facts.semiSync().clients() == 0
+        && active.previousActivePosition().filter(facts.executed()::equals).isPresent()) {
+      unverifiedSinceNanos += polledAtNanos - Math.max(lastPollAtNanos, unverifiedSinceNanos);
+    }
+    lastPollAtNanos = polledAtNanos;
   }
 
   /**

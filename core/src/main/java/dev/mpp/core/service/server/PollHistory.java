@@ -40,6 +40,7 @@ public final class PollHistory {
 
   private long leftSourceAtNanos = LeaseClock.NEVER;
   private long lastSeenDownAtNanos = LeaseClock.NEVER;
+  private long lastFailedResponseAtNanos = LeaseClock.NEVER;
 
   void recordSuccess(
       ServerFacts newFacts,
@@ -71,6 +72,9 @@ public final class PollHistory {
 
   void recordFailureTime(PollFailure failure, long nowNanos, long wallMillis) {
     lastWallMillis = wallMillis;
+    if (failure.provesServerAlive()) {
+      lastFailedResponseAtNanos = nowNanos;
+    }
     if (failure.indicatesServerDown()) {
       lastSeenDownAtNanos = nowNanos;
     }
@@ -109,6 +113,11 @@ public final class PollHistory {
   /** Returns when the last successful poll was processed, or {@link LeaseClock#NEVER}. */
   public long factsAtNanos() {
     return factsAtNanos;
+  }
+
+  /** Returns when a poll last showed that the server is running, or {@link LeaseClock#NEVER}. */
+  public long lastResponseAtNanos() {
+    return Math.max(factsAtNanos, lastFailedResponseAtNanos);
   }
 
   /**

@@ -2,12 +2,21 @@ package dev.mpp.core.service.server;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.text.ElapsedTime;
 
 /**
  * The current diagnosis of a local server, and how long it has been healthy or not replicating.
  * Times are monotonic. Event-loop thread only.
  */
 public final class ServerHealthState {
+  private static final long FIRST_TIMEOUT_BACKOFF_NANOS = 10_000_000_000L;
+
+  /**
+   * Each further timeout quadruples the backoff, up to 43 minutes, because an attempt pauses
+   * writes.
+   */
+  private static final int MAX_BACKOFF_STEPS = 4;
+
   private long healthySinceNanos = LeaseClock.NEVER;
   private long notReplicatingSinceNanos = LeaseClock.NEVER;
   private boolean caughtUp;
@@ -17,13 +26,19 @@ public final class ServerHealthState {
 
   /**
    * Why the last promotion failed; cleared by a successful promotion, a server restart or a
-   * recovery.
+   * recovery. A timeout also expires.
    */
   private HealthCause promotionFailure = HealthCause.NONE;
+
+  private long promotionFailureExpiryNanos = Long.MAX_VALUE;
+  private int promotionTimeouts;
 
   /** Starts, continues or ends the period of uninterrupted healthy polls. */
   public void recordHealth(boolean healthy, long nowNanos) {
     healthySinceNanos = LeaseClock.trackTrueSince(healthy, healthySinceNanos, nowNanos);
+    if (healthy && nowNanos >= promotionFailureExpiryNanos) {
+      recordPromotionFailure(HealthCause.NONE);
+    }
   }
 
   /**
@@ -84,11 +99,24 @@ public final class ServerHealthState {
    */
   public void recordPromotionFailure(HealthCause failure) {
     promotionFailure = failure;
+    promotionFailureExpiryNanos = Long.MAX_VALUE;
+  }
+
+  /** Records a promotion that ran out of time. The first healthy poll after a backoff clears it. */
+  public void recordPromotionTimeout(String detail, long nowNanos) {
+    long backoffNanos =
+        FIRST_TIMEOUT_BACKOFF_NANOS << (2 * Math.min(promotionTimeouts++, MAX_BACKOFF_STEPS));
+    promotionFailure =
+        HealthCause.Kind.PROMOTION_FAILED.withDetail(
+            "%s; MPP forgets this timeout after %s"
+                .formatted(detail, ElapsedTime.formatWholeUnits(backoffNanos / 1_000_000)));
+    promotionFailureExpiryNanos = nowNanos + backoffNanos;
   }
 
   /** Forgets why the server could not be made writable. */
   public void clearPromotionFailure() {
-    promotionFailure = HealthCause.NONE;
+    recordPromotionFailure(HealthCause.NONE);
+    promotionTimeouts = 0;
   }
 
   HealthCause promotionFailure() {

@@ -23,6 +23,7 @@ final class FenceVerificationTest extends ControllerFixture {
     becomeActive();
     receiveViewOfB(true, ServerState.STANDBY, connectedReplica);
     commit();
+    recordStandbyInSync();
     commands.clear();
     timeOutPolls(FIRST_SERVER, 4);
   }

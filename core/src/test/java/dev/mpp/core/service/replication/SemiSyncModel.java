@@ -17,6 +17,7 @@ import dev.mpp.core.service.replication.SemiSyncAction.PhaseOutSemiSync;
 import dev.mpp.core.service.replication.SemiSyncAction.ReadCatchUpTarget;
 import dev.mpp.core.service.replication.SemiSyncAction.RemoveReplica;
 import dev.mpp.core.service.replication.SemiSyncAction.RestartSemiSync;
+import dev.mpp.core.service.replication.SemiSyncAction.UnblockCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.VerifyActiveServer;
 import dev.mpp.core.service.replication.SemiSyncAction.Wait;
 import dev.mpp.core.service.replication.SemiSyncAssessment.BlockedCommits;
@@ -229,6 +230,8 @@ record SemiSyncModel(int facts, Assignment assignment, Command command, Lag lag)
   private SemiSyncModel execute(SemiSyncAction action) {
     return switch (action) {
       case Wait _, AwaitProgress _, VerifyActiveServer _ -> this;
+      // Only commits that the replica has are completed.
+      case UnblockCommits _ -> this;
       // The worst case is that the fence has not taken effect yet.
       case FenceInstead _, FenceUnprotectedServer _ -> this;
       case KillAckSessions _ -> send(Command.KILL);

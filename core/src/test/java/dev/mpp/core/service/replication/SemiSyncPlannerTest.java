@@ -31,6 +31,7 @@ import dev.mpp.core.service.replication.SemiSyncAction.ReadCatchUpTarget;
 import dev.mpp.core.service.replication.SemiSyncAction.ReleaseCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.RemoveReplica;
 import dev.mpp.core.service.replication.SemiSyncAction.RestartSemiSync;
+import dev.mpp.core.service.replication.SemiSyncAction.UnblockCommits;
 import dev.mpp.core.service.replication.SemiSyncAction.VerifyActiveServer;
 import dev.mpp.core.service.replication.SemiSyncAction.Wait;
 import dev.mpp.core.service.replication.SemiSyncAssessment.BlockedCommits;
@@ -61,7 +62,7 @@ import org.junit.jupiter.api.Test;
 final class SemiSyncPlannerTest {
   private static final boolean[] BOTH = {false, true};
   private static final long WAIT_LIMIT_NANOS = 3_000_000_000L;
-  private static final long PLANNED_LIMIT_NANOS = 10_000_000_000L;
+  private static final long STRICT_LIMIT_NANOS = 10_000_000_000L;
   private static final long UNBLOCK_MARGIN_NANOS = 200_000_000L;
   private static final SemiSyncProblem NONE = SemiSyncProblem.NONE;
   private static final SemiSyncProblem FELL_BACK = Kind.FELL_BACK_TO_ASYNC.withMessage("fell back");
@@ -161,8 +162,9 @@ final class SemiSyncPlannerTest {
               a ->
                   isCurrent(a)
                       && a.replacement().blockedCommits() == BlockedCommits.ACK_WILL_NOT_COME
-                      && !a.replacement().planned(),
-              a -> release(a.strictness(), new RestartSemiSync())),
+                      && !a.replacement().planned()
+                      && a.strictness() == Strictness.ASYNC_ALLOWED,
+              _ -> new RestartSemiSync()),
           new Row(
               UNBLOCKING,
               a ->
@@ -170,6 +172,13 @@ final class SemiSyncPlannerTest {
                       && a.replacement().elapsedNanos() >= waitLimitNanos(a) + UNBLOCK_MARGIN_NANOS,
               a ->
                   release(a.strictness(), new AbandonReplacement(SemiSyncProblem.COMMITS_STALLED))),
+          new Row(
+              UNBLOCKING,
+              a ->
+                  isCurrent(a)
+                      && a.replacement().blockedCommits() == BlockedCommits.ACK_WILL_NOT_COME
+                      && !a.replacement().planned(),
+              _ -> new UnblockCommits()),
           new Row(UNBLOCKING, a -> isCurrent(a), _ -> new AwaitProgress()),
           // Joining the in-sync set
           new Row(
@@ -307,9 +316,7 @@ final class SemiSyncPlannerTest {
   }
 
   private static long waitLimitNanos(SemiSyncAssessment input) {
-    return input.replacement().planned() && input.strictness() != Strictness.ASYNC_ALLOWED
-        ? PLANNED_LIMIT_NANOS
-        : WAIT_LIMIT_NANOS;
+    return input.strictness() != Strictness.ASYNC_ALLOWED ? STRICT_LIMIT_NANOS : WAIT_LIMIT_NANOS;
   }
 
   private static boolean isStrict(SemiSyncAssessment input) {
@@ -422,7 +429,7 @@ final class SemiSyncPlannerTest {
               : EnumSet.of(BlockedCommits.COMPLETED)) {
         for (boolean killDue : BOTH) {
           for (long limitNanos :
-              List.of(WAIT_LIMIT_NANOS + marginNanos, PLANNED_LIMIT_NANOS + marginNanos)) {
+              List.of(WAIT_LIMIT_NANOS + marginNanos, STRICT_LIMIT_NANOS + marginNanos)) {
             for (boolean planned : BOTH) {
               all.add(new Replacement(candidate, killDue, commits, limitNanos - 1, planned));
               all.add(new Replacement(candidate, killDue, commits, limitNanos, planned));

@@ -5,6 +5,7 @@ import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -49,6 +50,9 @@ final class PoolChange {
   private final ServiceConfig service;
   private final ServerAddress address;
   private final String site;
+
+  /** Whether failsafe mode was ready before this command reloaded the nodes. */
+  private boolean wasFailsafeReady;
 
   private PoolChange(
       Cli cli,
@@ -232,6 +236,14 @@ final class PoolChange {
   /** Reloads the nodes if necessary, and returns only if all of them run with the changed pool. */
   void reloadNodes() {
     if (!findOutdatedNodes().isEmpty()) {
+      wasFailsafeReady = isFailsafeReady();
+      if (wasFailsafeReady
+          && service.servers().size() == 3
+          && service.servers().contains(address)) {
+        cli.terminal()
+            .print(
+                "Failsafe mode is off for a few seconds, while MPP assigns the semi-sync replica. Stop no MPP node meanwhile.\n");
+      }
       nodes.reload(audit, line -> cli.terminal().print(line + "\n"));
     }
     List<String> outdated = findOutdatedNodes();
@@ -284,7 +296,8 @@ final class PoolChange {
   }
 
   /**
-   * Waits for a replica to be in sync after the change, and warns if a failover remains impossible.
+   * Waits for a replica to be in sync after the change, and for failsafe mode after an addition.
+   * Warns if either remains unavailable.
    */
   void awaitFailoverTarget() {
     if (listServers().stream().anyMatch(ServerView::isReadyStandby)) {
@@ -297,7 +310,24 @@ final class PoolChange {
                       .filter(readiness -> !readiness.getFailoverPossible())
                       .map(ServiceReadiness::getSummary))
           .ifPresent(summary -> out.println("WARNING: " + summary));
+      if (wasFailsafeReady && service.servers().contains(address)) {
+        String problem = "failsafe mode is not ready again";
+        out.println(
+            ProgressPrinter.await(
+                    out, SETTLE_TIMEOUT, () -> Optional.of(problem).filter(_ -> !isFailsafeReady()))
+                .map(
+                    _ ->
+                        "WARNING: " + problem + "; see " + FaultCode.FAILSAFE_UNAVAILABLE.runbook())
+                .orElse("failsafe mode is ready"));
+      }
     }
+  }
+
+  private boolean isFailsafeReady() {
+    return listServers().stream()
+        .filter(view -> view.state() == ServerState.ACTIVE)
+        .flatMap(view -> view.facts().stream())
+        .anyMatch(facts -> facts.failsafe().permitValid());
   }
 
   /** Returns a client for the acting node of the server's site. */

@@ -229,7 +229,8 @@ public final class CommandExecutor implements AutoCloseable {
                   server.execute(
                       new ServerCommand.RepeatHeartbeats(request.gtids()), CHANGE_TIMEOUT));
       case SiteCommand.SetSemiSync request -> {
-        ServerCommand setSemiSync = new ServerCommand.SetSemiSyncSource(request.action());
+        ServerCommand setSemiSync =
+            new ServerCommand.SetSemiSyncSource(request.action(), request.replicaPosition());
         Supplier<CommandResult> work =
             sequenceCommand(request.server(), setSemiSync, CHANGE_TIMEOUT.toNanos());
         executeChange(

@@ -890,7 +890,7 @@ public class ServiceVerdictTest {
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 cannot accept writes (no "
             + "procedure); writable at site1 (10.1.0.1); 10.1.0.2 would be tried in a failover ->"
-            + " fix the reported error, unless the promotion was only slow; then run mpp recover "
+            + " fix the reported error, unless it is a timeout; then run mpp recover "
             + "10.1.0.2:3306 [cannot-promote]",
         withService(healthySnapshot(ACTIVE, failedPromotion), "addresses", singleSite));
   }

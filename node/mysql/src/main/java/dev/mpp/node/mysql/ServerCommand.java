@@ -164,8 +164,18 @@ public sealed interface ServerCommand {
   /** Stops only the I/O thread. The relay log is kept and is still applied. */
   record StopIoThread() implements ServerCommand {}
 
-  /** Sets whether the server, as a source, waits for semi-sync ACKs. */
-  record SetSemiSyncSource(Action mode) implements ServerCommand {
+  /**
+   * Sets whether the server, as a source, waits for semi-sync ACKs.
+   *
+   * @param replicaPosition required for {@link Action#UNBLOCK_COMMITS}: what the semi-sync replica
+   *     has received
+   */
+  record SetSemiSyncSource(Action mode, Optional<GtidSet> replicaPosition)
+      implements ServerCommand {
+    public SetSemiSyncSource(Action mode) {
+      this(mode, Optional.empty());
+    }
+
     public SetSemiSyncSource(boolean enabled) {
       this(enabled ? Action.ON : Action.OFF);
     }

@@ -1,4 +1,42 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.mpp.core.model.PollFailure;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import org.junit.jupiter.api.Test;
+
 /** Runs {@link PollFailureContract} against MariaDB. */
-class MariaDbPollFailureIT extends PollFailureContract {}
+class MariaDbPollFailureIT extends PollFailureContract {
+  /** Every poll of MariaDB calls {@code mpp.show_status}, which the test makes slow (ADR 78). */
+  @Test
+  void extendsPollWhileActiveServerAnswersSimpleStatements() throws Exception {
+    ServerProcess db = startPrepared(76);
+    ManagedServerFixture server = wrap(db.manage(millis(700))).awaitReachable();
+    server.promote(1);
+    slowDownPolls(db, "0.9");
+    String warning =
+        server
+            .awaitFacts(
+                "slow polls are reported",
+                facts -> facts.vitals().login().problem().contains("overloaded"))
+            .vitals()
+            .login()
+            .problem();
+    assertContains(warning, "SHOW PROCESSLIST");
+    slowDownPolls(db, "30");
+    server.awaitPollFailure(PollFailure.OVERLOADED);
+    db.freeze();
+    try {
+      assertFalse(server.assertPollFails().failure().provesServerAlive());
+    } finally {
+      db.thaw();
+    }
+  }
+
+  private static void slowDownPolls(ServerProcess db, String seconds) throws Exception {
+    db.executeUnlogged(
+        "CREATE OR REPLACE PROCEDURE mpp.show_status(topic TEXT) BEGIN DO SLEEP(%s); SHOW SLAVE STATUS; END"
+            .formatted(seconds));
+  }
+}

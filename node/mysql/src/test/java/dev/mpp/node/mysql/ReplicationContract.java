@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.TcpProxy;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
 import dev.mpp.core.model.AckWaits;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.ServerFacts;
@@ -33,6 +34,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -350,6 +352,63 @@ abstract class ReplicationContract extends RealServerPairTestBase {
     await("it waits", () -> firstManaged.semiSync().waitingSessions() == 1);
     firstManaged.setSemiSyncSource(false);
     commit.get(DEFAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  /**
+   * The replica receives the commits before it sends ACKs, and a heartbeat may be among them (R35).
+   */
+  @Test
+  void unblocksOnlyCommitsThatReplicaHas() throws Exception {
+    secondManaged.assertSucceeds(new ServerCommand.StartReplication(NEVER));
+    firstManaged.promote(1);
+    secondManaged.awaitCaughtUpWith(firstManaged);
+    GtidSet before = secondManaged.executedGtids();
+    await(
+        "no replica sends ACKs",
+        () ->
+            first
+                .queryRows("SHOW GLOBAL STATUS LIKE 'rpl_semi_sync_%_clients'")
+                .toString()
+                .contains("0"));
+    firstManaged.setSemiSyncSource(true);
+    CompletableFuture<Void> leader = insertAsync(81);
+    await("a commit waits", () -> firstManaged.semiSync().waitingSessions() == 1);
+    CompletableFuture<Void> follower = insertAsync(82);
+    CompletableFuture<Void> heartbeat =
+        CompletableFuture.runAsync(
+            () ->
+                assertDoesNotThrow(
+                    () ->
+                        first.execute(
+                            "CALL mpp.commit_next_heartbeat('"
+                                + (mariaDb ? "1700000000" : "6d707068626e")
+                                + "')")),
+            Thread::startVirtualThread);
+    await(
+        "all commits wait",
+        () -> first.countSessions("INFO LIKE 'INSERT INTO app.locks%' OR INFO = 'COMMIT'") >= 3);
+    await("the replica has one", () -> second.countRows("app.locks WHERE id = 81") == 1);
+    secondManaged.assertSucceeds(new ServerCommand.StartReplication(ONCE));
+
+    if (mariaDb) {
+      firstManaged.assertFails(
+          new ServerCommand.SetSemiSyncSource(Action.UNBLOCK_COMMITS, Optional.of(before)),
+          "not known to have");
+      assertFalse(leader.isDone());
+    }
+    CompletableFuture<Void> all = CompletableFuture.allOf(leader, follower, heartbeat);
+    await(
+        "the commits complete",
+        () -> {
+          Optional<GtidSet> position = Optional.of(secondManaged.facts().executedOrReceived());
+          firstManaged.perform(
+              new ServerCommand.SetSemiSyncSource(Action.UNBLOCK_COMMITS, position), seconds(2));
+          return all.isDone();
+        });
+    all.get();
+    assertTrue(firstManaged.semiSync().operational());
+    await("the replica has all", () -> second.countRows("app.locks WHERE id IN (81, 82)") == 2);
+    firstManaged.setSemiSyncSource(false);
   }
 
   /**

@@ -9,6 +9,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param id the server's connection ID
  */
 public record JdbcSession(Connection connection, long id, String version) {
+
+  /** The interval at which a call that has exceeded its timeout asks whether it may continue. */
+  static final long EXTENSION_STEP_NANOS = 20_000_000L;
 
   public interface SqlWork<T> {
     T run(Connection connection) throws SQLException;
@@ -27,15 +31,30 @@ public record JdbcSession(Connection connection, long id, String version) {
    * in time whatever the driver does.
    */
   public <T> T call(long timeoutNanos, SqlWork<T> work) throws ServerCallException {
+    return call(timeoutNanos, () -> false, work);
+  }
+
+  /**
+   * Like {@link #call(long, SqlWork)}, but continues after the timeout while {@code extend} returns
+   * true.
+   */
+  <T> T call(long timeoutNanos, BooleanSupplier extend, SqlWork<T> work)
+      throws ServerCallException {
     FutureTask<T> task = new FutureTask<>(() -> work.run(connection));
     Thread.startVirtualThread(task);
     try {
-      return task.get(Math.max(0, timeoutNanos), TimeUnit.NANOSECONDS);
+      for (long waitNanos = Math.max(0, timeoutNanos); ; waitNanos = EXTENSION_STEP_NANOS) {
+        try {
+          return task.get(waitNanos, TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+          if (!extend.getAsBoolean()) {
+            abort();
+            throw ServerCallException.timeout(PollFailure.NO_ANSWER);
+          }
+        }
+      }
     } catch (ExecutionException e) {
       throw ServerCallException.of(e);
-    } catch (TimeoutException e) {
-      abort();
-      throw ServerCallException.timeout(PollFailure.NO_ANSWER);
     } catch (InterruptedException e) {
 
       abort();

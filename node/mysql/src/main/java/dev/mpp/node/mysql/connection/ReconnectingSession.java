@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -154,6 +155,26 @@ public final class ReconnectingSession implements AutoCloseable {
    */
   public <T> T call(long deadlineNanos, long reconnectUntilNanos, JdbcSession.SqlWork<T> work)
       throws ServerCallException {
+    return call(deadlineNanos, reconnectUntilNanos, () -> false, work);
+  }
+
+  /**
+   * Like {@link #call(long, JdbcSession.SqlWork)}, but a login or statement that is under way at
+   * the deadline continues while {@code extend} returns true. The calling thread runs {@code
+   * extend}.
+   */
+  public <T> T callExtensibly(
+      long deadlineNanos, BooleanSupplier extend, JdbcSession.SqlWork<T> work)
+      throws ServerCallException {
+    return call(deadlineNanos, deadlineNanos, extend, work);
+  }
+
+  private <T> T call(
+      long deadlineNanos,
+      long reconnectUntilNanos,
+      BooleanSupplier extend,
+      JdbcSession.SqlWork<T> work)
+      throws ServerCallException {
     acquireCallLock(deadlineNanos);
     try {
       boolean fresh = session.get() == null;
@@ -164,12 +185,13 @@ public final class ReconnectingSession implements AutoCloseable {
           Connected connected =
               connectWithRetry(
                   connectDeadlineNanos(deadlineNanos, reconnectUntilNanos) + queuedNanos,
-                  reconnectUntilNanos);
+                  reconnectUntilNanos,
+                  extend);
           current = connected.session();
           queuedNanos += connected.queuedNanos();
         }
         try {
-          return current.call(deadlineNanos + queuedNanos - clock.getAsLong(), work);
+          return current.call(deadlineNanos + queuedNanos - clock.getAsLong(), extend, work);
         } catch (ServerCallException e) {
           if (e.kind() == Kind.SQL) {
             throw e;
@@ -202,12 +224,13 @@ public final class ReconnectingSession implements AutoCloseable {
    */
   private record Connected(JdbcSession session, long queuedNanos) {}
 
-  private Connected connectWithRetry(long deadlineNanos, long reconnectUntilNanos)
+  private Connected connectWithRetry(
+      long deadlineNanos, long reconnectUntilNanos, BooleanSupplier extend)
       throws ServerCallException {
     ServerCallException previousFailure = null;
     while (true) {
       try {
-        return awaitLogin(deadlineNanos);
+        return awaitLogin(deadlineNanos, extend);
       } catch (ServerCallException e) {
         if (previousFailure != null && e.kind() == Kind.TIMEOUT) {
           // The earlier failure is more informative than the last attempt's timeout.
@@ -241,7 +264,8 @@ public final class ReconnectingSession implements AutoCloseable {
    * Waits for the pending login, starting one if necessary. Time spent waiting for a permit extends
    * the deadline.
    */
-  private Connected awaitLogin(long deadlineNanos) throws ServerCallException {
+  private Connected awaitLogin(long deadlineNanos, BooleanSupplier extend)
+      throws ServerCallException {
     PendingLogin login = pendingLogin;
     if (login == null) {
       LoginProgress progress = new LoginProgress(true, permits.get());
@@ -251,6 +275,7 @@ public final class ReconnectingSession implements AutoCloseable {
     }
     Permit permit = login.progress().permit;
     long initialWaitNanos = permit.waitedNanos();
+    long extensionNanos = 0;
     while (true) {
       long queuedNanos = permit.waitedNanos() - initialWaitNanos;
       long remainingNanos = deadlineNanos + queuedNanos - clock.getAsLong();
@@ -259,7 +284,9 @@ public final class ReconnectingSession implements AutoCloseable {
             login
                 .task()
                 .get(
-                    Math.max(permit.isWaiting() ? QUEUE_CHECK_INTERVAL_NANOS : 0, remainingNanos),
+                    Math.max(
+                        permit.isWaiting() ? QUEUE_CHECK_INTERVAL_NANOS : extensionNanos,
+                        remainingNanos),
                     TimeUnit.NANOSECONDS);
         pendingLogin = null;
         session.set(connected);
@@ -269,7 +296,10 @@ public final class ReconnectingSession implements AutoCloseable {
         throw ServerCallException.of(e);
       } catch (TimeoutException e) {
         if (permit.waitedNanos() - initialWaitNanos == queuedNanos && !permit.isWaiting()) {
-          throw ServerCallException.timeout(login.progress().failureOnTimeout());
+          if (!extend.getAsBoolean()) {
+            throw ServerCallException.timeout(login.progress().failureOnTimeout());
+          }
+          extensionNanos = JdbcSession.EXTENSION_STEP_NANOS;
         }
       } catch (InterruptedException e) {
 

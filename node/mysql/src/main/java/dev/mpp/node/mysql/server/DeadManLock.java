@@ -71,6 +71,7 @@ final class DeadManLock implements AutoCloseable {
   private volatile boolean takingOver;
   private volatile boolean sessionWanted;
   private volatile long holdUntilNanos;
+  private volatile long refreshAnsweredAtNanos;
   private final AtomicLong extensionCount = new AtomicLong();
   private volatile boolean closed;
   private volatile boolean conflict;
@@ -82,6 +83,7 @@ final class DeadManLock implements AutoCloseable {
     this.managerUser = options.credentials().user();
     this.lockTimeout = options.lockTimeout();
     this.clock = options.clock();
+    this.refreshAnsweredAtNanos = clock.getAsLong();
     this.callTimeoutNanos = Math.min(options.pollTimeout().toNanos(), lockTimeout.toNanos() / 2);
     this.refresher =
         Thread.ofPlatform().daemon().name(options.threadName("lock")).unstarted(this::runRefresher);
@@ -155,6 +157,11 @@ final class DeadManLock implements AutoCloseable {
    */
   long holdingSessionId() {
     return locked && requested && remainingNanos() > 0 ? sessionId() : 0;
+  }
+
+  /** Returns whether the lock is held, and a refresh was answered after the monotonic instant. */
+  boolean isAnsweringSince(long instantNanos) {
+    return holdingSessionId() != 0 && refreshAnsweredAtNanos - instantNanos > 0;
   }
 
   /**
@@ -301,12 +308,19 @@ final class DeadManLock implements AutoCloseable {
       return;
     }
     try {
-      lockSession.call(
-          callTimeoutNanos,
-          connection -> isHoldPermitted() ? Rows.query(connection, "DO 1") : List.of());
+      lockSession.call(callTimeoutNanos, this::refreshIfPermitted);
     } catch (ServerCallException e) {
       disconnect(e.getMessage());
     }
+  }
+
+  private boolean refreshIfPermitted(Connection connection) throws SQLException {
+    boolean permitted = isHoldPermitted();
+    if (permitted) {
+      Rows.query(connection, "DO 1");
+      refreshAnsweredAtNanos = clock.getAsLong();
+    }
+    return permitted;
   }
 
   private void tryConnect() {

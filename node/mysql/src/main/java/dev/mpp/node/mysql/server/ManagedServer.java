@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.model.CommitPacing;
+import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -71,6 +72,7 @@ final class ManagedServer implements MySqlServer {
   private final SessionMonitor sessions;
   private final XaMonitor xa;
   private final GroupCommitDelay commitDelay;
+  private final OverloadDetector overload;
   private final LoginProbe loginProbe;
   private final HarmlessErrantRepairer errantRepair;
   private final ApplicationEventSwitcher events;
@@ -147,6 +149,7 @@ final class ManagedServer implements MySqlServer {
     sessions = new SessionMonitor(context, heartbeats);
     xa = new XaMonitor(context);
     commitDelay = new GroupCommitDelay(context);
+    overload = new OverloadDetector(context);
     loginProbe = new LoginProbe(context, heartbeats);
     errantRepair = new HarmlessErrantRepairer(context);
     events = new ApplicationEventSwitcher(context);
@@ -175,10 +178,12 @@ final class ManagedServer implements MySqlServer {
   private PollResult pollServer() {
     long nowNanos = context.clock.getAsLong();
     long previousSessionId = context.pollSession.connectionId();
+    overload.onPollStarted(nowNanos);
     try {
       ServerFacts facts =
-          context.pollSession.call(
+          context.pollSession.callExtensibly(
               nowNanos + context.options.pollTimeout().toNanos(),
+              () -> !isHangExplained() && overload.extendPoll(),
               connection -> {
                 boolean newSession = context.pollSession.connectionId() != previousSessionId;
                 xa.beforePoll(connection);
@@ -254,6 +259,10 @@ final class ManagedServer implements MySqlServer {
       if (e.failure() == PollFailure.NO_ANSWER && !context.flavor.isKnownMySql()) {
         outsideChannels.onPollBlocked();
       }
+      if (overload.wasPollTooSlow()) {
+        return new PollResult.ConnectFailed(
+            PollFailure.OVERLOADED, PollFailure.OVERLOADED.description() + hint);
+      }
       HangDiagnosis cause = hangDiagnosis;
       if (e.failure() == PollFailure.NO_ANSWER
           && cause.applierBusy()
@@ -269,6 +278,14 @@ final class ManagedServer implements MySqlServer {
               ? "its mpp schema is missing (possibly dropped): run mpp mysql prepare for it"
               : e.getMessage() + hint);
     }
+  }
+
+  /** Returns whether a full disk or a lock, and not the load, is known to block the polls. */
+  private boolean isHangExplained() {
+    HangDiagnosis diagnosis = hangDiagnosis;
+    return heartbeats.diskFull
+        || (!diagnosis.reason().isEmpty()
+            && context.clock.getAsLong() - diagnosis.atNanos() <= DIAGNOSIS_VALIDITY_NANOS);
   }
 
   /**
@@ -318,7 +335,7 @@ final class ManagedServer implements MySqlServer {
    */
   private LoginProbeResult mostUrgentLoginStatus(LoginProbeResult last) {
     String otherProblem =
-        Stream.of(schemaProblem, outsideChannels.problem(), events.problem())
+        Stream.of(schemaProblem, overload.problem(), outsideChannels.problem(), events.problem())
             .filter(problem -> !problem.isEmpty())
             .findFirst()
             .orElse("");
@@ -708,7 +725,11 @@ final class ManagedServer implements MySqlServer {
       case ServerCommand.SetSemiSyncSource semiSync ->
           context.adminSession.call(
               deadlineNanos,
-              connection -> ServerReplication.setSemiSyncSource(connection, semiSync.mode()));
+              connection ->
+                  semiSync.mode() == Action.UNBLOCK_COMMITS
+                      ? replication.unblockCommits(
+                          connection, semiSync.replicaPosition().orElseThrow())
+                      : ServerReplication.setSemiSyncSource(connection, semiSync.mode()));
     };
   }
 

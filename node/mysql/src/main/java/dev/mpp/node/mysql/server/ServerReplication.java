@@ -47,6 +47,10 @@ final class ServerReplication {
   /** Time reserved for disabling the semi-sync replica variable again. */
   private static final long CLEANUP_RESERVE_NANOS = 1_000_000_000L;
 
+  /** MariaDB: the statement that waits for the ACK on behalf of its commit group. */
+  private static final String ACK_WAIT_QUERY =
+      "SELECT QUERY_ID AS id FROM information_schema.PROCESSLIST WHERE STATE LIKE '%semi-sync ACK%'";
+
   private final ManagedServerContext context;
 
   ServerReplication(ManagedServerContext context) {
@@ -331,6 +335,24 @@ final class ServerReplication {
             "cannot enable or disable semi-sync ACKs: run mpp mysql prepare ({})", e.getMessage());
       }
     }
+  }
+
+  /**
+   * Completes the commits that wait for an ACK of transactions which the semi-sync replica received
+   * on an earlier connection. Semi-sync stays on, and no commit completes that the replica lacks
+   * (R35).
+   */
+  CommandResult unblockCommits(Connection connection, GtidSet replicaPosition) throws SQLException {
+    long queryId = 0;
+    if (context.dialect().mariaDb()) {
+      // The position is read second, so it includes the waiting statement's whole commit group.
+      queryId = Rows.number(Rows.queryRow(connection, ACK_WAIT_QUERY), "id");
+      if (!replicaPosition.hasReached(context.dialect().readExecutedGtids(connection))) {
+        return CommandResult.of(false, "the replica is not known to have the waiting commits");
+      }
+    }
+    StoredProcedures.call(connection, "CALL mpp.unblock_commits(?)", queryId);
+    return CommandResult.of(true, "unblocked");
   }
 
   /** Sets how the server, as a source, waits for semi-sync ACKs. */

@@ -183,7 +183,7 @@ final class ManagedServer implements MySqlServer {
       ServerFacts facts =
           context.pollSession.callExtensibly(
               nowNanos + context.options.pollTimeout().toNanos(),
-              () -> !isHangExplained() && overload.extendPoll(),
+              this::extendPoll,
               connection -> {
                 boolean newSession = context.pollSession.connectionId() != previousSessionId;
                 xa.beforePoll(connection);
@@ -256,9 +256,7 @@ final class ManagedServer implements MySqlServer {
         context.pollSession.disconnect(); // A session keeps the privileges it had at login.
       }
       String hint = pollFailureHint(e, previousSessionId);
-      if (e.failure() == PollFailure.NO_ANSWER && !context.flavor.isKnownMySql()) {
-        outsideChannels.onPollBlocked();
-      }
+
       if (overload.wasPollTooSlow()) {
         return new PollResult.ConnectFailed(
             PollFailure.OVERLOADED, PollFailure.OVERLOADED.description() + hint);
@@ -278,6 +276,14 @@ final class ManagedServer implements MySqlServer {
               ? "its mpp schema is missing (possibly dropped): run mpp mysql prepare for it"
               : e.getMessage() + hint);
     }
+  }
+
+  /** Returns whether a poll continues although its timeout has passed. */
+  private boolean extendPoll() {
+    if (!overload.isPollExtended() && !context.flavor.isKnownMySql()) {
+      outsideChannels.onPollBlocked();
+    }
+    return !isHangExplained() && overload.extendPoll();
   }
 
   /** Returns whether a full disk or a lock, and not the load, is known to block the polls. */

@@ -64,6 +64,10 @@ final class OverloadDetector {
     return !exhausted;
   }
 
+  boolean isPollExtended() {
+    return extended;
+  }
+
   /** Returns whether the last poll was given up although the server kept answering. */
   boolean wasPollTooSlow() {
     return exhausted;

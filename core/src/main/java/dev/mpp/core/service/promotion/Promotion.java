@@ -79,6 +79,9 @@ public final class Promotion {
   /** The longer budget after a failed promotion, for slow hosts and servers. */
   private static final long RETRY_WRITABLE_BUDGET_NANOS = 2_500_000_000L;
 
+  /** A command stops retrying this shortly before its deadline. */
+  private static final long DEADLINE_MARGIN_NANOS = 50_000_000L;
+
   /** How long the promotion waits for the direct fences of the former ACTIVE site's servers. */
   private static final long REMOTE_FENCE_BUDGET_NANOS = 500_000_000L;
 
@@ -214,6 +217,7 @@ public final class Promotion {
   private boolean semiSyncRequested;
   private boolean retried;
   private boolean timedOut;
+  private long writableDeadlineNanos = LeaseClock.NEVER;
   private long writableSentAtNanos = LeaseClock.NEVER;
 
   /**
@@ -506,7 +510,7 @@ public final class Promotion {
       return false;
     }
     boolean failedQuickly = nowNanos - writableSentAtNanos < writableBudgetNanos / 2;
-    timedOut = !failedQuickly;
+    timedOut = nowNanos >= writableDeadlineNanos - DEADLINE_MARGIN_NANOS;
     // The second attempt switches semi-sync off, when clients may already be committing.
     if (retried || !(failedQuickly || hasPartner()) || strictMode.isEnforced()) {
       fail("could not be made writable: " + result.detail());
@@ -626,6 +630,8 @@ public final class Promotion {
   private void makeWritable(StepContext step) {
     stage = Stage.WRITABLE;
     writableSentAtNanos = step.nowNanos();
+    writableDeadlineNanos =
+        Math.min(step.nowNanos() + writableBudgetNanos, lease.deadManLockDeadlineNanos());
     long commandId =
         adoption
             ? commandRouter.begin(command, step, adoptionHandler)

@@ -84,6 +84,19 @@ final class UnwritableStandbyTest extends ControllerFixture {
     assertTrue(Fault.ofPool(A, view(), false).stream().noneMatch(f -> f.code() == fault.code()));
   }
 
+  @Test
+  void forgetsTimedOutPromotionWithoutRecover() {
+    acquireLease();
+    var makeWritable = preparePromotion();
+    nowNanos += 1_000 * MS;
+    complete(makeWritable, false, "query timed out");
+    completePendingFences(true);
+    pollAfter(9_000, stopped());
+    assertTrue(view().servers().getFirst().hasFailedPromotion());
+    pollAfter(1_000, stopped());
+    assertFalse(view().servers().getFirst().hasFailedPromotion());
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void reportsCatchingUpOnlyWhileReplicating(boolean replicating) {

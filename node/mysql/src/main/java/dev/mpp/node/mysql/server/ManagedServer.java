@@ -1,7 +1,7 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
+import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;

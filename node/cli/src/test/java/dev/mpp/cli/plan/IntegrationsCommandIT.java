@@ -74,6 +74,7 @@ final class IntegrationsCommandIT {
   void writeConfigurations() throws IOException {
     TestProcesses.writeSecret(folder.resolve("secrets/mpp"), "secret\n");
     Files.createLink(folder.resolve("secrets/repl"), folder.resolve("secrets/mpp"));
+    Files.createLink(folder.resolve("secrets/rejoin"), folder.resolve("secrets/mpp"));
     String tls = "tls: {certificate: \"tls/{site}.crt\", key: \"tls/{site}.key\", ca: tls/ca.crt}";
     example = folder.resolve("example.yml");
     Files.writeString(example, Files.readString(EXAMPLE).replace(tls, "insecure: true"));

@@ -113,6 +113,78 @@ class DashboardIT {
   }
 
   @Test
+  void showsIsolatedSite() {
+    try (Lab demo = prepareDemo(1)) {
+      demo.useRelays();
+      demo.startAll();
+      LabSite first = demo.awaitReady();
+      open(demo.peer(first));
+      try (Workload _ = startClients(demo)) {
+        assertAnswers("OK", first, "Yes");
+        assertThat(page.locator(".link-label")).containsText("semi-sync · lag 0 s");
+        assertThat(page.locator("#connectors .vote.OK")).hasCount(2);
+        assertThat(page.locator("#topology .checkpoints summary").first()).containsText("6/6 up");
+        assertThat(page.locator("#topology .checkpoints li:visible")).hasCount(0);
+        assertThat(page.locator(".blockers")).hasCount(0);
+        assertThat(latestValue("Commit rate")).hasText(Pattern.compile("\\d\\d+/s"));
+        inspectService("healthy");
+
+        demo.cutUplink(first);
+        assertAnswers("DEGRADED", demo.peer(first), "No");
+        assertThat(siteBox(first).locator("h3")).containsText("isolated");
+        assertThat(siteBox(first).getByText("External 0/2 up")).isVisible();
+        assertThat(page.locator("#connectors .vote.DOWN")).hasCount(1);
+        assertThat(page.locator(".link-label")).containsText("semi-sync");
+        inspectService("site-isolated");
+      }
+    }
+  }
+
+  @Test
+  void showsFailsafeModeAndLostSite() {
+    try (Lab demo = prepareDemo(1)) {
+      demo.startAll();
+      LabSite first = demo.awaitReady();
+      LabSite second = demo.peer(first);
+      open(first);
+      try (Workload _ = startClients(demo)) {
+        assertAnswers("OK", first, "Yes");
+        demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, first);
+        demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, LabSite.WITNESS);
+        assertThat(page.locator("#queried-site")).containsText(first.label() + " is unreachable");
+        assertThat(page.locator("article h2")).containsText("failsafe mode");
+        assertAnswers("DEGRADED", first, "No");
+        assertThat(siteBox(first)).containsText("Writable in failsafe mode");
+        assertThat(siteBox(LabSite.WITNESS)).containsText("unreachable");
+        inspectService("failsafe");
+
+        demo.start(ProcessKind.NODE, LabSite.WITNESS);
+        demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, first);
+        assertAnswers("DEGRADED", second, "No");
+        assertThat(siteBox(first)).containsText("unreachable");
+        assertThat(siteBox(first).locator(".server")).containsText("was ACTIVE");
+        assertThat(page.locator("#connectors .vote.OK")).hasCount(1);
+        inspectService("site-lost");
+      }
+    }
+  }
+
+  @Test
+  void showsFourServers() {
+    try (Lab demo = prepareDemo(2)) {
+      demo.startAll();
+      LabSite active = demo.awaitReady();
+      open(active);
+      assertAnswers("OK", active, "Yes");
+      assertThat(page.locator("#topology .server")).hasCount(4);
+      assertThat(page.locator("#connectors .replication.OK")).hasCount(3);
+      assertThat(page.locator(".link-label", pageText("semi-sync · lag"))).hasCount(1);
+      assertThat(page.locator(".link-label", pageText("async · lag"))).hasCount(2);
+      inspectService("four-servers");
+    }
+  }
+
+  @Test
   void listsTenServicesWorstFirst() {
     // Twenty real servers would not fit on a CI machine. A stub commits no failsafe heartbeats.
     LabTopology topology = LabTopology.demo(PORTS).withServices(10).withoutFailsafe();

@@ -65,6 +65,11 @@ public record Fault(
     this(site, server, code, displayName, code.condition(), detail, remedy, needsLocalCommand);
   }
 
+  /** Returns a copy whose remedy is to wait for MPP, which needs no command at any site. */
+  public Fault withAutomaticRemedy(String advice) {
+    return new Fault(site, server, code, displayName, condition, detail, advice, false);
+  }
+
   private Fault withCondition(Condition wording) {
     return new Fault(site, server, code, displayName, wording, detail, remedy, needsLocalCommand);
   }

@@ -4,7 +4,6 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.Reach;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -46,14 +45,18 @@ public record ReachRule(List<CheckpointStatus> checkpoints, boolean quorumDecide
       boolean classicPolicy, Reach configured, boolean disconnected, boolean serverUnreachable) {
     if (classicPolicy) {
       return serverUnreachable && reach() == Reach.NONE && !checkpoints.isEmpty()
-          ? Optional.of("A server is unreachable and every checkpoint fails (classic policy).")
+          ? Optional.of("a server is unreachable and every checkpoint fails (classic policy)")
           : Optional.empty();
     }
     Reach required = requiredReach(configured);
-    String reachText =
-        "reachability is %s (required: %s)".formatted(reach(), required).toLowerCase(Locale.ROOT);
+    String failing =
+        switch (required) {
+          case GLOBAL -> "an external checkpoint";
+          case WAN -> "an external or edge checkpoint";
+          case LAN, NONE -> "any checkpoint";
+        };
     return disconnected && !reach().isSufficientFor(required)
-        ? Optional.of("The peers are unreachable and " + reachText + ".")
+        ? Optional.of("it reaches neither the other sites nor " + failing)
         : Optional.empty();
   }
 

@@ -157,10 +157,10 @@ class ReachTest {
   }
 
   @Test
-  void failureNamesActualAndRequiredReach() {
+  void failureNamesRequiredCheckpoints() {
     ReachRule rule = new ReachRule(checkpoints("IEx"), true);
     assertEquals(
-        "The peers are unreachable and reachability is wan (required: global).",
+        "it reaches neither the other sites nor an external checkpoint",
         rule.poolFailureReason(false, Reach.GLOBAL, true, false).orElseThrow());
   }
 

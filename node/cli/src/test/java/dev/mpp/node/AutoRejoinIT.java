@@ -93,6 +93,7 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     awaitCondition(
         TIMEOUT, "the failed hook is reported", () -> status().contains("auto-rejoin-failed"));
     assertEquals(1, old.countRows("app.t WHERE v = 4711"), "nothing changes without an archive");
+    assertTrue(status().contains("Action: wait for automatic rejoin"), status());
     assertEquals("", journal(), "no deletion is announced");
 
     // The restart shows that the evidence is on disk, and retries at once.

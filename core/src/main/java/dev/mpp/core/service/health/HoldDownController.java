@@ -127,10 +127,8 @@ public final class HoldDownController {
       return currentHealth;
     }
     String recoveryText =
-        autoRecovery ? "automatically in " + seconds(remainingNanos) : "after mpp recover --pool";
-    return new PoolHealth(
-        false,
-        "The pool was FAIL (%s); it returns to service %s.".formatted(failureReason, recoveryText));
+        autoRecovery ? "in " + seconds(remainingNanos) : "after mpp recover --pool";
+    return new PoolHealth(false, "the fault has ended, and it returns to service " + recoveryText);
   }
 
   /**

@@ -210,21 +210,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
         .addAllDataRisks(Clauses.split(verdict.dataImpact()))
         .setRemedy(verdict.remedy())
         .addAllRemedySteps(Clauses.split(verdict.remedy()));
-    for (RecentOutage outage : verdict.recentOutages()) {
-      builder
-          .getVerdictBuilder()
-          .addRecentEventsBuilder()
-          .setKind(outage.kind())
-          .addAllFacts(outage.facts());
-    }
-    List<RecentRevert> reverts = RecentRevert.find(snapshot, service.name(), wallMillis);
-    if (!reverts.isEmpty()) {
-      builder
-          .getVerdictBuilder()
-          .addRecentEventsBuilder()
-          .setKind("rejoin")
-          .addAllFacts(reverts.stream().map(RecentRevert::describeWithAge).toList());
-    }
+    addRecentEvents(builder.getVerdictBuilder(), verdict.recentOutages(), service.name());
     verdict
         .durationMillis()
         .ifPresent(ms -> builder.getVerdictBuilder().setSinceWallMillis(wallMillis - ms));
@@ -271,6 +257,31 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
       builder.addAddressesBuilder().setSite(a.site().name()).addAllAddresses(addresses);
     }
     return builder.build();
+  }
+
+  /**
+   * Lists a revert under the failover that left the errant transactions, if that is still shown.
+   */
+  private void addRecentEvents(
+      Verdict.Builder verdict, List<RecentOutage> outages, ServiceName service) {
+    List<RecentRevert> reverts = new ArrayList<>(RecentRevert.find(snapshot, service, wallMillis));
+    for (RecentOutage outage : outages) {
+      List<RecentRevert> caused = reverts.stream().filter(outage::isCauseOf).toList();
+      reverts.removeAll(caused);
+      verdict
+          .addRecentEventsBuilder()
+          .setKind(outage.kind())
+          .addAllFacts(outage.facts())
+          .addAllFacts(
+              caused.stream().map(revert -> "automatic rejoin: " + revert.describe()).toList());
+    }
+    reverts.removeIf(revert -> !revert.isShownByItself());
+    if (!reverts.isEmpty()) {
+      verdict
+          .addRecentEventsBuilder()
+          .setKind("rejoin")
+          .addAllFacts(reverts.stream().map(RecentRevert::describeWithAge).toList());
+    }
   }
 
   /** Returns the configured checkpoints with their latest results. */
@@ -743,7 +754,11 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           plan.activeSite().equals(Optional.of(siteId))
               ? dev.mpp.proto.v1.FailoverRole.FAILOVER_ROLE_ACTIVE
               : encodeFailoverRole(forecast));
-      forecast.blockers().forEach(blocker -> site.addBlockers(ViewCodec.encode(blocker)));
+      forecast
+          .blockers()
+          .forEach(
+              blocker ->
+                  site.addBlockers(ViewCodec.encode(withRejoinRemedy(blocker, service, siteId))));
       standbys.stream()
           .filter(s -> s.site().equals(siteId))
           .forEach(s -> site.addServers(serverReadiness(s)));
@@ -769,6 +784,19 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
               .formatted(plan.remainingVoters(), plan.voters(), plan.quorumSize());
       case UNCHANGED -> plan.nextActiveSite().orElseThrow() + " would stay ACTIVE";
     };
+  }
+
+  /** Replaces the advice to rejoin a server manually while automatic rejoin is about to do so. */
+  private PromotionBlocker withRejoinRemedy(
+      PromotionBlocker blocker, Service service, SiteId site) {
+    return blocker
+        .server()
+        .flatMap(server -> snapshot.describePendingRejoin(service, site, server))
+        .map(
+            advice ->
+                new PromotionBlocker(
+                    blocker.kind(), blocker.description(), advice, blocker.server()))
+        .orElse(blocker);
   }
 
   /** Returns why MPP would not replace a failed ACTIVE server even with a suitable standby. */

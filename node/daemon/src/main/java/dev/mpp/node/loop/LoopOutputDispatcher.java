@@ -12,6 +12,7 @@ import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.OutageHistory;
@@ -291,6 +292,12 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
   @Override
   public List<NodeFault> nodeProblems() {
     return node.problems();
+  }
+
+  @Override
+  public boolean hasAutoRejoin(ServiceName service) {
+    ServiceConfig config = node.settings().services().get(service);
+    return config != null && config.autoRejoin().isPresent();
   }
 
   // Called for operator requests.

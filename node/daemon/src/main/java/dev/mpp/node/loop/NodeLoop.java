@@ -105,6 +105,9 @@ public final class NodeLoop implements AutoCloseable {
 
     /** Returns the problems to report in this node's view. Must not block. */
     List<NodeFault> nodeProblems();
+
+    /** Returns whether the configuration turns on automatic rejoin for the service. */
+    boolean hasAutoRejoin(ServiceName service);
   }
 
   private final SiteController controller;
@@ -601,7 +604,8 @@ public final class NodeLoop implements AutoCloseable {
         controller.canSiteActAsHolder(name, nowNanos),
         controller.isActing() ? lease.validUntilNanos() : lease.earliestLeaseEndNanos(),
         controller.summary(name, nowNanos),
-        sites.stream().map(a -> resolveAddress(name, a, localView)).toList());
+        sites.stream().map(a -> resolveAddress(name, a, localView)).toList(),
+        output.hasAutoRejoin(name));
   }
 
   private SiteAddress resolveAddress(ServiceName name, SiteAddress configured, SiteView localView) {

@@ -7,6 +7,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.ClusterView;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
@@ -752,6 +753,7 @@ public record NodeSnapshot(
    *     acting instance does according to local evidence
    * @param validUntilNanos expiry of the local lease; meaningful only if {@code holdsLease}
    * @param summary the latest decision and its reason
+   * @param autoRejoin whether this node's configuration turns on automatic rejoin
    */
   public record Service(
       ServiceName name,
@@ -760,9 +762,22 @@ public record NodeSnapshot(
       boolean holdsLease,
       long validUntilNanos,
       String summary,
-      List<SiteAddress> addresses) {
+      List<SiteAddress> addresses,
+      boolean autoRejoin) {
     public Service {
       addresses = List.copyOf(addresses);
+    }
+
+    /** Creates a service without automatic rejoin. */
+    public Service(
+        ServiceName name,
+        LeaseEntry entry,
+        long leaseEndNanos,
+        boolean holdsLease,
+        long validUntilNanos,
+        String summary,
+        List<SiteAddress> addresses) {
+      this(name, entry, leaseEndNanos, holdsLease, validUntilNanos, summary, addresses, false);
     }
 
     /** Returns the lease holder if its lease is still valid according to local evidence. */
@@ -923,6 +938,36 @@ public record NodeSnapshot(
         .flatMap(site -> lastKnownPool(site, service.name()))
         .map(pool -> pool.losses().reports())
         .orElse(List.of());
+  }
+
+  /** A pause or maintenance means that an operator is at work. */
+  private boolean allowsAutomaticRevert(Service service, SiteId site) {
+    return service.autoRejoin()
+        && service.entry().paused().isEmpty()
+        && !siteRestrictions.containsKey(site);
+  }
+
+  /**
+   * Returns what to tell an operator about a server whose errant transactions automatic rejoin is
+   * checking or reverting, or empty if the operator has to act.
+   */
+  public Optional<String> describePendingRejoin(
+      Service service, SiteId site, ServerAddress server) {
+    boolean errant =
+        lastKnownServers(site, service.name())
+            .anyMatch(
+                view ->
+                    view.address().equals(server)
+                        && view.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS
+                        && !view.isForcedFailed());
+    return lossReports(service).stream()
+        .filter(report -> errant && allowsAutomaticRevert(service, site))
+        .filter(report -> report.server().equals(server) && !report.isPossibleLoss())
+        .findFirst()
+        .map(
+            report ->
+                "wait for automatic rejoin to %s the errant transactions; if this persists, see the warnings of mpp status at %s"
+                    .formatted(report.isRevertible() ? "save and revert" : "check", site));
   }
 
   /** The {@linkplain #lossReports reports} that do not rule out a loss of acknowledged commits. */

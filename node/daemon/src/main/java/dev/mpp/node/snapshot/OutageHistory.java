@@ -481,6 +481,14 @@ public final class OutageHistory {
       found.removeIf(fault -> fault.code() == FaultCode.RECOVERING && fault.server().isEmpty());
     }
     found.addAll(networkFaults);
+    found.replaceAll(
+        fault ->
+            fault
+                .server()
+                .filter(_ -> fault.code() == FaultCode.ERRANT_TRANSACTIONS)
+                .flatMap(server -> snapshot.describePendingRejoin(service, site, server))
+                .map(fault::withAutomaticRemedy)
+                .orElse(fault));
     if (snapshot.siteRestrictions().containsKey(site)) {
       found.removeIf(fault -> fault.code() == FaultCode.SITE_NOT_ELIGIBLE);
       found.add(Fault.ofMaintenance(site, snapshot.siteRestrictions().get(site)));

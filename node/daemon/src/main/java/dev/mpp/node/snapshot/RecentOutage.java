@@ -11,7 +11,7 @@ import java.util.List;
  * @param ageNanos the time since the outage ended
  */
 public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
-  private static final long ROLE_CHANGE_DISPLAY_NANOS = 600_000_000_000L;
+  static final long ROLE_CHANGE_DISPLAY_NANOS = 600_000_000_000L;
   private static final long INTERRUPTION_DISPLAY_NANOS = 60_000_000_000L;
 
   /**
@@ -50,6 +50,17 @@ public record RecentOutage(OutageHistory.Outage outage, long ageNanos) {
     return !outage.hasServerChanged()
         ? "interruption"
         : outage.isPlanned() ? "switchover" : "failover";
+  }
+
+  /**
+   * Returns whether this is the failover after which the reverted server had errant transactions.
+   */
+  public boolean isCauseOf(RecentRevert revert) {
+    return outage.hasServerChanged()
+        && !outage.isPlanned()
+        && outage.from().site().equals(revert.site())
+        // A node that missed the failover may learn of it only after the revert.
+        && (outage.durationNanos().isEmpty() || revert.ageMillis() * 1_000_000 <= ageNanos);
   }
 
   /** Returns when and where the outage ended, its duration if known, and its data loss. */

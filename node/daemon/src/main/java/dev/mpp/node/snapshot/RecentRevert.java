@@ -34,6 +34,11 @@ public record RecentRevert(SiteId site, LossEvidence.Revert revert, long ageMill
         .toList();
   }
 
+  /** Returns whether status shows the revert even without its failover. */
+  public boolean isShownByItself() {
+    return ageMillis * 1_000_000 < RecentOutage.ROLE_CHANGE_DISPLAY_NANOS;
+  }
+
   /** Names the transactions and the file in which they are saved. */
   public String describe() {
     return "%s of %s saved in %s at %s"

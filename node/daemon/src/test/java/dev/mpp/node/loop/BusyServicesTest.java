@@ -9,6 +9,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pool.PoolState;
@@ -207,6 +208,11 @@ class BusyServicesTest {
     @Override
     public List<NodeFault> nodeProblems() {
       return List.of();
+    }
+
+    @Override
+    public boolean hasAutoRejoin(ServiceName service) {
+      return false;
     }
   }
 

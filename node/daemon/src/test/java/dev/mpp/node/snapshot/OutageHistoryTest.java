@@ -4,6 +4,7 @@ import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
@@ -15,6 +16,7 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -23,6 +25,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.node.api.SnapshotFixtures;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
@@ -289,6 +292,19 @@ class OutageHistoryTest {
     assertEquals(ServiceVerdict.Level.DOWN, verdict.level());
     assertEquals(
         List.of("failover"), verdict.recentOutages().stream().map(RecentOutage::kind).toList());
+  }
+
+  @Test
+  void revertBelongsToEarlierFailoverFromItsSite() {
+    advanceMillis(2_000);
+    site2ServerDown = true;
+    promoteSite1(0);
+    RecentOutage failover =
+        RecentOutage.select(history.outages(SnapshotFixtures.SERVICE), nowNanos).getFirst();
+    var revert = new LossEvidence.Revert(site2Server, Transactions.NONE, "errant.sql", 0);
+    assertTrue(failover.isCauseOf(new RecentRevert(SITE2, revert, 500)));
+    assertFalse(failover.isCauseOf(new RecentRevert(SITE2, revert, 5_000)), "an earlier revert");
+    assertFalse(failover.isCauseOf(new RecentRevert(SITE1, revert, 500)));
   }
 
   /** Moves the role between two servers of site2, and returns the outage that status then shows. */

@@ -18,6 +18,8 @@ import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.LossEvidence;
+import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.PollFailure;
@@ -33,6 +35,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.model.Transactions;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.settings.SiteSettings;
@@ -1097,6 +1100,38 @@ public class ServiceVerdictTest {
             + "site1 (10.1.0.1); site2 would take over only as a last resort -> repair it "
             + "[address-failing]",
         withSite2Pool(healthy, "alerts", failing));
+  }
+
+  @Test
+  void advisesManualRejoinOnlyIfAutomaticRejoinWillNotAct() {
+    assertContains(
+        errantRemedy(true, LossReport.Verdict.UNCHECKED), "wait for automatic rejoin to check");
+    assertContains(
+        errantRemedy(true, LossReport.Verdict.UNVERIFIED), "wait for automatic rejoin to save");
+    assertContains(errantRemedy(true, LossReport.Verdict.UNPROTECTED), "--discard-errant");
+    assertContains(errantRemedy(false, LossReport.Verdict.UNVERIFIED), "--discard-errant");
+  }
+
+  private static String errantRemedy(boolean autoRejoin, LossReport.Verdict verdict) {
+    ServerView errant =
+        with(
+            SnapshotFixtures.healthyServer(
+                SnapshotFixtures.SITE2_PRIMARY, ServerState.FAILED_ONLINE),
+            "cause",
+            HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-7"));
+    var report =
+        new LossReport(errant.address(), GtidSet.parse("0-2-7"), Transactions.NONE, verdict);
+    NodeSnapshot snapshot = withSite2Pool(healthySnapshot(), "servers", List.of(errant));
+    NodeSnapshot.Service service = with(snapshot.services().getFirst(), "autoRejoin", autoRejoin);
+    var localView =
+        SnapshotFixtures.withPoolChanges(
+            snapshot.localView(), "losses", LossEvidence.NONE.withReports(List.of(report)));
+    return ServiceVerdict.of(
+            with(snapshot, "localView", localView, "services", List.of(service)),
+            service,
+            new OutageHistory(_ -> {}),
+            SnapshotFixtures.NOW_NANOS)
+        .remedy();
   }
 
   @Test

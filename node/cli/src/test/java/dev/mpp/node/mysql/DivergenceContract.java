@@ -877,6 +877,77 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   }
 
   @Test
+  void revertsParentRowsUnlessForeignKeyActionMayHaveRun() throws Exception {
+    first.execute(
+        "CREATE TABLE app.parent (v INT, id VARCHAR(9) PRIMARY KEY);"
+            + " CREATE TABLE app.child (id INT PRIMARY KEY, parent VARCHAR(9), FOREIGN KEY (parent)"
+            + " REFERENCES app.parent (ID) ON DELETE CASCADE ON UPDATE CASCADE);"
+            + " INSERT INTO app.parent VALUES (0, 'a'), (0, 'b'), (0, 'c'), (0, 'd');"
+            + " INSERT INTO app.child VALUES (1, 'a'), (2, 'b'), (3, 'c'), (4, 'd')");
+    for (String cascading :
+        List.of(
+            "UPDATE app.parent SET v = 1, id = IF(id = 'b', 'B', id)",
+            "DELETE FROM app.parent WHERE id = 'c'",
+            "REPLACE INTO app.parent VALUES (2, 'd')")) {
+      catchUpSecondAndStopReplication();
+      first.execute(cascading);
+      assertContains(planRevert().revertBlocker().orElse(cascading), "foreign keys");
+    }
+    catchUpSecondAndStopReplication();
+    diverge("UPDATE app.parent SET v = v + 1", "DELETE FROM app.child WHERE id = 1");
+    rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED);
+    for (String table : List.of("parent", "child")) {
+      String rows = "SELECT * FROM app." + table + " ORDER BY id";
+      assertEquals(second.queryRows(rows), first.queryRows(rows));
+    }
+  }
+
+  /** The replica has all that the ACTIVE server had when the comparison began, and then lags. */
+  @Test
+  @Tag("nightly")
+  void doesNotMistakeReplicationLagForDifferentRows() throws Exception {
+    diverge();
+    ErrantTransactionReverter plan = planRevert();
+    runWithSimulatedNode(withRootAndYes(discardErrantArgs())).assertExit(0);
+    firstManaged.awaitCaughtUpWith(secondManaged);
+    firstManaged.stopReplication();
+    try (ServerSession active = openAsRoot(second);
+        ServerSession writer = openAsRoot(second)) {
+      Rows.query(writer.connection(), "LOCK TABLES app.t WRITE, app.locks WRITE");
+      var comparison = new FutureTask<>(() -> plan.verifyRows(active, Duration.ofSeconds(15)));
+      Thread.ofVirtual().start(comparison);
+      await(
+          "the comparison waits for the first row",
+          () ->
+              second.countRows(
+                      "information_schema.PROCESSLIST WHERE INFO LIKE 'SELECT * FROM `app`.`t`%'")
+                  > 0);
+      Rows.query(writer.connection(), "UPDATE app.locks SET v = v + 1");
+      Rows.query(writer.connection(), "UNLOCK TABLES");
+      await(
+          "the comparison ends although the row keeps changing",
+          () -> {
+            Rows.query(writer.connection(), "UPDATE app.locks SET v = v + 1");
+            return comparison.isDone();
+          });
+      assertEquals(1, comparison.get());
+    }
+  }
+
+  private static ServerSession openAsRoot(ServerProcess server) throws IOException {
+    return ServerSession.openProtected(
+        server.address(), ServerProcess.ROOT, Duration.ofSeconds(30));
+  }
+
+  private ErrantTransactionReverter planRevert() throws IOException {
+    try (ServerSession server = openAsRoot(first);
+        ServerSession active = openAsRoot(second)) {
+      return ErrantTransactionReverter.plan(
+          () -> openAsRoot(first), ErrantTransactionCheck.of(server, active));
+    }
+  }
+
+  @Test
   void keepsServerOutOfServiceWhenRowsDifferAfterRevert() throws Exception {
     second.executeLocally("UPDATE app.locks SET v = 55 WHERE id = 1");
     diverge();

@@ -55,13 +55,9 @@ public final class ErrantTransactionReverter {
       "CREATE TABLE IF NOT EXISTS mpp.taken_back (gtid VARCHAR(200) PRIMARY KEY,"
           + " at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB";
 
-  private static final String TABLE_PROPERTIES_QUERY =
-      "SELECT ENGINE = 'InnoDB' AND TABLE_TYPE = 'BASE TABLE' AS usual,"
-          + " (SELECT COUNT(*) FROM information_schema.REFERENTIAL_CONSTRAINTS"
-          + " WHERE UNIQUE_CONSTRAINT_SCHEMA = ? AND REFERENCED_TABLE_NAME = ?"
-          + " AND (DELETE_RULE NOT IN ('RESTRICT', 'NO ACTION')"
-          + " OR UPDATE_RULE NOT IN ('RESTRICT', 'NO ACTION'))) AS cascades"
-          + " FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?";
+  private static final String INNODB_TABLE_QUERY =
+      "SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?"
+          + " AND ENGINE = 'InnoDB' AND TABLE_TYPE = 'BASE TABLE'";
 
   /** Opens administrator sessions on one server. */
   public interface AdminSessionFactory {
@@ -152,15 +148,15 @@ public final class ErrantTransactionReverter {
         .forEach(changes::add);
     formatDescriptionEvent = rows.formatDescriptionEvent();
     revertBlocker = rows.revertBlocker();
+    var foreignKeys = new ForeignKeyActions(server.connection());
     for (RowChange change : changes) {
       if (revertBlocker.isEmpty()) {
-        revertBlocker = findTableBlocker(server.connection(), change);
+        revertBlocker = findTableBlocker(server.connection(), foreignKeys, change);
       }
     }
     hasLaterChanges = !rows.laterChangedTables().isEmpty();
     for (BinlogRowChanges.Table table : rows.laterChangedTables()) {
-      if (revertBlocker.isEmpty()
-          && Rows.number(readTableProperties(server.connection(), table), "cascades") > 0) {
+      if (revertBlocker.isEmpty() && foreignKeys.hasActions(table)) {
         revertBlocker =
             Optional.of(
                 "it has since changed %s.%s, which may have cascaded to the errant rows"
@@ -185,23 +181,15 @@ public final class ErrantTransactionReverter {
    * Returns why the change cannot be reverted: the table is not InnoDB, or foreign keys may have
    * cascaded.
    */
-  private static Optional<String> findTableBlocker(Connection server, RowChange change)
-      throws SQLException {
-    var row =
-        readTableProperties(server, new BinlogRowChanges.Table(change.schema(), change.table()));
-    return !Rows.isOn(row, "usual")
-        ? Optional.of(BinlogRowFormatter.qualifiedTableName(change) + " is not an InnoDB table")
-        : Rows.number(row, "cascades") > 0 && !change.before().isEmpty()
-            ? Optional.of(
-                "foreign keys with ON DELETE or ON UPDATE actions reference "
-                    + BinlogRowFormatter.qualifiedTableName(change))
-            : Optional.empty();
-  }
-
-  private static Map<String, String> readTableProperties(
-      Connection server, BinlogRowChanges.Table table) throws SQLException {
-    return Rows.queryRow(
-        server, TABLE_PROPERTIES_QUERY, table.schema(), table.name(), table.schema(), table.name());
+  private static Optional<String> findTableBlocker(
+      Connection server, ForeignKeyActions foreignKeys, RowChange change) throws SQLException {
+    String table = BinlogRowFormatter.qualifiedTableName(change);
+    if (!Rows.exists(server, INNODB_TABLE_QUERY, change.schema(), change.table())) {
+      return Optional.of(table + " is not an InnoDB table");
+    }
+    return foreignKeys.mayHaveCascaded(change)
+        ? Optional.of("foreign keys with ON DELETE or ON UPDATE actions reference " + table)
+        : Optional.empty();
   }
 
   /**
@@ -435,7 +423,8 @@ public final class ErrantTransactionReverter {
   /**
    * Waits until the reverted rows, up to 200, match the ACTIVE server's.
    *
-   * @return the number of rows compared; rows without a primary key are skipped
+   * @return the number of rows compared; skips rows without a primary key, and rows that the ACTIVE
+   *     server keeps changing
    * @throws RowMismatchException if a row still differs after catching up
    * @throws IOException if the server does not catch up in time
    */
@@ -469,26 +458,52 @@ public final class ErrantTransactionReverter {
         }
       }
     }
+    int matchingRows = 0;
+    for (String rowQuery : rowQueries) {
+      if (awaitMatchingRow(server, active, rowQuery, deadlineNanos)) {
+        matchingRows++;
+      }
+    }
+    return matchingRows;
+  }
+
+  /**
+   * A difference proves an error only if the ACTIVE server's row has stayed the same while the
+   * replica caught up with it. Otherwise it may be replication lag.
+   *
+   * @return false if the ACTIVE server changed the row meanwhile; replication then replaces the row
+   */
+  private static boolean awaitMatchingRow(
+      ServerSession server, ServerSession active, String rowQuery, long deadlineNanos)
+      throws IOException, SQLException {
+    var expected = Rows.query(active.connection(), rowQuery);
+    if (expected.equals(Rows.query(server.connection(), rowQuery))) {
+      return true;
+    }
     GtidSet activeGtids = active.query(active.dialect()::readExecutedGtids);
     long convergenceDeadlineNanos =
         Math.min(deadlineNanos, System.nanoTime() + ROW_CONVERGENCE_TIMEOUT.toNanos());
-    for (String rowQuery : rowQueries) {
-      while (!Rows.query(server.connection(), rowQuery)
-          .equals(Rows.query(active.connection(), rowQuery))) {
-        long nowNanos = System.nanoTime();
-        if (nowNanos > convergenceDeadlineNanos
-            && server.query(server.dialect()::readExecutedGtids).contains(activeGtids)) {
-          throw new RowMismatchException(
-              "%s differs from ACTIVE %s: %s; to replace its data, add --reseed"
-                  .formatted(server.address(), active.address(), rowQuery));
-        }
-        if (nowNanos > deadlineNanos) {
-          throw new IOException(
-              "the server is replicating but has not caught up, so its rows were not compared");
-        }
-        LockSupport.parkNanos(RETRY_DELAY.toNanos());
+    while (true) {
+      long nowNanos = System.nanoTime();
+      boolean shouldMatch =
+          nowNanos > convergenceDeadlineNanos
+              && server.query(server.dialect()::readExecutedGtids).contains(activeGtids);
+      if (expected.equals(Rows.query(server.connection(), rowQuery))) {
+        return true;
       }
+      if (!expected.equals(Rows.query(active.connection(), rowQuery))) {
+        return false;
+      }
+      if (shouldMatch) {
+        throw new RowMismatchException(
+            "%s differs from ACTIVE %s: %s; to replace its data, add --reseed"
+                .formatted(server.address(), active.address(), rowQuery));
+      }
+      if (nowNanos > deadlineNanos) {
+        throw new IOException(
+            "the server is replicating but has not caught up, so its rows were not compared");
+      }
+      LockSupport.parkNanos(RETRY_DELAY.toNanos());
     }
-    return rowQueries.size();
   }
 }

@@ -67,7 +67,8 @@ public final class Demo {
     if (servers < 1 || servers > 3) {
       throw new LabException("--servers must be 1 to 3, but is " + servers);
     }
-    LabTopology topology = LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers);
+    LabTopology topology =
+        LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers).withManagedReplication();
     InstalledServer server = HostRequirements.findServer(serverHome);
     requireUsableFolder(folder);
     requireCurrentDataFormat(folder);

@@ -109,11 +109,19 @@ public record LabTopology(
    * exactly two in total.
    */
   public LabTopology withServers(int count) {
-    String managed =
+    LabTopology resized =
+        new LabTopology(sites, ports, service, serviceCount, count, disks, settings, layout);
+    return count * dataSites().size() == 2
+        ? resized.withSetting("replication", "")
+        : resized.withManagedReplication();
+  }
+
+  /** Returns a copy in which MPP knows the replication account, as after {@code mpp init}. */
+  public LabTopology withManagedReplication() {
+    return withSetting(
+        "replication",
         "\n    replication: managed\n    replication-account:"
-            + " {user: repl, password-file: ../secrets/repl, tls: false}";
-    return new LabTopology(sites, ports, service, serviceCount, count, disks, settings, layout)
-        .withSetting("replication", count * dataSites().size() == 2 ? "" : managed);
+            + " {user: repl, password-file: ../secrets/repl, tls: false}");
   }
 
   /**

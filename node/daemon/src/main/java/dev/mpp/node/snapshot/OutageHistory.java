@@ -107,7 +107,9 @@ public final class OutageHistory {
     /**
      * Counted from the first blocked heartbeat commit or failed probe, which run every few seconds.
      */
-    LOWER_BOUND("at least ");
+    LOWER_BOUND("at least "),
+    /** Counted from the first failed checkpoints. Clients inside the site could still write. */
+    SINCE_ISOLATION("at least ");
 
     private final String prefix;
 
@@ -203,7 +205,11 @@ public final class OutageHistory {
       return Optional.of(
           precision.prefix
               + ElapsedTime.formatMillis(durationNanos.getAsLong() / 1_000_000)
-              + " without %s (measured by %s)".formatted(missing, observingSite));
+              + " without %s%s (measured by %s)"
+                  .formatted(
+                      missing,
+                      precision == Precision.SINCE_ISOLATION ? " for outside clients" : "",
+                      observingSite));
     }
 
     private Outage withLoss(WriteLoss loss) {
@@ -271,6 +277,9 @@ public final class OutageHistory {
      * Long#MIN_VALUE} if unknown.
      */
     private long addressWorkedAtNanos = Long.MIN_VALUE;
+
+    /** Like {@link #addressWorkedAtNanos}, for the ACTIVE site's checkpoints. */
+    private long checkpointsWorkedAtNanos = Long.MIN_VALUE;
 
     /** The first poll failure of the writable server since its last healthy poll. */
     private Optional<PollFailure> firstPollFailure = Optional.empty();
@@ -866,6 +875,10 @@ public final class OutageHistory {
         || (server.isPresent() && pool.filter(OutageHistory::isAddressUnanswered).isEmpty())) {
       history.addressWorkedAtNanos = nowNanos;
     }
+    if (endedOutage.isPresent()
+        || (server.isPresent() && pool.filter(OutageHistory::hasFailingCheckpoints).isEmpty())) {
+      history.checkpointsWorkedAtNanos = nowNanos;
+    }
     if (server.isPresent()) {
       history.inSyncSites = service.entry().inSyncSites();
       history.acceptedClusterLosses = snapshot.clusterHistory(service).acceptedLosses();
@@ -1123,8 +1136,21 @@ public final class OutageHistory {
         snapshot
             .findAlert(before.site(), service.name(), NetworkAlert.Kind.ADDRESS_FAILING, nowNanos)
             .isPresent();
+    // An outside observer, such as the witness, loses contact with an isolated site.
+    boolean leftIsolatedSite =
+        planned
+            && snapshot
+                .freshPool(before.site(), service.name(), nowNanos)
+                .map(pool -> pool.hasAlert(NetworkAlert.Kind.ISOLATED))
+                .orElse(switchover != null && switchover.automatic());
     Measurement measurement =
-        measure(history, target, requestedBy.isPresent(), addressFailed, nowNanos);
+        leftIsolatedSite
+                && history.checkpointsWorkedAtNanos != Long.MIN_VALUE
+                && history.lastWritableAtNanos != Long.MIN_VALUE
+            ? new Measurement(
+                OptionalLong.of(nowNanos - history.checkpointsWorkedAtNanos),
+                Precision.SINCE_ISOLATION)
+            : measure(history, target, requestedBy.isPresent(), addressFailed, nowNanos);
     boolean verified =
         planned
             || plannedWithinSite
@@ -1298,6 +1324,11 @@ public final class OutageHistory {
   private static boolean isAddressUnanswered(PoolView pool) {
     return pool.hasAlert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED)
         || pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING);
+  }
+
+  private static boolean hasFailingCheckpoints(PoolView pool) {
+    return pool.hasAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING)
+        || pool.hasAlert(NetworkAlert.Kind.ISOLATED);
   }
 
   private static boolean isWaitingForReplica(PoolView pool) {

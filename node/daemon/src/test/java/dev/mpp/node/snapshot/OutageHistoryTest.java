@@ -424,6 +424,18 @@ class OutageHistoryTest {
   }
 
   @Test
+  void outageOfIsolatedSiteIncludesItsDetection() {
+    advanceMillis(2_000);
+    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "failed", ""));
+    advanceMillis(5_000);
+    site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "failed", ""));
+    advanceMillis(2_000);
+    var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
+    settings = with(settings, "lastSwitchover", Optional.of(done));
+    assertStartsWith(promoteSite1(400), "at least 7.1 s without writes for outside clients");
+  }
+
+  @Test
   void doesNotAttributeLossOfFailedPromotionToOtherSite() {
     advanceMillis(2_000);
     site2ServerDown = true;

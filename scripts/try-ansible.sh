@@ -392,6 +392,12 @@ test_cut_off_stops() {
   restore_replication
   check_nothing_was_lost
   on "$active" systemctl start "$server_unit"
+  if [[ $server_unit == mysql ]]; then
+    # MPP cannot prove that offline_mode preceded the shutdown, so it leaves the transactions to an operator.
+    check "the missing fence is reported" until_true 180 prints "shut down without a fence" on "$active" mpp status
+    check "an operator rejoins $active" on "$active" mpp rejoin "${address[$active]}:3306" --discard-errant --yes \
+      --out "/root/discarded-$SRANDOM.sql" --admin dba <<<"$admin_password"
+  fi
   check "$active returns as a standby" until_true 240 is_status_ok
   start_writer
   check_recovery

@@ -151,9 +151,15 @@ class DashboardIT {
         assertAnswers("OK", first, "Yes");
         demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, first);
         demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, LabSite.WITNESS);
-        assertThat(page.locator("#queried-site")).containsText(first.label() + " is unreachable");
+        assertThat(page.locator("#queried-site"))
+            .containsText(first.label() + "'s node is unreachable");
         assertThat(page.locator("article h2")).containsText("failsafe mode");
         assertAnswers("DEGRADED", first, "No");
+        assertThat(page.locator(".summary"))
+            .containsText("MPP node at " + first.label() + " is unreachable");
+        assertThat(page.locator("#writes")).containsText("writes continue");
+        assertThat(page.locator("#topology .route"))
+            .containsText("1 of 2 name servers unreachable");
         assertThat(siteBox(first)).containsText("Writable in failsafe mode");
         assertThat(siteBox(LabSite.WITNESS)).containsText("unreachable");
         inspectService("failsafe");
@@ -162,6 +168,10 @@ class DashboardIT {
         demo.control(ProcessKind.Action.KILL, ProcessKind.MYSQL, first);
         assertAnswers("DEGRADED", second, "No");
         assertThat(siteBox(first)).containsText("unreachable");
+        assertThat(page.locator("#writes"))
+            .containsText(Pattern.compile("Failover .* ago, from " + first.label()));
+        assertThat(page.locator("#action"))
+            .containsText(Pattern.compile("Failover readiness: \\d+ (problem|check)"));
         assertThat(siteBox(first).locator(".server")).containsText("was ACTIVE");
         assertThat(page.locator("#connectors .vote.OK")).hasCount(1);
         inspectService("site-lost");
@@ -218,8 +228,9 @@ class DashboardIT {
       Locator rows = page.locator("#services tbody tr");
       assertThat(rows.nth(0)).containsText(Pattern.compile("DOWN" + down + ".*Nowhere"));
       assertThat(rows.nth(1)).containsText("DEGRADED" + paused);
-      assertThat(page.locator("#writes")).containsText("9 of 10");
-      assertThat(page.locator("#resilience")).containsText("8 of 10");
+      assertThat(page.locator("#writes")).containsText("Nowhere for 1 service");
+      assertThat(rows.nth(1)).containsText("switch firmware");
+      assertThat(page.locator("#resilience")).containsText("Yes for 8 services");
       browser.assertOnFirstScreen("article", "#services");
       browser.inspect("ten-services");
 

@@ -4,7 +4,7 @@ import {byId, formatTime, h, icon, renderIfChanged} from "./dom.js";
 const CHART_HEIGHT = 50;
 const AXIS_HEIGHT = 22;
 // Equals --axis-width in dashboard.css, which aligns the markers with the charts.
-const VALUE_AXIS_WIDTH = 46;
+const VALUE_AXIS_WIDTH = 62;
 const MIN_SPAN_MILLIS = 60000;
 const MIN_OUTAGE_PIXELS = 3;
 const TICK_LABEL_PIXELS = 48;
@@ -84,7 +84,8 @@ function createChart(series, isLast) {
       },
       {
         ...axis, side: 1, size: VALUE_AXIS_WIDTH, grid: {show: false},
-        splits: (_plot, _axis, _min, max) => [max], values: (_plot, [max]) => [formatNumber(max) + series.unit],
+        // One label beside the middle of the chart gives the whole range. A label at the top would sit between two charts.
+        splits: (_plot, _axis, _min, max) => [max / 2], values: (_plot, [middle]) => [`0–${formatNumber(2 * middle)}${series.unit}`],
       },
     ],
     series: [{}, {

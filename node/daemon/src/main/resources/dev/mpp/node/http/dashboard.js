@@ -89,7 +89,7 @@ function announceToScreenReader(text) {
 
 function renderHeader(services, selected) {
   const redirectedFrom = otherDashboards.find(({site}) => location.search === `?from=${site}`)?.site;
-  byId("queried-site").textContent = `Connected to ${status.local.site}${redirectedFrom ? ` (${redirectedFrom} is unreachable)` : ""}`;
+  byId("queried-site").textContent = `Connected to ${status.local.site}${redirectedFrom ? ` (${redirectedFrom}'s node is unreachable)` : ""}`;
   byId("clock").textContent = formatTime(status.wallMillis - status.ageMillis, "short");
   renderIfChanged("breadcrumb", {name: selected?.service, hasOverview: services.length > 1}, ({name, hasOverview}) =>
     name ? [hasOverview ? [h("a", {href: "#"}, "All services"), " / "] : null, h("b", {}, name)] : h("b", {}, "All services"));

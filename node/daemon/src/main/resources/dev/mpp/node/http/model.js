@@ -16,6 +16,7 @@ export const displayLevel = (health, stale) => stale ? "UNKNOWN" : DISPLAY_LEVEL
 export const compareWorstFirst = (a, b) => LEVELS_WORST_FIRST.indexOf(a.level) - LEVELS_WORST_FIRST.indexOf(b.level);
 
 const isInHoldDown = server => server.cause === "HEALTH_CAUSE_HOLD_DOWN";
+const capitalize = text => text.replace(/^./, letter => letter.toUpperCase());
 const formatAddress = ({host, port}) => `${host.includes(":") ? `[${host}]` : host}:${port}`;
 const hasAlert = (pool, ...kinds) => pool.alerts.some(alert => kinds.includes(alert.kind));
 const isIsolated = site => site.pools.some(pool => hasAlert(pool, "ISOLATED"));
@@ -108,8 +109,15 @@ function describeWrites({verdict, activeSite, failsafeWriter}, servers, localSit
       : {level: "DOWN", text: "Nowhere", note: "Clients cannot write"};
   }
   if (!writers.length) return {level: "UNKNOWN", text: "Unknown", note: activeSite ? `${activeSite} holds the lease, but reports no writable server` : ""};
-  const note = failsafeWriter ? "Failsafe mode, without a lease" : writers.length > 1 ? `Also ${locations.slice(1).join(", ")}` : "";
-  return {level: "OK", text: locations[0], note};
+  const note = failsafeWriter ? "Failsafe mode: writes continue, but need the replica's ACK" : writers.length > 1 ? `Also ${locations.slice(1).join(", ")}` : "";
+  const move = verdict.recentEvents.findLast(({kind}) => kind === "failover" || kind === "switchover");
+  return {level: "OK", text: locations[0], site: writers[0].site, note, lastMove: move && `${capitalize(move.kind)} ${move.facts[0]}`};
+}
+
+/** Explains how a site can be both unreachable and writable. Returns "" unless that is the case. */
+function explainUnreachableWriter(writes, sites) {
+  const isUnreachable = sites.some(({site, stale, isLocal}) => site === writes.site && stale && !isLocal);
+  return isUnreachable ? `The MPP node at ${writes.site} is unreachable, but the database there is running.` : "";
 }
 
 /** Answers whether the service would survive the loss of its ACTIVE site, by the forecast of `mpp ready`. */
@@ -145,12 +153,14 @@ export function listServices(status, sites, readiness) {
     const servers = ownPools.flatMap(({site, pool}) =>
       pool.servers.map(view => describeServer(site, pool, view, failsafeWriter, observed && forecast?.activeServer)));
     const lags = servers.map(server => server.lagSeconds).filter(lag => lag != null);
+    const writes = describeWrites(entry, servers, status.local.site);
     return {
       service,
       level: verdict.level,
       verdict,
+      explanation: explainUnreachableWriter(writes, sites),
       details: [...verdict.details, failoverPrediction, switchover?.reason && `reason: ${switchover.reason}`].filter(Boolean),
-      writes: describeWrites(entry, servers, status.local.site),
+      writes,
       resilience: describeResilience(entry, forecast),
       readiness: forecast,
       blockers: listBlockers(forecast, addresses),
@@ -160,6 +170,7 @@ export function listServices(status, sites, readiness) {
       activeSite,
       observed,
       paused: !!paused,
+      pauseReason: paused?.reason,
       switchingOver: !!switchover,
       cluster: ownPools.some(({pool}) => pool.cluster),
       targetSites: sites.filter(site => site.site !== activeSite && isSwitchoverTarget(site, service)).map(site => site.site),
@@ -233,6 +244,14 @@ function nestReplicas(servers) {
   return rootsFirst.flatMap(server => remaining.delete(server) ? [take({...server, link: server.link && {...server.link, isLocal: false}})] : []);
 }
 
+/** Says why some name servers gave no address. A lookup has a latency only if the name server responded. */
+function describeMissingAnswers(answers) {
+  const missing = answers.filter(answer => !answer.addresses.length);
+  if (!missing.length) return "";
+  const problem = missing.every(answer => answer.latencyMillis == null) ? "unreachable" : "gave no address";
+  return `${missing.length} of ${answers.length} name servers ${problem}`;
+}
+
 /** Describes what the service name resolves to. Without name servers, uses the addresses of the site that has the writer. */
 function describeRoute({service, addresses, servers, level, writes, observed}, nameServers) {
   const writerSites = new Set(level === "DOWN" ? [] : servers.filter(server => server.isWriter).map(server => server.site));
@@ -246,11 +265,11 @@ function describeRoute({service, addresses, servers, level, writes, observed}, n
   const strayLevel = writes.level === "UNKNOWN" ? "UNKNOWN" : "DOWN";
   const targets = addresses.filter(entry => leadsTo(entry) && (writerSites.has(entry.site) || hasStrayAnswer))
     .map(({site}) => ({site, level: writerSites.has(site) ? "OK" : strayLevel}));
-  const silent = answers.filter(answer => !answer.addresses.length).length;
   const route = {title: answers.length ? "DNS answer" : "Address", answer: resolved.join(", ") || "none", targets};
   if (!resolved.length) return {...route, level: answers.length && !observed ? "DOWN" : "UNKNOWN", note: ""};
   if (hasStrayAnswer) return {...route, level: strayLevel, note: strayLevel === "DOWN" ? "not writable" : ""};
-  return {...route, level: silent ? "DEGRADED" : "OK", note: silent ? `from ${answers.length - silent} of ${answers.length} name servers` : ""};
+  const note = describeMissingAnswers(answers);
+  return {...route, level: note ? "DEGRADED" : "OK", note};
 }
 
 function witnessLinkLevel(witness, site) {
@@ -324,7 +343,7 @@ const EVENT_TITLES = {
 
 function eventTitle({kind, sinceWallMillis}) {
   if (kind === "fault" && sinceWallMillis) return "Fault cleared";
-  return EVENT_TITLES[kind] || kind.replaceAll("-", " ").replace(/^./, letter => letter.toUpperCase());
+  return EVENT_TITLES[kind] || capitalize(kind.replaceAll("-", " "));
 }
 
 /** Adds a title and a subject to a timeline event. Command output appears only in the event's journal entries. */

@@ -14,7 +14,7 @@ export function renderCheckpoints({site, checkpoints}) {
   const {level, text, classes} = checkpoints;
   const rows = h("ul", {}, classes.map(({label, level: classLevel, text: count, failures}) =>
     h("li", {}, levelText(classLevel, `${label} ${count}`), failures.map(failure => h("p", {class: "muted"}, failure)))));
-  const summary = levelText(level, `Checkpoints ${text}`);
+  const summary = levelText(level, `Network checkpoints ${text}`);
   return h("div", {class: "checkpoints"}, level === "OK" ? collapsible(`checkpoints ${site}`, summary, rows) : [summary, rows]);
 }
 

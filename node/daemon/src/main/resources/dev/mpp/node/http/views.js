@@ -7,6 +7,7 @@ import {renderCheckpoints, renderSiteTitle} from "./topology.js";
 
 const muted = (...content) => h("div", {class: "muted"}, ...content);
 const renderFacts = facts => h("ul", {class: "facts"}, facts.map(fact => h("li", {}, withCommands(fact))));
+const countOf = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const serviceUrl = service => `#${encodeURIComponent(service)}`;
 
 /** Moves the elements beyond `limit` into a collapsible section, if there are at least two of them. */
@@ -19,55 +20,65 @@ function collapseOverflow(key, limit, elements) {
 
 // ---- Verdict ----------------------------------------------------------------------------------
 
-function renderAnswer(id, label, {level, text, note}) {
-  return h("div", {id, class: "answer"}, h("dt", {}, label), h("dd", {}, levelText(level, text), note && h("p", {title: note}, note)));
+function renderAnswer(id, label, {level, text, note, lastMove}) {
+  return h("div", {id, class: "answer"}, h("dt", {}, label),
+    h("dd", {}, levelText(level, text), [note, lastMove].filter(Boolean).map(line => h("p", {title: line}, line))));
 }
 
-function renderBand(level, subtitle, headline, answers) {
+function renderBand(level, subtitle, headline, answers, explanation) {
   return h("article", {class: level},
-    h("div", {class: "summary"}, h("p", {}, levelText(level), subtitle), h("h2", {}, headline)), h("dl", {}, answers));
+    h("div", {class: "summary"}, h("p", {}, levelText(level), subtitle), h("h2", {}, headline), explanation && h("p", {}, explanation)),
+    h("dl", {}, answers));
 }
 
 /** Renders the band that says what is broken, where writes go, and whether another failure would be survived. */
-export function renderVerdict({level, verdict, writes, resilience}) {
+export function renderVerdict({level, verdict, explanation, writes, resilience}) {
   const since = verdict.sinceWallMillis ? h("span", {}, `since ${formatTimeWithoutSeconds(verdict.sinceWallMillis)}`) : null;
   return renderBand(level, since, verdict.headline,
-    [renderAnswer("writes", "Writes go to", writes), renderAnswer("resilience", "Survives another failure", resilience)]);
+    [renderAnswer("writes", "Writes go to", writes), renderAnswer("resilience", "Survives another failure", resilience)], explanation);
+}
+
+/** Counts the services that give each answer. The worst answer is the text, so that the icon applies to its count. */
+function summarizeAnswers(answers) {
+  const sorted = answers.toSorted(compareWorstFirst);
+  const [text, ...others] = [...Map.groupBy(sorted, answer => answer.site ?? answer.text)]
+    .map(([answer, {length}]) => `${answer} for ${countOf(length, "service")}`);
+  return {level: sorted[0].level, text, note: others.join(", ")};
 }
 
 /** Renders the same band for several services, which must be sorted with the worst first. */
 export function renderOverallVerdict(services) {
   if (!services.length) return h("p", {class: "muted"}, "This deployment has no services.");
   const share = count => `${count} of ${services.length} services`;
-  const countAnswers = (field, level) => services.filter(service => service[field].level === level).length;
   const problems = [...Map.groupBy(services, service => service.level)].filter(([level]) => level === "DOWN" || level === "DEGRADED")
     .map(([level, {length}], i) => `${i ? length : share(length)} ${length === 1 ? "is" : "are"} ${level.toLowerCase()}`);
-  const [writable, surviving] = [countAnswers("writes", "OK"), countAnswers("resilience", "OK")];
-  const writerSites = Map.groupBy(services.filter(({writes}) => writes.level === "OK"), ({servers}) => servers.find(server => server.isWriter).site);
   return renderBand(services[0].level, null,
     problems.join(", and ") || `None of the ${services.length} services has a problem`, [
-      renderAnswer("writes", "Writable", {
-        level: writable === services.length ? "OK" : "DOWN", text: share(writable),
-        note: [...writerSites].map(([site, group]) => `${group.length} at ${site}`).join(", "),
-      }),
-      renderAnswer("resilience", "Survive another failure", {level: surviving === services.length ? "OK" : "DEGRADED", text: share(surviving)}),
+      renderAnswer("writes", "Writes go to", summarizeAnswers(services.map(({writes}) => writes))),
+      renderAnswer("resilience", "Survives another failure", summarizeAnswers(services.map(({resilience}) => resilience))),
     ]);
 }
 
 // ---- Action and details -----------------------------------------------------------------------
 
-function renderFinding(prefix, {result, description, remedy}) {
-  return h("li", {}, withCommands(`${prefix}: ${result === "CHECK_RESULT_NOT_CHECKED" ? "not checked: " : ""}${description}`),
+const isUnchecked = ({result}) => result === "CHECK_RESULT_NOT_CHECKED";
+
+function renderFinding(prefix, finding) {
+  const {description, remedy} = finding;
+  return h("li", {}, withCommands(`${prefix}: ${isUnchecked(finding) ? "not checked: " : ""}${description}`),
     remedy ? muted(withCommands(remedy)) : null);
 }
 
 function renderReadiness({service, summary, activeServer, activeFindings, sites}) {
   const findings = [
-    ...activeFindings.map(finding => renderFinding(activeServer, finding)),
-    ...sites.flatMap(site => site.servers).flatMap(({server, findings: own}) => own.map(finding => renderFinding(server, finding))),
+    ...activeFindings.map(finding => ({...finding, server: activeServer})),
+    ...sites.flatMap(site => site.servers).flatMap(({server, findings: own}) => own.map(finding => ({...finding, server}))),
   ];
-  return collapsible(`readiness ${service}`, `Failover readiness${findings.length ? ` (${findings.length})` : ""}`,
-    h("p", {}, withCommands(summary)), h("ul", {class: "facts"}, findings));
+  const unchecked = findings.filter(isUnchecked).length;
+  const problems = findings.length - unchecked;
+  const counts = [problems && countOf(problems, "problem"), unchecked && `${countOf(unchecked, "check")} not run`].filter(Boolean).join(", ");
+  return collapsible(`readiness ${service}`, `Failover readiness${counts && `: ${counts}`}`,
+    h("p", {}, withCommands(summary)), h("ul", {class: "facts"}, findings.map(finding => renderFinding(finding.server, finding))));
 }
 
 const renderGroup = (title, content, className) => h("div", {class: `group ${className}`}, h("h3", {}, title), content);
@@ -98,8 +109,9 @@ export const renderWarnings = warnings => warnings.map(({message, code, runbook}
 
 const SERVICE_COLUMNS = {status: "Status", service: "Service", problem: "Problem and action", writes: "Writes go to", resilience: "Survives another failure", lag: "Lag"};
 
-function renderServiceRow({service, level, verdict, writes, resilience, lagSeconds}) {
-  const problem = level === "OK" ? null : [h("p", {}, verdict.headline), verdict.remedySteps.length ? muted(withCommands(verdict.remedySteps[0])) : null];
+function renderServiceRow({service, level, verdict, pauseReason, writes, resilience, lagSeconds}) {
+  const pause = pauseReason && ` (${verdict.faultCode === "service-paused" ? "reason" : "paused"}: ${pauseReason})`;
+  const problem = level === "OK" ? null : [h("p", {}, verdict.headline, pause), verdict.remedySteps.length ? muted(withCommands(verdict.remedySteps[0])) : null];
   return h("tr", {class: level},
     h("td", {class: "status"}, levelText(level)),
     h("th", {class: "service", scope: "row"}, h("a", {href: serviceUrl(service), "data-key": service}, service)),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -516,6 +517,19 @@ public abstract class FenceContract extends RealServerTestBase {
       assertThrows(SQLException.class, () -> Rows.query(app, "XA END 'late';" + end));
     }
     assertEquals(0, db.countRows("app.t WHERE v = -4711"));
+  }
+
+  @Test
+  void doesNotReportXaCommitFromBeforeFence() throws Exception {
+    var _ = server.awaitFacts("a poll of the read-only server", ServerFacts::isReadOnly);
+    promote();
+    try (Connection app = db.connectAsApp()) {
+      Rows.query(app, "XA START 'x'; INSERT INTO app.t (v) VALUES (1); XA END 'x'");
+      Rows.query(app, "XA COMMIT 'x' ONE PHASE");
+    }
+    assertFalse(server.facts().isReadOnly());
+    server.fence();
+    assertFalse(server.vitals().activity().xaCommittedWhileReadOnly());
   }
 
   /** The event still runs but suppresses its errors. */

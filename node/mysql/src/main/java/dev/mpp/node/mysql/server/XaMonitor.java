@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class XaMonitor {
   private static final int MAX_LISTED = 3;
+  private static final long UNUSED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String COUNTERS_QUERY =
       "SELECT @@server_uuid AS uuid;"
@@ -72,6 +73,9 @@ final class XaMonitor {
   void afterPoll(Connection connection, ServerFacts facts, boolean newSession) throws SQLException {
     replicating = facts.isReadOnly() && facts.isIoThreadStarted();
     if (context.dialect().mariaDb() || !facts.isReadOnly()) {
+      if (!context.dialect().mariaDb()) {
+        countOrdinaryCommits(connection);
+      }
       ownGtids = null;
       prepared = "";
       committed = false;
@@ -97,6 +101,25 @@ final class XaMonitor {
     ownGtids = findOwnGtids(facts);
     commitCount = count;
     countedAtNanos = nowNanos;
+  }
+
+  /**
+   * Keeps the commits of a writable server from counting after its fence. The counter is read
+   * rarely until a client has used XA, because the query is not cheap.
+   */
+  private void countOrdinaryCommits(Connection connection) throws SQLException {
+    long nowNanos = context.clock.getAsLong();
+    if (ownGtids == null && commitCount == 0 && nowNanos - countedAtNanos < UNUSED_INTERVAL_NANOS) {
+      return;
+    }
+    List<List<Map<String, String>>> results =
+        Rows.query(
+            connection,
+            "SHOW GLOBAL STATUS LIKE 'Com_xa_commit';SELECT @@global.read_only AS fenced");
+    if (!Rows.isOn(results.getLast().getFirst(), "fenced")) {
+      commitCount = Rows.number(Rows.toVariableMap(results.getFirst()), "Com_xa_commit");
+      countedAtNanos = nowNanos;
+    }
   }
 
   /** Adds the results of the last poll. */

@@ -7,7 +7,9 @@ import dev.mpp.chaos.lab.ProcessKind;
 import dev.mpp.chaos.lab.ProcessKind.Action;
 import dev.mpp.chaos.lab.ServiceEndpoints;
 import dev.mpp.chaos.process.ChildProcess;
+import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.LabException;
+import dev.mpp.chaos.process.LabFlavor;
 import dev.mpp.chaos.process.RestartableProcess;
 import dev.mpp.chaos.process.Template;
 import dev.mpp.chaos.process.UncheckedIo;
@@ -111,10 +113,22 @@ public final class InteractiveDemo {
       }
       if (active.isPresent()) {
         demo.confirmBootstrap();
+        replicateApplicationPassword(demo.server(active.get()));
         LabPorts ports = demo.topology().ports();
         demo.console().print(guide(active.get(), ports, stage.password(), demo.folder()));
       }
       stopRequested.await();
+    }
+  }
+
+  /** MySQL salts the password on each server, so that readiness checks could not compare it. */
+  private void replicateApplicationPassword(DatabaseServer server) {
+    if (server.flavor() == LabFlavor.MYSQL) {
+      try {
+        server.run("ALTER USER 'app'@'%%' IDENTIFIED BY '%s'".formatted(server.secret("app")));
+      } catch (LabException e) {
+        demo.console().log("the password of app was not replicated; see ./mpp ready");
+      }
     }
   }
 

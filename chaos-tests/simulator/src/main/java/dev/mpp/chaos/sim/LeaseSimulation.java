@@ -558,6 +558,7 @@ public final class LeaseSimulation {
     world.advance(3_000 * MS);
     if (!servicesWithoutWriter().isEmpty()) {
       operator.recoverAll(); // The refusal message recommends this command.
+      operator.recoverIncompleteServers();
       world.advance(3_000 * MS);
       forceTakeover(lost, _ -> true);
     }

@@ -248,6 +248,18 @@ final class SimOperator {
     }
   }
 
+  /** Recovers the servers that {@link #recoverAll} omits, without declaring their data complete. */
+  void recoverIncompleteServers() {
+    for (SimService service : world.services) {
+      for (SimServer s : service.servers.stream().filter(SimServer::lacksRows).toList()) {
+        logCommand("recover " + s.address);
+        world.sites[s.site].dispatch(
+            new SiteEvent.OperatorRecover(
+                service.name, Optional.of(s.address), true, DataDeclaration.NONE, "ann", ""));
+      }
+    }
+  }
+
   /**
    * Clears all overrides, pauses, site preferences and maintenance modes. Callers repeat this
    * because commands can be lost.

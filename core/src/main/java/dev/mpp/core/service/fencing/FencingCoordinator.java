@@ -363,7 +363,14 @@ public final class FencingCoordinator {
   private void journalUnverifiedFence(
       LocalServerState server, Writability writability, StepContext step) {
     String outcome;
-    if (writability instanceof Writability.Fenced) {
+    String conclusion = writability.reason().description();
+    if (writability instanceof Writability.Fenced && mayBeSuperseded(step.nowNanos())) {
+      reportedUnfenced.remove(server.address);
+      outcome = "UNKNOWN";
+      conclusion =
+          "the lease is not being renewed from here, so the site's other instance may have taken"
+              + " over and promoted the server again";
+    } else if (writability instanceof Writability.Fenced) {
       reportedUnfenced.remove(server.address);
       outcome =
           switch (writability.reason()) {
@@ -377,11 +384,15 @@ public final class FencingCoordinator {
     }
     String reason =
         "%s — not verified (%s): %s"
-            .formatted(
-                server.fence.reason(),
-                server.fence.lastFailure(),
-                writability.reason().description());
+            .formatted(server.fence.reason(), server.fence.lastFailure(), conclusion);
     journal.append(step, JournalKind.FENCE, server.address, outcome, reason);
+  }
+
+  /** Returns whether the site's other instance may have taken over this site's lease unnoticed. */
+  private boolean mayBeSuperseded(long nowNanos) {
+    return topology.config().instancePair().isPresent()
+        && lease.entry().holder().filter(topology.localSite()::equals).isPresent()
+        && !lease.isRecentlyRenewed(nowNanos);
   }
 
   // Fence hooks

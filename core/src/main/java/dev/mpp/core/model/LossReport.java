@@ -83,7 +83,7 @@ public record LossReport(
     return new WriteLoss.Unknown(format.formatted(server, errant));
   }
 
-  /** What an operator does first about a {@linkplain #isPossibleLoss possible loss}. */
+  /** Returns the operator's first step after a {@linkplain #isPossibleLoss possible loss}. */
   public String remedy() {
     return verdict == Verdict.UNLOGGED
         ? "back up the tables of %s before you reseed it".formatted(server)

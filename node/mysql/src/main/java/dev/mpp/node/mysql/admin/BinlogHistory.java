@@ -48,7 +48,10 @@ public final class BinlogHistory {
   /** Consecutive files, so that they can be replayed in one run. */
   private List<LogFile> needed = List.of();
 
-  /** Why files must be archived. Completes the phrase "the binary logs of the ACTIVE server". */
+  /**
+   * The shortcoming of the ACTIVE server's binary logs that requires an archive, worded for
+   * messages, such as "start later" or "are filtered".
+   */
   private String reason = "";
 
   private BinlogHistory(

@@ -31,7 +31,10 @@ public final class ApplyBacklogEstimator {
   private static final long IN_FLIGHT_TRANSACTIONS = 100;
 
   /** An applier keeps up while its backlog is less than this much of its work. */
-  private static final double KEEPING_UP_SECONDS = 0.1;
+  private static final double KEEPING_UP_SECONDS = 0.25;
+
+  /** An applier whose rate falls below this share may be in a long transaction. */
+  private static final double BLOCKED_RATE_SHARE = 0.8;
 
   /** The fewest sequence numbers that a promotion skips on MariaDB; see {@code promotion.sql}. */
   private static final long MIN_GTID_GAP = 1_000_000;
@@ -48,6 +51,11 @@ public final class ApplyBacklogEstimator {
 
   /** See {@link ApplyBacklog#applyRate}. */
   private long recentRate;
+
+  /** The apply rate at the last poll at which the applier kept up, and the time of that poll. */
+  private long keepingUpRate;
+
+  private long keepingUpAtNanos;
 
   private long bootTimeSeconds;
   private long lastReceivedAtNanos;
@@ -80,7 +88,6 @@ public final class ApplyBacklogEstimator {
       return;
     }
     Sample sample = new Sample(nowNanos, facts.executed().progress(), facts.progress());
-    long previousRate = recentRate;
     trackPositions(sample, facts);
     long transactions = sample.received() - sample.executed();
     if (pendingGap > 0 && transactions >= pendingGap) {
@@ -97,13 +104,21 @@ public final class ApplyBacklogEstimator {
       addSample(sample, transactions);
       estimate = estimate(sample, transactions);
     }
-    // An applier that falls behind while slowing down may have begun a long transaction.
-    boolean mayBeBlocked =
-        recentRate < previousRate
-            && current.transactions() < KEEPING_UP_SECONDS * previousRate
-            && transactions >= KEEPING_UP_SECONDS * previousRate;
-    long applyRate = transactions > 0 && !mayBeBlocked ? recentRate : 0;
+    if (transactions <= KEEPING_UP_SECONDS * recentRate) {
+      keepingUpRate = recentRate;
+      keepingUpAtNanos = nowNanos;
+    }
+    long applyRate = transactions > 0 && !mayBeInLongTransaction(nowNanos) ? recentRate : 0;
     current = trackPersistence(estimate, nowNanos).withApplyRate(applyRate);
+  }
+
+  /**
+   * An overloaded applier works at least as fast as before. One that has only just fallen behind
+   * and is slower than before may have been blocked for part of the measured period.
+   */
+  private boolean mayBeInLongTransaction(long nowNanos) {
+    return recentRate < BLOCKED_RATE_SHARE * keepingUpRate
+        && nowNanos - keepingUpAtNanos < MEASUREMENT_NANOS;
   }
 
   /** Discards the samples after a restart, a reset or a jump of the executed position. */

@@ -130,16 +130,31 @@ final class PacingModelTest {
     assertEquals(0, run(1 + 60).delayMillis().getAverage(), 0.05);
   }
 
-  /** Both polls show some progress: one before the transaction, and the other after it. */
+  /** The polls at the start and at the end of a short transaction both show a low apply rate. */
   @ParameterizedTest
-  @ValueSource(ints = {100, 200, 300, 500})
-  void neverDelaysForTransactionThatSpansTwoPolls(int millisAfterPoll) {
+  @CsvSource({"0, 1000", "30, 1000", "0, 250", "30, 250"})
+  void neverDelaysForShortBlockingTransaction(int transactionsInFlight, int poll) {
     offeredRate = 200;
-    run(10 + millisAfterPoll / 1e3);
-    applierRate = 0;
-    run(1.95 - millisAfterPoll / 1e3);
-    applierRate = 2_000;
-    assertEquals(0, run(20).delayMillis().getMax());
+    inFlight = transactionsInFlight;
+    pollMillis = poll;
+    for (int start = 0; start < 1_000; start += 100) {
+      for (int length = 850; length < 3_000; length += 100) {
+        run(10 + (start - nowMillis % 1_000) / 1e3);
+        applierRate = 0;
+        run(length / 1e3);
+        applierRate = 2_000;
+        assertEquals(0, run(20).delayMillis().getMax(), length + " ms at " + start + " ms");
+      }
+    }
+  }
+
+  @Test
+  void limitsBacklogAfterApplierSlowsDown() {
+    offeredRate = 1_000;
+    run(10);
+    applierRate = 700;
+    assertTrue(run(20).catchUpSeconds().getMax() <= 3);
+    assertTrue(run(60).catchUpSeconds().getMax() <= 2);
   }
 
   @Test

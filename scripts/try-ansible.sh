@@ -350,7 +350,8 @@ test_password() {
     check "$host rejects the old password" prints "Access denied" can_log_in "$host" "$old"
   done
   check "the replication password is rotated" reports_changes rotate_password -e mpp_rotate_replication=true
-  check "the installation does not restore the old password" is_refused mpp_replication_password: install
+  check "the installation does not restore the old password" \
+    is_refused "password of repl into mpp_replication_password" install
   touch "$work/rotated"
   sed -i /mpp_replication_password/d "$work/inventory.yml"
   check_no_write_failed

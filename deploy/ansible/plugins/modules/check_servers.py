@@ -44,7 +44,7 @@ VARIABLES_BY_OPTION = {
 ADMIN_VARIABLES = "mpp_admin_user, mpp_admin_password"
 # For the errors that name no option.
 VARIABLES_BY_ERROR = (
-    ("secrets/replication|replication-account|replication account", "mpp_replication_password"),
+    ("secrets/replication|mpp_replication_password|replication-account|replication account", "mpp_replication_password"),
     ("Access denied|is not allowed to connect", ADMIN_VARIABLES),
     ("(?i)certificate|TLS", "mpp_init_options"),
     ("cannot inspect", "mpp_address, mpp_server_port"),
@@ -76,6 +76,8 @@ class Rehearsal:
         text = re.sub("(?m)^mpp[a-z ]*: | of --from with --admin and --admin-password-file", "", text)
         text = re.sub(re.escape(self.directory) + r"(/hosts/[^/]+|/config)?", "/etc/mpp", text)
         text = re.sub("(--[a-z-]+)( FILE| NAME)?", lambda m: VARIABLES_BY_OPTION.get(m.group(1), m.group(0)), text)
+        if self.params["replication_password"]:
+            text = re.sub(r"into file \S*secrets/replication\b", "into mpp_replication_password", text)
         lines = [line for line in text.splitlines() if line.strip() and not re.match(IRRELEVANT_LINE, line)]
         text = "\n".join(lines)
         variable = next((name for pattern, name in VARIABLES_BY_ERROR if re.search(pattern, text)), default_variable)

@@ -99,6 +99,7 @@ final class AdminAccountOptions {
     }
     terminal.err().append("Password: ").flush();
     String line = terminal.in().readLine();
+    terminal.err().println(); // Piped input is not echoed, and an error must start its own line.
     return line == null ? "" : line;
   }
 }

@@ -95,6 +95,26 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
   }
 
   @Test
+  void reportsStartupOptionsAsErrorsOnlyAfterRestartUnderManagement() throws Exception {
+    String[] options =
+        mariaDb
+            ? new String[] {"--read-only=0"}
+            : new String[] {"--read-only=0", "--super-read-only=0", "--skip-replica-start=0"};
+    String[] checks =
+        mariaDb
+            ? new String[] {"READ_ONLY_AT_BOOT"}
+            : new String[] {"READ_ONLY_AT_BOOT", "SKIP_REPLICA_START"};
+    ServerProcess db = startPrepared(19);
+    db.restartWith(options);
+    MppCliFixture cli = new MppCliFixture(dir, db, unprepared);
+    db.executeUnlogged("INSERT INTO mpp.canary (service, epoch, site) VALUES ('s', 1, 'paris')");
+    assertFindings(cli.check(db).assertOutContains("no restart is needed"), "WARNING", checks);
+
+    db.executeUnlogged("UPDATE mpp.canary SET at = at - INTERVAL 1 DAY");
+    assertFindings(cli.check(db).assertExit(1), "ERROR", checks);
+  }
+
+  @Test
   void reportsAndRepairsMisconfiguration() throws Exception {
     ServerProcess db = startPrepared(24);
     MppCliFixture cli = new MppCliFixture(dir, db, unprepared);

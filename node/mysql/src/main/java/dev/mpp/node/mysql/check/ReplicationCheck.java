@@ -121,11 +121,12 @@ final class ReplicationCheck implements Check {
                   "add skip-slave-start to my.cnf once MPP has adopted the primary (not in"
                       + " observe mode)")
               : Rows.number(Rows.queryRow(connection, IO_THREAD_SINCE_BOOT_QUERY), "n") > 0
-                  ? Finding.error(
+                  ? SettingCheck.reportStartupOption(
+                      context,
                       SKIP_SLAVE_START,
                       "the I/O thread started at boot, before MPP could compare GTIDs; a relay log"
                           + " with acknowledged transactions may have been discarded",
-                      "add skip-slave-start to my.cnf")
+                      "skip-slave-start")
                   : Finding.notChecked(
                       SKIP_SLAVE_START,
                       "the server does not expose this setting; the I/O thread does not appear to"

@@ -7,6 +7,7 @@ import dev.mpp.core.check.Severity;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.check.ServerSettings.Setting;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
+import dev.mpp.node.mysql.sql.StoredProcedures;
 import java.sql.SQLException;
 import java.util.List;
 
@@ -28,7 +29,9 @@ final class SettingCheck implements Check {
   @Override
   public void run(CheckContext context, Requirements requirements) throws SQLException {
     ServerSettings settings = new ServerSettings(context, requirements);
-    settings.all().forEach(setting -> checkSetting(context, settings, setting));
+    for (Setting setting : settings.all()) {
+      checkSetting(context, settings, setting);
+    }
     context.add(checkReadOnlyAtBoot(context, settings));
     if (requirements.semiSync()
         && settings.value("thread_handling").equals("pool-of-threads")
@@ -42,7 +45,8 @@ final class SettingCheck implements Check {
     }
   }
 
-  private static void checkSetting(CheckContext context, ServerSettings settings, Setting setting) {
+  private static void checkSetting(CheckContext context, ServerSettings settings, Setting setting)
+      throws SQLException {
     CheckId check = new CheckId(setting.name());
     if (!settings.isManaged() && settings.isDeferredUntilManaged(setting) && !setting.isCorrect()) {
       context.add(
@@ -67,6 +71,13 @@ final class SettingCheck implements Check {
                   .formatted(settings.persistedValue(setting.name()), setting.consequence()),
               "RESET PERSIST %s (or run mpp mysql prepare), and set %s in my.cnf"
                   .formatted(setting.name(), setting.optionLine())));
+    } else if (!setting.isCorrect() && settings.isDeferredUntilManaged(setting)) {
+      context.add(
+          reportStartupOption(
+              context,
+              check,
+              "is %s: %s".formatted(setting.displayValue(), setting.consequence()),
+              setting.optionLine()));
     } else if (!setting.isCorrect()) {
       boolean pluginMissing =
           setting.value().isEmpty() && setting.name().startsWith("rpl_semi_sync");
@@ -95,11 +106,28 @@ final class SettingCheck implements Check {
   }
 
   /**
+   * Reports that a managed server started without an option that is added after the adoption. The
+   * adoption needs no restart, so the option file may be correct by now. The finding is therefore
+   * an error only if the server is known to have started under MPP's management.
+   */
+  static Finding reportStartupOption(
+      CheckContext context, CheckId check, String problem, String optionLine) throws SQLException {
+    return StoredProcedures.hasRunSinceLastPromotion(context.connection(), context.isMariaDb())
+        ? Finding.warning(
+            check,
+            "the server started without %s, which is normal until its first restart after the adoption"
+                .formatted(optionLine),
+            "mpp config install on the server's host adds the line to my.cnf if it is missing; no restart is needed")
+        : Finding.error(check, problem, "set " + optionLine + " in my.cnf");
+  }
+
+  /**
    * Determines whether the server starts read-only. MPP changes the flags at runtime, so their
    * origin matters more than their value. Clearing {@code read_only} also clears {@code
    * super_read_only}, so both origins are considered.
    */
-  private static Finding checkReadOnlyAtBoot(CheckContext context, ServerSettings settings) {
+  private static Finding checkReadOnlyAtBoot(CheckContext context, ServerSettings settings)
+      throws SQLException {
     String variable = context.dialect().readOnlyVariable();
     String origin = settings.origin(variable);
     List<String> persistedOff =
@@ -128,10 +156,11 @@ final class SettingCheck implements Check {
           variable + " is set in my.cnf; the server was made writable later (normally by MPP)");
     }
     return settings.isManaged()
-        ? Finding.error(
+        ? reportStartupOption(
+            context,
             READ_ONLY_AT_BOOT,
             "the server booted writable: a crash could cause split brain",
-            "set " + variable + "=1 in my.cnf")
+            variable + "=1")
         : Finding.warning(
             READ_ONLY_AT_BOOT,
             "the server boots writable, which is correct until MPP manages it; after"

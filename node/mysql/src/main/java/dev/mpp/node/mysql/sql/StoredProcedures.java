@@ -115,6 +115,22 @@ public final class StoredProcedures {
   }
 
   /**
+   * Returns whether the server's process started before the last promotion or adoption of any
+   * server. This compares the servers' wall clocks, so it may affect only diagnostics.
+   */
+  public static boolean hasRunSinceLastPromotion(Connection connection, boolean mariaDb)
+      throws SQLException {
+    String query =
+        """
+        SELECT 1 FROM mpp.canary c, %s.global_status s
+        WHERE c.epoch > 0 AND s.VARIABLE_NAME = 'Uptime'
+          AND UNIX_TIMESTAMP(c.at) >= UNIX_TIMESTAMP() - s.VARIABLE_VALUE LIMIT 1\
+        """
+            .formatted(mariaDb ? "information_schema" : "performance_schema");
+    return ServerError.UNPREPARED.defaultOnError(false, () -> Rows.exists(connection, query));
+  }
+
+  /**
    * Commits those of the heartbeats that the server lacks, in the given order.
    *
    * @return the reason why the server refused a GTID, or an empty string

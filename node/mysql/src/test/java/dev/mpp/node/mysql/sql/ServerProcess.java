@@ -571,10 +571,10 @@ public abstract class ServerProcess implements AutoCloseable {
     awaitUp();
   }
 
-  /** Kills and restarts the server with an additional option, which later restarts keep. */
-  public void restartWith(String option) throws Exception {
-    command.add(option);
-    if (option.equals("--skip-ssl")) {
+  /** Kills and restarts the server with additional options, which later restarts keep. */
+  public void restartWith(String... options) throws Exception {
+    command.addAll(List.of(options));
+    if (List.of(options).contains("--skip-ssl")) {
       CERTIFICATES.remove(address());
     }
     restart();

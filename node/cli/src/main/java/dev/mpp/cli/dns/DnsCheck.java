@@ -320,7 +320,7 @@ final class DnsCheck {
         results.add(
             Finding.error(
                 DELEGATION,
-                "%s is not delegated: the resolver returns %s"
+                "%s is not delegated: the resolver returns no NS records (%s)"
                     .formatted(zone, Rcode.string(response.getRcode())),
                 "add these records to the parent zone" + delegationRecords()));
         return;

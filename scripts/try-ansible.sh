@@ -247,6 +247,9 @@ test_mistakes() {
     s/mpp_wait_seconds: .*/mpp_observe_only: ture/; s/10.1.0.3, /&mpp_address: 10.1.0.1, /' \
     "mpp_package: Cannot read" "are both at 'site2'" "No external checkpoint answers" "'ture' is not true or false" \
     "have the same address" "[witness] mpp_address: The node cannot listen on 10.1.0.1"
+  check "  it does not ask for another witness" exits_with 1 has_reported "need a witness"
+
+  check_mistakes 's/ansible_user: root/ansible_ssh_extra_args: -l root/' "ansible_user: " "sudo: not found"
 
   query db2 'SET GLOBAL read_only = 0'
   check_mistakes '' "the replica is writable"
@@ -281,6 +284,7 @@ test_install() {
   check "the nodes use TLS" grep '^tls:' "$work/witness/etc/mpp/mpp.yml"
   check "the witness has no passwords" prints_nothing ls "$work/witness/etc/mpp/secrets"
   check "the servers will start read-only" grep read_only "$work"/db{1,2}"$option_dir"/zz-mpp-after-adoption.cnf
+  check "mpp mysql check reports no error" on db1 mpp mysql check --admin dba <<<"$admin_password"
   point_client_at
   check "a second run changes nothing" changes_nothing install
   check "check mode reports no change" changes_nothing install --check

@@ -14,6 +14,8 @@ all:
     mpp_servers:
       hosts: {db1: null, db2: null}
   vars:
+    # The SSH account. Any other account needs sudo.
+    ansible_user: root
     mpp_package: /root/mpp_0.1.0_amd64.deb
     mpp_service: db.example.com
     # For MySQL, usually mysql and /etc/mysql/mysql.conf.d.

@@ -69,13 +69,18 @@ def plan_new_deployment(args):
     data_sites = list(dict.fromkeys(server["site"] for server in servers))
     witnesses = [node for node in nodes if node["site"] not in data_sites]
     problems = list(find_control_host_problems(args))
-    needs = describe_needs(args, args["host"]["site"] in data_sites)
+    # check_sites reports a site with several nodes. One without a server is probably meant to be the witness.
+    sites = [node["site"] for node in nodes]
+    misplaced = {node["name"] for node in nodes if node["site"] and sites.count(node["site"]) > 1}
+    misplaced -= {server["name"] for server in servers}
+    needs = describe_needs(args, args["host"]["site"] in data_sites and args["host"]["name"] not in misplaced)
     if not all(server["site"] for server in servers):
         return {"problems": problems, "needs": needs, "can_run_init": False, "init_arguments": []}
 
     if len(data_sites) == 2 and not witnesses and "--pair" not in options:
-        problems.append("mpp_nodes: Two sites need a witness. Add a host without a database server to this group, "
-                        "with an mpp_site of its own.")
+        if not misplaced:
+            problems.append("mpp_nodes: Two sites need a witness. Add a host without a database server to this group, "
+                            "with an mpp_site of its own.")
         options.append("--pair")
     if len(witnesses) > (1 if len(data_sites) == 2 else 0):
         problems.append(

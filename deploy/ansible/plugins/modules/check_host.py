@@ -142,7 +142,8 @@ def check_ping_permission():
     drop_ins = "".join(read(path) for path in glob.glob("/etc/systemd/system/mpp.service.d/*.conf"))
     has_capability = re.search("^AmbientCapabilities=.*CAP_NET_RAW", drop_ins, re.MULTILINE)
     if allowed and not (int(allowed[0]) <= lowest and highest <= int(allowed[1])) and not has_capability:
-        yield ("The user mpp would have no permission to ping, which the icmp checkpoints need (mpp_init_options): "
+        yield ("The user mpp would have no permission to ping, which it needs for ICMP checkpoints such as the "
+               "default ones, the site's router and the host itself. "
                f"net.ipv4.ping_group_range is '{' '.join(allowed)}'. Run these commands on the host:\n"
                "echo 'net.ipv4.ping_group_range = 0 2147483647' > /etc/sysctl.d/60-mpp.conf\n"
                "sysctl -p /etc/sysctl.d/60-mpp.conf")

@@ -13,8 +13,13 @@
 - name: Record the state of the host
   vars:
     mpp_existing: "{{ mpp_paths.stdout_lines | default([]) }}"
+    mpp_no_access: >-
+      ansible_user: Ansible cannot run commands as root, so the hosts and the servers have not been checked. Connect
+      as root or as an account that can use sudo, to a host with Python 3. The error is:
+      {{ (mpp_paths.module_stderr | default('') ~ mpp_paths.module_stdout | default('')) | trim
+         or mpp_paths.msg | default('') }}
   ansible.builtin.set_fact:
-    mpp_problems: "{{ mpp_problems + ([] if 'cmd' in mpp_paths else ['Ansible cannot run commands as root on the host: ' ~ mpp_paths.msg | default('')]) }}"
+    mpp_problems: "{{ mpp_problems + ([] if 'cmd' in mpp_paths else [mpp_no_access]) }}"
     mpp_found:
       answer: "{{ 'cmd' in mpp_paths }}"
       package: "{{ '/usr/lib/mpp/current' in mpp_existing }}"

@@ -11,7 +11,7 @@
     mpp_exit_codes: "{{ [0, 1] if mpp_allow_unprepared | bool else [0] }}"
     mpp_hides_output: true
 
-# The finding READ_ONLY_AT_BOOT lasts until the server restarts with the fragment that the playbook installs.
+# The findings about startup options last until the server restarts with the fragment that the playbook installs.
 - name: Show the result of mpp mysql prepare
   ansible.builtin.debug:
-    msg: "{{ mpp_result.stdout_lines | map('regex_replace', 'READ_ONLY_AT_BOOT(, )?', '') | reject('search', 'findings: $') | map('regex_replace', ', $', '') | list }}"
+    msg: "{{ mpp_result.stdout_lines | map('regex_replace', '(READ_ONLY_AT_BOOT|SKIP_[A-Z]+_START)(, )?', '') | reject('search', 'findings: $') | map('regex_replace', ', $', '') | list }}"

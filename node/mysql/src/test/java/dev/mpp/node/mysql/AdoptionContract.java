@@ -207,7 +207,8 @@ abstract class AdoptionContract extends RealServerTestBase {
     adopt();
     server.close();
     await("the dead-man fences", db::isFenced);
-    assertTrue(isDeadManArmed(), "it stays armed until it is let go of");
+    // The fence may still be killing sessions.
+    await("the switch is still armed", () -> db.evaluatesTrue("EXISTS (SELECT 1 FROM mpp.armed)"));
   }
 
   @Test

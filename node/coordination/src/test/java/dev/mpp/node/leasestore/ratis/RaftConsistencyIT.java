@@ -291,9 +291,23 @@ class RaftConsistencyIT {
         () -> {
           commit(1);
           SiteId leader = leader();
-          cluster.member(leader).leaseStore.yieldLeadership(target);
+          cluster.member(leader).leaseStore.yieldLeadership(findNextLeader(leader, target));
           return leader.equals(target);
         });
+  }
+
+  /** A leader can keep its quorum without a link to the target. It then yields in two steps. */
+  private SiteId findNextLeader(SiteId leader, SiteId target) {
+    return isConnected(leader, target)
+        ? target
+        : healthySites().stream()
+            .filter(site -> isConnected(leader, site))
+            .findFirst()
+            .orElse(target);
+  }
+
+  private boolean isConnected(SiteId one, SiteId other) {
+    return !cutLinks.contains(new Link(one, other)) && !cutLinks.contains(new Link(other, one));
   }
 
   /** Proposes renewals without waiting. They may or may not be committed. */

@@ -305,7 +305,12 @@ final class CommitHeartbeat {
       try {
         boolean done = commit.get(CHECK_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
         long elapsedMillis = (context.clock.getAsLong() - startNanos) / 1_000_000;
-        recordResult(done ? latency.recordCommit(elapsedMillis) : CommitProbe.NONE);
+        if (done) {
+          recordResult(latency.recordCommit(elapsedMillis));
+        } else {
+          // MySQL also declines while a fence waits for a stalled commit, so keep that stall.
+          lastResult = CommitProbe.NONE;
+        }
         return;
       } catch (ExecutionException e) {
         throw ServerCallException.of(e);

@@ -103,7 +103,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     member("replace b --wait 40").assertExit(0).assertOutContains("ns.eraser.test. A 127.0.2.2");
     member("replace b --wait 40").assertExit(0).assertOutContains("already votes");
     assertAccountHosts("mpp", "127.0.0.1");
-    assertAccountHosts("mpp_rejoin", "127.0.0.1");
+    assertAccountHosts("mpp_rejoin", "127.0.0.0/255.0.0.0");
   }
 
   private void replaceRolledBackNode() throws Exception {
@@ -173,15 +173,11 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
 
   private void assertAccountHosts(String user, String expected) throws Exception {
     for (ServerProcess server : servers.values()) {
-      awaitCondition(
-          TIMEOUT,
-          "accounts for " + expected,
-          () ->
-              queryReturns(
-                  server,
-                  "SELECT GROUP_CONCAT(Host ORDER BY Host) FROM mysql.user WHERE User = '%s'"
-                      .formatted(user),
-                  expected));
+      assertEquals(
+          expected,
+          server.queryValue(
+              "SELECT GROUP_CONCAT(Host ORDER BY Host) FROM mysql.user WHERE User = '%s'"
+                  .formatted(user)));
     }
   }
 

@@ -35,6 +35,7 @@ final class ServiceRoleTest {
   private static final Set<RoleTransitionChecker.Change> RARE_TRANSITIONS =
       Set.of(
           new RoleTransitionChecker.Change(null, ServiceRole.SteppingDown.class),
+          new RoleTransitionChecker.Change(null, ServiceRole.Choosing.class),
           new RoleTransitionChecker.Change(ServiceRole.Choosing.class, ServiceRole.Standby.class),
           new RoleTransitionChecker.Change(ServiceRole.Promoting.class, ServiceRole.Standby.class),
           new RoleTransitionChecker.Change(ServiceRole.Choosing.class, ServiceRole.Claiming.class),

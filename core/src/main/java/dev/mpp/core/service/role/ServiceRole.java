@@ -143,10 +143,11 @@ public sealed interface ServiceRole {
 
   /**
    * The roles in which a process can start. It starts as Active if it inherits the lease from its
-   * predecessor.
+   * predecessor, and as Choosing if it takes over a lease without an ACTIVE server from the site's
+   * other instance.
    */
   Set<Class<? extends ServiceRole>> INITIAL_ROLES =
-      Set.of(Standby.class, SteppingDown.class, Active.class);
+      Set.of(Standby.class, SteppingDown.class, Choosing.class, Active.class);
 
   /**
    * An edge of the state chart.

@@ -46,6 +46,8 @@ import org.jspecify.annotations.Nullable;
  * to a {@link FenceListener}. Event-loop thread only.
  */
 public final class FencingCoordinator {
+  private static final String SUPERSEDED_MESSAGE =
+      "the lease is not being renewed from here, so the site's other instance may have taken over and promoted the server again";
 
   private final ServiceTopology topology;
   private final LeaseClock lease;
@@ -207,6 +209,7 @@ public final class FencingCoordinator {
           server,
           "%s in %.1f ms: %s"
               .formatted(result.outcome().code(), result.micros() / 1000.0, result.detail()),
+          server.fence.isResultDelayed(result) && mayBeSuperseded(step.nowNanos()),
           step);
     }
   }
@@ -268,17 +271,31 @@ public final class FencingCoordinator {
         && server.fence.isHookForCurrentFence()
         && !server.writability.isMakeWritableInFlight()) {
       server.writability.markFenced(refused, step.nowNanos());
-      completeFence(server, "FENCED by a hook: " + result.detail(), step);
+      completeFence(server, "FENCED by a hook: " + result.detail(), false, step);
     }
   }
 
-  /** Marks the fence as verified, journals and publishes it, and notifies the listener. */
-  private void completeFence(LocalServerState server, String detail, StepContext step) {
-    String reason = server.fence.reason();
+  /**
+   * Marks the fence as verified, journals and publishes it, and notifies the listener.
+   *
+   * @param mayBeUndone whether the other instance may have promoted the server since the fence
+   */
+  private void completeFence(
+      LocalServerState server, String detail, boolean mayBeUndone, StepContext step) {
+    String message = server.fence.reason() + " — " + detail;
     server.fence.markVerified();
     reportedUnfenced.remove(server.address);
 
-    journal.append(step, JournalKind.FENCE, server.address, "FENCED", reason + " — " + detail);
+    if (mayBeUndone) {
+      journal.append(
+          step,
+          JournalKind.FENCE,
+          server.address,
+          "UNKNOWN",
+          message + "; the result arrived late, and " + SUPERSEDED_MESSAGE);
+    } else {
+      journal.append(step, JournalKind.FENCE, server.address, "FENCED", message);
+    }
     // Another site's poll counts only after that site has received the next view.
     step.emit(new SiteCommand.PublishSnapshot());
     localPool.pollWithin(server.address, 0, step);
@@ -367,9 +384,7 @@ public final class FencingCoordinator {
     if (writability instanceof Writability.Fenced && mayBeSuperseded(step.nowNanos())) {
       reportedUnfenced.remove(server.address);
       outcome = "UNKNOWN";
-      conclusion =
-          "the lease is not being renewed from here, so the site's other instance may have taken"
-              + " over and promoted the server again";
+      conclusion = SUPERSEDED_MESSAGE;
     } else if (writability instanceof Writability.Fenced) {
       reportedUnfenced.remove(server.address);
       outcome =

@@ -22,6 +22,8 @@ public final class PendingFence {
   /** An attempt counts as lost if it is unanswered this long after its budget. */
   private static final long LOST_ATTEMPT_MARGIN_NANOS = 1_000_000_000L;
 
+  private static final long MAX_RESULT_DELAY_NANOS = 500_000_000L;
+
   private static final long HOOK_RETRY_NANOS = 30_000_000_000L;
 
   /** How long replicas may stay connected to a server that has closed its port to shut down. */
@@ -198,6 +200,15 @@ public final class PendingFence {
    */
   public boolean isHookDue(long nowNanos) {
     return possiblyWritable && !hook.isPending() && hook.isDue(nowNanos);
+  }
+
+  /**
+   * Returns whether the accepted result is old news, for example because this process was suspended
+   * after the server had answered.
+   */
+  public boolean isResultDelayed(SiteEvent.FenceDone result) {
+    return attempt.answeredAtNanos() - attempt.sentAtNanos() - result.micros() * 1_000
+        > MAX_RESULT_DELAY_NANOS;
   }
 
   /** Starts to await a hook for the current fence, and returns the ID of its command. */

@@ -589,6 +589,10 @@ final class SimServer {
   void receiveUnknownReplicaAck() {
     if (hasUnknownReplica() && semiSync && isWritable()) {
       long since = Math.max(unknownReplicaSinceNanos, promotedAtNanos);
+      if (frozenAtNanos - since < UNKNOWN_REPLICA_DETECTION_NANOS) {
+        // Assumption A13 requires a poll, which a frozen server does not answer.
+        since = Math.max(since, thawedAtNanos);
+      }
       // An isolated site of a pair cannot notify its peer before its lease expires.
       boolean canNotifyPeer = world.pair == null || world.uplinks.isUplinkUp(site);
       if (canNotifyPeer

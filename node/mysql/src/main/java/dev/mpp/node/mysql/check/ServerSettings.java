@@ -422,7 +422,7 @@ final class ServerSettings {
 
   /**
    * Returns whether a MariaDB replica has local writes that would stop replication immediately
-   * under gtid_strict_mode.
+   * under gtid_strict_mode. Waits for up to a second, and only while that mode is off.
    */
   private boolean hasLocalWritesAheadOfSource(Map<String, String> replicaStatus)
       throws SQLException {
@@ -430,9 +430,13 @@ final class ServerSettings {
         Rows.queryRow(
             connection,
             "SELECT @@global.gtid_binlog_state AS log, @@global.gtid_slave_pos AS applied");
+    // The applier logs a transaction just before it advances its position, so let it finish.
     return !replicaStatus.isEmpty()
+        && !Rows.isGlobalOn(connection, "gtid_strict_mode")
         && GtidSet.parse(Rows.text(row, "log")).progress()
-            > GtidSet.parse(Rows.text(row, "applied")).progress();
+            > GtidSet.parse(Rows.text(row, "applied")).progress()
+        && !Rows.queryValue(connection, "SELECT MASTER_GTID_WAIT(@@global.gtid_binlog_pos, 1)")
+            .equals("0");
   }
 
   /**

@@ -10,6 +10,9 @@ import org.junit.jupiter.api.Tag;
 class MySqlMembershipIT extends MembershipContract {
   @Override
   ServerProcess startServer(int id) throws Exception {
-    return MySqlProcess.start(id);
+    ServerProcess server = MySqlProcess.start(id);
+    // The test skips mpp server add, which would install this plugin on the new site's server.
+    server.executeLocally("INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'");
+    return server;
   }
 }

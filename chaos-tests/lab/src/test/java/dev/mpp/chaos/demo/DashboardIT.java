@@ -170,8 +170,7 @@ class DashboardIT {
         assertThat(siteBox(first)).containsText("unreachable");
         assertThat(page.locator("#writes"))
             .containsText(Pattern.compile("Failover .* ago, from " + first.label()));
-        assertThat(page.locator("#action"))
-            .containsText(Pattern.compile("Failover readiness: \\d+ (problem|check)"));
+        assertThat(page.locator("#action")).containsText("a failover would NOT work now");
         assertThat(siteBox(first).locator(".server")).containsText("was ACTIVE");
         assertThat(page.locator("#connectors .vote.OK")).hasCount(1);
         inspectService("site-lost");

@@ -61,6 +61,7 @@ abstract class FailsafeContract extends RealServerTestBase {
   void enableFailsafe() throws Exception {
     server = manageReplication(source);
     server.fence();
+    awaitEndOfCurrentDeadManRuns();
     server.setSemiSyncSource(false);
     server.promote(++epoch);
     renewals = closeLater(new DeadManLockRenewer(server));
@@ -85,6 +86,16 @@ abstract class FailsafeContract extends RealServerTestBase {
               }
               killDumpThreads();
             });
+  }
+
+  /** A run that fenced the server in the previous test may still kill MPP's sessions. */
+  private void awaitEndOfCurrentDeadManRuns() throws Exception {
+    String[] newestId = new String[1];
+    source.retryCleanup(() -> newestId[0] = source.queryValue("SELECT CONNECTION_ID()"));
+    String noOlderRun =
+        "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence' AND ID < %s"
+            .formatted(newestId[0]);
+    await("the earlier runs have ended", () -> source.evaluatesTrue(noOlderRun));
   }
 
   private ManagedServerFixture manageReplication(ServerProcess db) throws Exception {

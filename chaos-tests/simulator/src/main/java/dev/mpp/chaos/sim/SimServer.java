@@ -590,7 +590,8 @@ final class SimServer {
     if (hasUnknownReplica() && semiSync && isWritable()) {
       long since = Math.max(unknownReplicaSinceNanos, promotedAtNanos);
       if (frozenAtNanos - since < UNKNOWN_REPLICA_DETECTION_NANOS) {
-        // Assumption A13 requires a poll, which a frozen server does not answer.
+        // MPP can detect an unknown replica only by a poll (A13 in docs/safety.md), and a frozen
+        // server answers none.
         since = Math.max(since, thawedAtNanos);
       }
       // An isolated site of a pair cannot notify its peer before its lease expires.

@@ -30,10 +30,10 @@ public final class ApplyBacklogEstimator {
   /** A new backlog of this size is normal for a replica that keeps up with concurrent clients. */
   private static final long IN_FLIGHT_TRANSACTIONS = 100;
 
-  /** An applier keeps up while its backlog is less than this much of its work. */
+  /** An applier keeps up while it could apply its backlog within this time. */
   private static final double KEEPING_UP_SECONDS = 0.25;
 
-  /** An applier whose rate falls below this share may be in a long transaction. */
+  /** An applier whose rate falls below this share of its earlier rate may be blocked. */
   private static final double BLOCKED_RATE_SHARE = 0.8;
 
   /** The fewest sequence numbers that a promotion skips on MariaDB; see {@code promotion.sql}. */

@@ -203,8 +203,8 @@ public final class PendingFence {
   }
 
   /**
-   * Returns whether the accepted result is old news, for example because this process was suspended
-   * after the server had answered.
+   * Returns whether the result reached this process more than 500 ms after the fence ended, for
+   * example because the process was suspended. Call this after the result has been accepted.
    */
   public boolean isResultDelayed(SiteEvent.FenceDone result) {
     return attempt.answeredAtNanos() - attempt.sentAtNanos() - result.micros() * 1_000

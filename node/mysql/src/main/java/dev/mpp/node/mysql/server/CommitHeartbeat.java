@@ -308,7 +308,8 @@ final class CommitHeartbeat {
         if (done) {
           recordResult(latency.recordCommit(elapsedMillis));
         } else {
-          // MySQL also declines while a fence waits for a stalled commit, so keep that stall.
+          // A declined heartbeat does not show that an earlier stall has ended. MySQL declines
+          // heartbeats while a fence waits for the stalled commit.
           lastResult = CommitProbe.NONE;
         }
         return;

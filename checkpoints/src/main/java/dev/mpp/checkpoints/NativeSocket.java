@@ -53,6 +53,7 @@ final class NativeSocket implements Closeable {
   private static final int ECONNREFUSED = 111;
   private static final int EINPROGRESS = 115;
   private static final int BUFFER_BYTES = 2_048;
+  private static final int MAX_DISCARDED_PACKETS = 10_000;
 
   /** The errno(3) values that occur on ICMP sockets. */
   private static final Map<Integer, String> ERRNO_MESSAGES =
@@ -106,21 +107,41 @@ final class NativeSocket implements Closeable {
       throws IOException {
     boolean v6 = target instanceof Inet6Address;
     NativeSocket socket = open(kind, v6);
-    MemorySegment optionValue = Arena.ofAuto().allocateFrom(JAVA_INT, receiveErrors ? 1 : 0);
-    Libc.call(
-        Libc.SETSOCKOPT,
-        socket.fd,
-        v6 ? IPPROTO_IPV6 : 0,
-        v6 ? IPV6_RECVERR : IP_RECVERR,
-        optionValue,
-        4);
+    if (receiveErrors && !socket.raw) {
+      socket.enableErrorQueue(v6); // A TCP connect already sends a packet.
+    }
     MemorySegment address = toSockaddr(target, port);
     int result = (int) Libc.call(Libc.CONNECT, socket.fd, address, (int) address.byteSize());
     if (result < 0 && result != -EINPROGRESS) {
       socket.close();
       throw new ErrnoException("connect", -result);
     }
+    if (socket.raw) {
+      // Until it is connected, a raw socket receives the host's ICMP packets and errors for every
+      // destination (raw(7)). They must not count as the target's response.
+      socket.discardReceivedPackets();
+      if (receiveErrors) {
+        socket.enableErrorQueue(v6);
+      }
+    }
     return socket;
+  }
+
+  private void enableErrorQueue(boolean v6) {
+    MemorySegment enabled = Arena.ofAuto().allocateFrom(JAVA_INT, 1);
+    Libc.call(
+        Libc.SETSOCKOPT, fd, v6 ? IPPROTO_IPV6 : 0, v6 ? IPV6_RECVERR : IP_RECVERR, enabled, 4);
+  }
+
+  /**
+   * Empties the receive queue. The limit keeps a flood from the target from blocking the caller.
+   */
+  private void discardReceivedPackets() {
+    for (int i = 0; i < MAX_DISCARDED_PACKETS; i++) {
+      if (Libc.call(Libc.RECV, fd, buffer, buffer.byteSize(), 0) == -EAGAIN) {
+        return;
+      }
+    }
   }
 
   /**

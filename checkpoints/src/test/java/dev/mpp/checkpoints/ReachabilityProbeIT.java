@@ -10,7 +10,9 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -76,11 +78,26 @@ class ReachabilityProbeIT {
 
   @Test
   void distinguishesRejectionFromUnreachableTarget() throws Exception {
+    assertEquals(EXPECTED_RESULTS.strip(), runBehindRouter(NamespaceProbeMain.class));
+  }
+
+  /** The namespace permits no ping sockets, so the probes use raw sockets. */
+  @Test
+  void ignoresIcmpMessagesAboutOtherTargets() throws Exception {
+    assertEquals(
+        """
+        10.1.0.5 [REFUSED]
+        10.1.0.6 [SILENT]
+        [fd01::1] [REFUSED]
+        [fd01::3] [SILENT]\
+        """,
+        runBehindRouter(ConcurrentPingMain.class));
+  }
+
+  private static String runBehindRouter(Class<?> main) throws Exception {
     var supportCheck = IcmpNamespaceIT.run(List.of("unshare", "-rnm", "nft", "list", "ruleset"));
     assumeTrue(supportCheck.exitCode() == 0, "no network namespaces for this user here, or no nft");
-    assertEquals(
-        EXPECTED_RESULTS.strip(),
-        IcmpNamespaceIT.runInNamespace(NETWORK_SETUP_SCRIPT, NamespaceProbeMain.class));
+    return IcmpNamespaceIT.runInNamespace(NETWORK_SETUP_SCRIPT, main);
   }
 
   @Test
@@ -106,9 +123,7 @@ class ReachabilityProbeIT {
 
   static final class NamespaceProbeMain {
     public static void main(String[] args) throws Exception {
-      ReachabilityProbe.probe(
-          "10.0.0.2", 1); // Links the native calls and resolves the router's addresses.
-      ReachabilityProbe.probe("fd00::2", 1);
+      resolveRouterAddresses();
       try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
         Stream<String> hosts = EXPECTED_RESULTS.lines().map(line -> line.split(" ")[0]);
         for (Future<String> line :
@@ -126,5 +141,36 @@ class ReachabilityProbeIT {
       }
       return line.toString();
     }
+  }
+
+  /** Pings four targets repeatedly and concurrently, and prints each target's distinct results. */
+  static final class ConcurrentPingMain {
+    private static final int PINGS_PER_TARGET = 1_000;
+
+    public static void main(String[] args) throws Exception {
+      resolveRouterAddresses();
+      Stream<String> hosts = Stream.of("10.1.0.5", "10.1.0.6", "[fd01::1]", "[fd01::3]");
+      try (var threads = Executors.newCachedThreadPool()) {
+        for (Future<String> line :
+            hosts.map(h -> threads.submit(() -> pingRepeatedly(h))).toList()) {
+          System.out.println(line.get());
+        }
+      }
+    }
+
+    private static String pingRepeatedly(String host) throws InterruptedException {
+      CheckpointSpec spec = ProbeTestSupport.spec(Duration.ofSeconds(1), "icmp", host, 0, p -> p);
+      Set<Response> results = EnumSet.noneOf(Response.class);
+      for (int i = 0; i < PINGS_PER_TARGET && results.size() < 2; i++) {
+        results.add(ReachabilityProbe.probe(spec));
+      }
+      return host + " " + results;
+    }
+  }
+
+  /** Also links the native calls. */
+  private static void resolveRouterAddresses() throws InterruptedException {
+    ReachabilityProbe.probe("10.0.0.2", 1);
+    ReachabilityProbe.probe("fd00::2", 1);
   }
 }

@@ -589,11 +589,6 @@ final class SimServer {
   void receiveUnknownReplicaAck() {
     if (hasUnknownReplica() && semiSync && isWritable()) {
       long since = Math.max(unknownReplicaSinceNanos, promotedAtNanos);
-      if (frozenAtNanos - since < UNKNOWN_REPLICA_DETECTION_NANOS) {
-        // MPP can detect an unknown replica only by a poll (A13 in docs/safety.md), and a frozen
-        // server answers none.
-        since = Math.max(since, thawedAtNanos);
-      }
       // An isolated site of a pair cannot notify its peer before its lease expires.
       boolean canNotifyPeer = world.pair == null || world.uplinks.isUplinkUp(site);
       if (canNotifyPeer

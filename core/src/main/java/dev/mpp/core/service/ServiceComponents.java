@@ -14,6 +14,7 @@ import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.LossReporter;
 import dev.mpp.core.service.consistency.OlderCopyDetector;
+import dev.mpp.core.service.consistency.UnknownAckDetector;
 import dev.mpp.core.service.consistency.UnsentWriteDetector;
 import dev.mpp.core.service.consistency.WritablePeriodTracker;
 import dev.mpp.core.service.continuity.WriterContinuity;
@@ -80,6 +81,7 @@ final class ServiceComponents {
   final SplitBrainTracker splitBrain;
   final PairPeerTracker pairPeer;
   final InSyncSetState inSyncSet;
+  final UnknownAckDetector unknownAcks;
   final ConsistencyRiskTracker riskTracker;
   final ActivePositionTracker positionTracker;
   final AcknowledgedWriteEvidence writeEvidence;
@@ -133,6 +135,7 @@ final class ServiceComponents {
     pairPeer = new PairPeerTracker(context, splitBrain);
 
     inSyncSet = new InSyncSetState(context.lease());
+    unknownAcks = new UnknownAckDetector(context, inSyncSet);
     var initialElection = new InitialActiveElection(context);
     var positionHistory = new ActivePositionHistory();
     var writablePeriod = new WritablePeriodTracker(context.lease());
@@ -205,7 +208,8 @@ final class ServiceComponents {
             candidates,
             permitExpiry,
             promotionFactory,
-            tailRecovery);
+            tailRecovery,
+            unknownAcks);
     poolDriver = new PoolDriver(context, initialElection, strictMode, candidates, promotionQueue);
     var riskRecorder =
         new PromotionRiskRecorder(context, unsentWrites, lossEstimator, lossReporter);
@@ -244,7 +248,7 @@ final class ServiceComponents {
             context, promotionState, eligibility, promotionGate, promotionQueue, poolDriver);
     fencing =
         new FencingCoordinator(
-            context, promotionState, strictMode, continuity, promotionCoordinator);
+            context, promotionState, strictMode, continuity, unknownAcks, promotionCoordinator);
     formerWriterFencer = new FormerWriterFencer(context, permitExpiry);
     holdDown = new HoldDownController(context, writeEvidence, lossEstimator, poolDriver);
     stallFailover = new StallFailoverController(context, inSyncController, candidates, poolDriver);
@@ -268,6 +272,7 @@ final class ServiceComponents {
             isolation,
             pairPeer,
             inSyncSet,
+            unknownAcks,
             initialElection,
             lossReporter,
             discovery,

@@ -454,6 +454,7 @@ public final class ServiceController implements RunningService {
 
   /** Updates which transactions each server has. */
   private void trackTransactions(StepContext step) {
+    components.unknownAcks.update(step);
     components.writeEvidence.update(step);
     components.positionTracker.update(step);
     components.riskTracker.exchangeRiskNotifications(step);
@@ -636,6 +637,7 @@ public final class ServiceController implements RunningService {
             || context.localPool().hasPendingFenceOrUnfence()
             || context.ownership().isReleasing()
             || components.promotionQueue.isWaitingForTransactions()
+            || components.unknownAcks.isChecking()
             || context.ownership().switchoverPhase() != SwitchoverPhase.NONE
             || components.localSwitchover.isDraining()
             || components.holdDown.isPoolHeldDown()

@@ -165,6 +165,44 @@ final class DurabilitySimulationTest {
     assertCheckerFoundLoss();
   }
 
+  /** The server freezes before a poll can show the unknown replica, and resumes for its fence. */
+  @ParameterizedTest
+  @CsvSource({"1,2", "1,3", "2,1", "2,2", "3,1"})
+  void keepsCommitsThatUnknownReplicaAcknowledgedBeforeFence(int sites, int servers) {
+    deploy(sites, servers);
+    SimServer replica = semiSyncReplica();
+    active.setUnknownReplica(true);
+    active.rejectsReplicas = true;
+    freezeActiveUntilItHasFailed();
+    world.faults.thaw(active);
+    runUntil(1, () -> !active.isWritable());
+    assertTrue(replica.log.positionOf(active.log) < 0, "only the old server has every commit");
+
+    runUntil(20, () -> service.writer().isPresent());
+
+    assertTrue(service.writer().orElseThrow().log.positionOf(active.log) >= 0, this::trace);
+    active.rejectsReplicas = false;
+    awaitAcknowledgedWrite();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,2", "1,3", "2,1", "2,2", "3,1"})
+  void replacesFrozenServerPromptlyAfterItHasAnsweredItsFence(int sites, int servers) {
+    deploy(sites, servers);
+    freezeActiveUntilItHasFailed();
+    world.faults.thaw(active);
+
+    runUntil(1, () -> service.writer().filter(writer -> writer != active).isPresent());
+
+    assertFalse(trace().contains("an unexpected replica"), this::trace);
+  }
+
+  private void freezeActiveUntilItHasFailed() {
+    active.freeze();
+    runUntil(10, () -> trace().contains(active.address + " ACTIVE FAILED_OFFLINE"));
+    world.advance(300 * SimWorld.MS);
+  }
+
   @Test
   void removesReplicaFromInSyncSetUntilItHasReleasedCommits() {
     deploy(2, 1);

@@ -13,6 +13,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.command.CommandTracker;
+import dev.mpp.core.service.consistency.UnknownAckDetector;
 import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.replication.StrictSemiSync;
 import dev.mpp.core.service.server.FenceReason;
@@ -60,6 +61,7 @@ public final class FencingCoordinator {
   private final PromotionProgress promotionProgress;
   private final StrictSemiSync strictMode;
   private final WriterContinuity continuity;
+  private final UnknownAckDetector unknownAcks;
   private final FenceListener listener;
 
   /** The running hooks for servers of other sites. */
@@ -76,6 +78,7 @@ public final class FencingCoordinator {
       PromotionProgress promotionProgress,
       StrictSemiSync strictMode,
       WriterContinuity continuity,
+      UnknownAckDetector unknownAcks,
       FenceListener listener) {
     this.topology = context.topology();
     this.lease = context.lease();
@@ -88,6 +91,7 @@ public final class FencingCoordinator {
     this.promotionProgress = promotionProgress;
     this.strictMode = strictMode;
     this.continuity = continuity;
+    this.unknownAcks = unknownAcks;
     this.listener = listener;
   }
 
@@ -205,6 +209,9 @@ public final class FencingCoordinator {
     runHooksIfDue(result, server, step);
     if (server.fence.isVerifiedBy(result) && !server.writability.isMakeWritableInFlight()) {
       server.writability.markFenced(refused, step.nowNanos());
+      if (!refused) {
+        unknownAcks.onFenceAnswered(server, step.nowNanos());
+      }
       completeFence(
           server,
           "%s in %.1f ms: %s"

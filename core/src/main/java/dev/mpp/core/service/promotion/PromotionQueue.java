@@ -15,6 +15,7 @@ import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
+import dev.mpp.core.service.consistency.UnknownAckDetector;
 import dev.mpp.core.service.continuity.FormerWriterMonitor;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.replication.ReplicationReconciler;
@@ -55,6 +56,7 @@ public final class PromotionQueue {
   private final FormerWriterMonitor formerWriter;
   private final PromotionFactory promotionFactory;
   private final TruncatedTailRecovery tailRecovery;
+  private final UnknownAckDetector unknownAcks;
 
   private final Deque<PoolCommand.Promote> queue = new ArrayDeque<>();
 
@@ -67,6 +69,9 @@ public final class PromotionQueue {
   /** Whether the next server was pointed at another source to fetch those commits. */
   private boolean fetchingMissingWrites;
 
+  /** Whether the next promotion was last postponed for the {@link UnknownAckDetector}. */
+  private boolean awaitingAckCheck;
+
   public PromotionQueue(
       ServiceContext context,
       PromotionState promotionState,
@@ -77,7 +82,8 @@ public final class PromotionQueue {
       PromotionCandidates candidates,
       FormerWriterMonitor formerWriter,
       PromotionFactory promotionFactory,
-      TruncatedTailRecovery tailRecovery) {
+      TruncatedTailRecovery tailRecovery,
+      UnknownAckDetector unknownAcks) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.journal = context.journal();
@@ -94,6 +100,7 @@ public final class PromotionQueue {
     this.formerWriter = formerWriter;
     this.promotionFactory = promotionFactory;
     this.tailRecovery = tailRecovery;
+    this.unknownAcks = unknownAcks;
   }
 
   /** Queues a promotion that the pool has requested. It starts when no other one is in progress. */
@@ -133,6 +140,7 @@ public final class PromotionQueue {
         continueWaitingForCommits("", step);
         tailRecovery.reset();
         fetchingMissingWrites = false;
+        awaitingAckCheck = false;
         continue;
       }
       LocalServerState server = localPool.localServer(request.server());
@@ -143,6 +151,11 @@ public final class PromotionQueue {
               && fetchingMissingWrites
               && server.replicationChanges.hasPendingCommand())) {
         fetchMissingWrites(server, step);
+        queue.addFirst(request);
+        return;
+      }
+      awaitingAckCheck = unknownAcks.isChecking();
+      if (awaitingAckCheck) {
         queue.addFirst(request);
         return;
       }
@@ -300,7 +313,8 @@ public final class PromotionQueue {
   public boolean isWaitingForTransactions() {
     return delayedSinceNanos != LeaseClock.NEVER
         || fetchingMissingWrites
-        || tailRecovery.isRunning();
+        || tailRecovery.isRunning()
+        || awaitingAckCheck;
   }
 
   /** Points the server at a donor that has its missing acknowledged commits. */

@@ -20,6 +20,7 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.LossReporter;
+import dev.mpp.core.service.consistency.UnknownAckDetector;
 import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
@@ -98,6 +99,7 @@ public final class RoleDecider {
   private final SiteIsolation isolation;
   private final PairPeerTracker pairPeer;
   private final InSyncSetState inSyncSet;
+  private final UnknownAckDetector unknownAcks;
   private final InitialActiveElection initialElection;
   private final LossReporter lossReporter;
   private final WriterDiscovery discovery;
@@ -136,6 +138,7 @@ public final class RoleDecider {
       SiteIsolation isolation,
       PairPeerTracker pairPeer,
       InSyncSetState inSyncSet,
+      UnknownAckDetector unknownAcks,
       InitialActiveElection initialElection,
       LossReporter lossReporter,
       WriterDiscovery discovery,
@@ -155,6 +158,7 @@ public final class RoleDecider {
     this.isolation = isolation;
     this.pairPeer = pairPeer;
     this.inSyncSet = inSyncSet;
+    this.unknownAcks = unknownAcks;
     this.initialElection = initialElection;
     this.lossReporter = lossReporter;
     this.discovery = discovery;
@@ -451,6 +455,7 @@ public final class RoleDecider {
     boolean due =
         nowNanos >= nextReleaseAtNanos
             && fencing.areAllServersFenced(nowNanos)
+            && !unknownAcks.isChecking()
             && !inSyncSet.isInvalid()
             && !promotionFailures.mustRestoreInSyncSet(nowNanos)
             && (ownership.isReleasing() || cannotServe(nowNanos));

@@ -7,6 +7,7 @@ import static dev.mpp.core.fixture.FactsBuilder.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mpp.core.event.SiteCommand.ChangeSource;
 import dev.mpp.core.event.SiteCommand.PreparePromotion;
@@ -120,7 +121,24 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
         List.of(), promotionsAfterPoll("0-1-12"), "it may have received more since that poll");
     reportSemiSyncReplicaAt("0-1-13");
     assertEquals(List.of(), promotionsAfterPoll("0-1-12"));
+    assertEquals(List.of(), promotionsAfterPoll("0-1-13"), "the fenced server has not been polled");
+    poll(stopped("0-1-13"));
     assertEquals(List.of(SECOND_SERVER), promotionsAfterPoll("0-1-13"));
+  }
+
+  @Test
+  void promotesWithinTwoSecondsIfFencedServerAnswersNoPoll() {
+    addBToInSyncSet();
+    loseActiveServer();
+    reportSemiSyncReplicaAt("0-1-12");
+    for (int i = 0; i < 20; i++) {
+      advanceWithRenewals(90);
+      if (promotionsAfterPoll("0-1-12").equals(List.of(SECOND_SERVER))) {
+        assertFalse(takeRelease(), "the local replica is preferred");
+        return;
+      }
+    }
+    fail(lastDecision());
   }
 
   @Test

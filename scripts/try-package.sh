@@ -30,7 +30,12 @@ as_user() { inside runuser -u "$1" -- "${@:2}"; }
 query() { inside mariadb --skip-ssl -S "/srv/db$1/sock" -BN -e "$2"; }
 has_unit_property() { [[ $(inside systemctl show -P "$1" mpp) == "$2" ]]; }
 node_pid() { inside systemctl show -P MainPID mpp; }
-has_replaced_process() { has_unit_property SubState running && ! has_unit_property MainPID "$1"; }
+# One query, because the unit's state can change between two.
+has_replaced_process() {
+  local state
+  state=$(inside systemctl show -p SubState -p MainPID mpp) &&
+    grep -qx SubState=running <<<"$state" && ! grep -qx "MainPID=$1" <<<"$state"
+}
 await_status_ok() { until_true 120 inside mpp status; }
 count_writes() { wc -l <"$root/root/$1"; }
 has_acknowledged() { (($(count_writes acknowledged) >= $1)); }

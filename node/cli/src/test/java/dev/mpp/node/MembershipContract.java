@@ -9,6 +9,7 @@ import dev.mpp.cli.CliResult;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.sql.SqlQuoting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,9 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
             List.of(
                 "SET sql_log_bin = 0",
                 "RENAME USER mpp@'%' TO mpp@'127.0.0.1'",
-                "CREATE USER mpp@'127.0.2.1', mpp_rejoin@'127.0.2.1'"));
+                "CREATE USER mpp@'127.0.2.1'",
+                "CREATE USER mpp_rejoin@'127.0.2.1' IDENTIFIED BY "
+                    + SqlQuoting.literal(ServerProcess.MANAGER.password().get())));
       }
     }
     TestProcesses.writeSecret(dir.resolve("root"), "");
@@ -90,6 +93,7 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     member("replace b").assertExit(1).assertErrContains("w has a different mpp.yml");
     distributeConfig();
     member("replace b --admin nobody").assertErrContains("Check --admin");
+    assertRefusesMistypedPassword();
     member("replace b --dry-run")
         .assertExit(0)
         .assertOutContains("drop MPP's account for 127.0.2.1");
@@ -104,6 +108,19 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
     member("replace b --wait 40").assertExit(0).assertOutContains("already votes");
     assertAccountHosts("mpp", "127.0.0.1");
     assertAccountHosts("mpp_rejoin", "127.0.0.0/255.0.0.0");
+  }
+
+  /** The running nodes do not need the replication password meanwhile. */
+  private void assertRefusesMistypedPassword() throws IOException {
+    Path file = dir.resolve("repl");
+    String password = Files.readString(file);
+    Files.writeString(file, "mistyped");
+    CliResult result = member("replace b --wait 1");
+    Files.writeString(file, password);
+    result
+        .assertExit(2)
+        .unwrapped()
+        .assertErrContains("has another password", "nothing was changed");
   }
 
   private void replaceRolledBackNode() throws Exception {

@@ -1,13 +1,17 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -32,8 +36,10 @@ final class NodeAccounts {
    * it may have failed together with the node.
    *
    * @throws IOException if a server rejects the administrator, or no server can be updated
+   * @throws InvalidSelectionException if the new accounts would get a mistyped password
    */
-  void inspect(List<Server> servers) throws IOException {
+  void inspect(List<Server> servers) throws InvalidSelectionException, IOException {
+    Map<ServiceName, ServicePasswords> passwords = new LinkedHashMap<>();
     for (Server server : servers) {
       // Do not send the administrator's password to a new server that is not trusted yet.
       if (server.isIdentityUnverified()
@@ -50,6 +56,9 @@ final class NodeAccounts {
       Credentials account = administrator.credentialsFor(server, terminal);
       try (ServerSession session = command.open(server.address(), account)) {
         if (plan(server, session).isPresent()) {
+          passwords
+              .computeIfAbsent(server.service().name(), _ -> new ServicePasswords(server))
+              .read(server, session);
           prepared.add(server);
         } else {
           followUps.add(describeSetupStep(server));
@@ -68,6 +77,11 @@ final class NodeAccounts {
       throw new IOException(
           "no server can be updated, so nothing was changed; use --skip-grants to continue anyway. "
               + String.join(". ", followUps));
+    }
+    List<String> problems =
+        passwords.values().stream().flatMap(p -> p.listRefutedPasswords().stream()).toList();
+    if (!problems.isEmpty()) {
+      throw new InvalidSelectionException(String.join(". ", problems) + "; nothing was changed");
     }
   }
 

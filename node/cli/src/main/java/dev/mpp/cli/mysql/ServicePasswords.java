@@ -18,7 +18,7 @@ import java.util.Set;
 
 /**
  * Verifies the passwords that {@code mpp.yml} names for one service against the accounts on its
- * servers, before {@code mpp mysql prepare} changes any server. Not thread-safe.
+ * servers, before a command creates accounts with them. Not thread-safe.
  */
 final class ServicePasswords {
   private final Server anyServer;
@@ -88,13 +88,31 @@ final class ServicePasswords {
               .findProblem(isComplete)
               .filter(_ -> isForeign || !trustsPasswords)
               .ifPresent(
-                  problem ->
-                      problems.add(
-                          "%s. Put the current password of %s into %s. %s"
-                              .formatted(
-                                  problem, login.user(), describeOrigin(role), alternative)));
+                  problem -> problems.add(withRemedy(problem, role, login) + ". " + alternative));
         });
     return problems;
+  }
+
+  /**
+   * Returns one message, with its remedy, for each password that existing accounts contradict and
+   * none confirms.
+   */
+  List<String> listRefutedPasswords() {
+    List<String> problems = new ArrayList<>();
+    logins.forEach(
+        (role, login) -> {
+          PasswordVerification result = verify(role, login);
+          result
+              .findAnyMismatch()
+              .filter(_ -> !result.isConfirmed())
+              .ifPresent(mismatch -> problems.add(withRemedy(mismatch, role, login)));
+        });
+    return problems;
+  }
+
+  private String withRemedy(String problem, Role role, Credentials login) {
+    return "%s. Put the current password of %s into %s"
+        .formatted(problem, login.user(), describeOrigin(role));
   }
 
   private String describeOrigin(Role role) {

@@ -686,11 +686,14 @@ public final class LeaseSimulation {
         .anyMatch(site -> site.isReadyToTakeOver(service));
   }
 
+  /** Also considers a server whose promotion failed after the lease store had recorded it (R20). */
   private boolean isLastPromotedServerInconsistent(SimService service) {
     SimServer lastPromoted =
         Collections.max(service.servers, Comparator.comparing(SimServer::promotedAtNanos));
-    return lastPromoted.lacksRows()
-        && world.sites[lastPromoted.site].hasConsistencyRisk(lastPromoted.address);
+    var recordedWriter = world.leaseStore.latestLease(service.name).writer();
+    return service.servers.stream()
+        .filter(s -> s == lastPromoted || recordedWriter.equals(Optional.of(s.address)))
+        .anyMatch(s -> s.lacksRows() && world.sites[s.site].hasConsistencyRisk(s.address));
   }
 
   private List<SimService> servicesWithoutWriter() {

@@ -11,7 +11,10 @@
     msg: >-
       {{ ([] if mpp_found.package else ['Install the package ' ~ mpp_package | basename])
          + (['Write /etc/mpp and start the node of ' ~ mpp_site] if mpp_is_new_node else [])
-         + (['Install zz-mpp.cnf and, after the adoption, zz-mpp-after-adoption.cnf in ' ~ mpp_host.option_dir]
+         + (['Install zz-mpp.cnf, with the required settings that the server lacks, in ' ~ mpp_host.option_dir,
+             'Add a stop hook to the database unit, which switches over before the ACTIVE server stops',
+             'Let MPP manage semi-sync replication, in which each commit waits for a replica',
+             'After the adoption, install zz-mpp-after-adoption.cnf, with which the server starts read-only and without replication']
             if mpp_is_server and not mpp_observe_only | bool else []) }}
   changed_when: ansible_check_mode
   when: mpp_is_new_node or not mpp_found.package

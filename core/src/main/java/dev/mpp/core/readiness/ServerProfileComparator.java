@@ -366,7 +366,7 @@ public final class ServerProfileComparator {
           "these accounts' passwords cannot be compared, because they were set"
               + " separately on each server: "
               + String.join(", ", salted),
-          "log in to the standby with each account, or set its current password again with ALTER USER … IDENTIFIED BY on the ACTIVE server, which replicates it");
+          "log in to the standby with each account, or set its current password again with ALTER USER … IDENTIFIED BY on the ACTIVE server, which replicates it; only the latter clears this finding, at the next inspection");
     }
   }
 

@@ -356,7 +356,8 @@ final class DnsCheck {
           Finding.error(
               DELEGATION,
               "delegation: resolver query failed: " + e.getMessage(),
-              "try another --resolver. The parent zone needs" + delegationRecords()));
+              "check the resolver (by default from /etc/resolv.conf), or name another with --resolver ADDRESS. The parent zone needs"
+                  + delegationRecords()));
     }
   }
 

@@ -63,6 +63,7 @@ class MySqlCheckAndPrepareIT extends CheckAndPrepareContract {
         checked, "ERROR", "RPL_SEMI_SYNC_REPLICA_ENABLED", "PROCEDURES", "APPLIER_ACCOUNT");
     assertFindings(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT");
     checked.assertOutContains("lacks CONNECTION ADMIN ON *.*", "does not match this version");
+    checked.unwrapped().assertOutContains("REVOKE SYSTEM_VARIABLES_ADMIN, SUPER ON *.* FROM");
     checked.assertNeverPrints("'root'@"); // Every server has this account.
   }
 

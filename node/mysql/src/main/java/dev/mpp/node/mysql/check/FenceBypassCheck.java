@@ -58,8 +58,8 @@ final class FenceBypassCheck implements Check {
     // MySQL's super_read_only also stops administrators, but they can turn it off.
     List<String> bypassPrivileges =
         context.isMariaDb()
-            ? List.of("READ ONLY ADMIN")
-            : List.of("SYSTEM VARIABLES ADMIN", "SUPER");
+            ? List.of("READ_ONLY ADMIN")
+            : List.of("SYSTEM_VARIABLES_ADMIN", "SUPER");
     String consequence =
         context.isMariaDb() ? "can write on a fenced server" : "can disable super_read_only";
     if (!accounts.canListAccounts()) {
@@ -104,7 +104,7 @@ final class FenceBypassCheck implements Check {
           Finding.warning(
               BYPASS,
               "these accounts %s: %s".formatted(consequence, String.join(", ", bypassAccounts)),
-              "restrict the privilege to administrators: REVOKE "
+              "administrators need no change; for any other account, run REVOKE "
                   + String.join(", ", bypassPrivileges)
                   + " ON *.* FROM … (affects new sessions only)"));
     }

@@ -99,7 +99,8 @@ final class SettingCheck implements Check {
           Finding.notChecked(
               check,
               "was set to " + setting.value() + " at runtime; MPP cannot see the startup value",
-              "make sure that my.cnf has " + setting.optionLine()));
+              "make sure that my.cnf has %s, unless that is the server's default"
+                  .formatted(setting.optionLine())));
     } else {
       context.add(Finding.passed(check, "is " + setting.value()));
     }

@@ -43,6 +43,9 @@ final class DebeziumIT extends AdoptedServiceTestBase {
   void followsMariaDbThroughCrashReseedAndSwitchBack() throws Exception {
     adoptAndSwitchOver(MariaDbProcess.start(83, "--ssl"), MariaDbProcess.start(84, "--ssl"));
     crashWhileReaderIsAhead();
+    // A running reader may hang before it logs the server's error, so only a restart shows that.
+    awaitReader("the reader fails", () -> reader.log().contains("Error during binlog processing"));
+    reader.restart();
     awaitReader(
         "the reader is rejected", () -> reader.log().contains("not in the master's binlog"));
     reader.restartWithSnapshot();

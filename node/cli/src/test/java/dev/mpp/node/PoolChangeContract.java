@@ -61,12 +61,20 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
       assertRefusedAddChangesNothing(added);
       failCopyAndResume(added);
       server("add --overwrite", added).assertExit(0).assertOutOmits("copying");
+      // While MPP repoints the added server, the other one is the only working standby.
+      awaitCondition(
+          TIMEOUT,
+          "the added server replicates from the standby at its site",
+          () ->
+              added.queryRows("SHOW REPLICA STATUS").stream()
+                  .anyMatch(row -> row.containsValue("" + standby.address().port())));
 
       server("remove", active).assertExit(1).assertErrContains("is ACTIVE");
       server("remove", standby).assertExit(2).assertErrContains("still in mpp.yml");
       configure(pool("a", active), pool("b", added));
       server("remove --unreachable", standby).assertExit(1);
-      server("remove --dry-run", standby).assertExit(0);
+      awaitCondition(
+          TIMEOUT, "the dry run passes", () -> server("remove --dry-run", standby).exitCode() == 0);
       cliAt("b").run("status").assertOutOmits("FAILED");
       remove(standby);
 

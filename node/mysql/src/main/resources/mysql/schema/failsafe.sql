@@ -71,8 +71,12 @@ END;;
 
 -- Internal: commits one heartbeat with the given GTID. The heartbeat inserts and deletes a row, so the data
 -- is the same with and without it.
+--
+-- With p_needs_writable, the call fails with error 1290 if a fence has completed since the caller's check. The
+-- definer bypasses read_only, and on a fenced server the commit might wait for a semi-sync ACK forever.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.commit_heartbeat*/;;
-CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.commit_heartbeat(IN p_gtid VARCHAR(80))
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.commit_heartbeat(
+  IN p_gtid VARCHAR(80), IN p_needs_writable INT)
 MODIFIES SQL DATA
 SQL SECURITY INVOKER
 COMMENT 'MPP: commits a heartbeat'
@@ -95,6 +99,9 @@ BEGIN
   IF TRUE /*!80000 AND NOT @@GLOBAL.super_read_only*/ THEN
     INSERT INTO mpp.canary (service, epoch, site) VALUES (row_key, 0, '');
     DELETE FROM mpp.canary WHERE service = row_key;
+  END IF;
+  IF p_needs_writable AND ${read-only} <> 0 THEN
+    SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1290, MESSAGE_TEXT = 'the server has become read-only';
   END IF;
   COMMIT;
   /*M! IF NOT (BINARY @@SESSION.last_gtid <=> BINARY p_gtid) THEN
@@ -129,10 +136,10 @@ BEGIN
   /*M! DECLARE stream BIGINT UNSIGNED DEFAULT CAST(p_kind AS UNSIGNED) + @@GLOBAL.server_id MOD 200000000;
   DECLARE seq_no BIGINT UNSIGNED;
   CALL mpp.read_last_seq_no(stream, seq_no);
-  CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1)); */
+  CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1), 1); */
   /*!80000 DECLARE stream VARCHAR(80) DEFAULT CONCAT(LEFT(@@GLOBAL.server_uuid, 24), p_kind);
   CALL mpp.commit_heartbeat(CONCAT(stream, ':', REGEXP_SUBSTR(
-    GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), @@GLOBAL.gtid_executed), '[0-9]+', 38))); */
+    GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), @@GLOBAL.gtid_executed), '[0-9]+', 38)), 1); */
 END;;
 
 -- Internal: commits a heartbeat and, if the right replica acknowledged it, renews the permit from the time
@@ -245,13 +252,13 @@ BEGIN
   ELSE
     CALL mpp.read_last_seq_no(SUBSTRING_INDEX(p_gtid, '-', 1), seq_no);
     IF seq_no < CAST(SUBSTRING_INDEX(p_gtid, '-', -1) AS UNSIGNED) THEN
-      CALL mpp.commit_heartbeat(p_gtid);
+      CALL mpp.commit_heartbeat(p_gtid, 0);
     END IF;
   END IF; */
   /*!80000 IF p_gtid NOT REGEXP '^[0-9a-f-]{24}6d70706862(6e|74):[0-9]+$' THEN
     SET problem = 'the GTID is not that of a heartbeat';
   ELSEIF NOT GTID_SUBSET(p_gtid, @@GLOBAL.gtid_executed) AND NOT LOCATE(CONCAT(p_gtid, '#'), @@GLOBAL.gtid_owned) THEN
-    CALL mpp.commit_heartbeat(p_gtid);
+    CALL mpp.commit_heartbeat(p_gtid, 0);
   END IF; */
   SELECT problem AS verdict;
 END;;

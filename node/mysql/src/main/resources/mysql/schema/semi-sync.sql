@@ -107,7 +107,7 @@ BEGIN
   SET unused = GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), REGEXP_REPLACE(owned, '#[0-9]+', ''));
   SET gtid = CONCAT(stream, ':', REGEXP_SUBSTR(GTID_SUBTRACT(unused, @@GLOBAL.gtid_executed), '[0-9]+', 38));
   IF ${read-only} = 0 THEN
-    CALL mpp.commit_heartbeat(gtid);
+    CALL mpp.commit_heartbeat(gtid, 1);
   END IF;
 END */;;
 

@@ -23,6 +23,7 @@ import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.admin.OutsideTransactions;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
 import dev.mpp.node.mysql.admin.ServerReseeder;
+import dev.mpp.node.mysql.admin.WaitingHeartbeats;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.StoredProcedures;
@@ -202,6 +203,7 @@ public final class RejoinCommand extends ReplicaCommand {
       }
       printAndFlush(server.address() + " was writable, and is read-only now");
     }
+    WaitingHeartbeats.release(session);
     Divergence divergence = Divergence.of(server, session, active, out());
     if (!divergence.comparison().readOnly()) {
       return refuse(

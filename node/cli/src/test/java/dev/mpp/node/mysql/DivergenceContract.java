@@ -1031,6 +1031,10 @@ abstract class DivergenceContract extends RealServerPairTestBase {
           GtidSet receivedGtids = channel.map(r -> r.received()).orElse(a.facts().executed());
           if (channel.filter(r -> r.source().equals(second.name())).isPresent()
               && secondManaged.executedGtids().contains(receivedGtids)) {
+            if (a.facts().semiSync().sourceEnabled()
+                && secondManaged.executedGtids().contains(a.facts().executed())) {
+              server.setSemiSyncSource(false);
+            }
             server.perform(new ServerCommand.StartReplication(), seconds(2));
           }
         }
@@ -1058,6 +1062,66 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     secondManaged.promote(3);
     firstManaged.startReplication();
     assertReplicatesWithSameRows("t", "locks");
+  }
+
+  /** A rotation of the binary log would wait for the heartbeat, and block the server's polls. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void rejoinsServerWhoseLastHeartbeatWaitsForAck(boolean unattended) throws Exception {
+    diverge();
+    String heartbeat =
+        mariaDb
+            ? first.queryValue("SELECT CONCAT(1700000000 + @@server_id, '-', @@server_id, '-99')")
+            : first.queryValue("SELECT CONCAT(LEFT(@@server_uuid, 24), '6d707068626e:99')");
+    FutureTask<?> commit = startWaitingCommit("CALL mpp.repeat_heartbeat('" + heartbeat + "')");
+
+    if (!unattended) {
+      rejoin(first, mpp.file("saved.sql"), List.of(firstManaged)).assertExit(0);
+    } else {
+      if (!mariaDb) { // MySQL shows the heartbeat's GTID only now, so the report must be renewed.
+        GtidSet position = firstManaged.executedGtids();
+        assertThrows(IOException.class, () -> rejoinUnattended(position, Verdict.UNACKNOWLEDGED));
+      }
+      rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED);
+      firstManaged.setSemiSyncSource(false);
+      firstManaged.startReplication();
+    }
+
+    await("the heartbeat completes", commit::isDone);
+    assertReplicatesWithSameRows("t", "locks");
+  }
+
+  /** The client would see its commit succeed just before the rejoin discards it. */
+  @Test
+  void rejoinDoesNotCompleteWaitingCommitOfClient() throws Exception {
+    assumeTrue(mariaDb, "super_read_only stops the administrator on MySQL");
+    diverge();
+    FutureTask<?> commit = startWaitingCommit("INSERT INTO app.t (v) VALUES (102)");
+
+    assertContains(
+        assertThrows(
+                IOException.class,
+                () -> rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED))
+            .getMessage(),
+        "waiting for a semi-sync ACK");
+    mpp.run(withRootAndYes(discardErrantArgs())).assertExit(1).assertErrContains("KILL");
+
+    assertFalse(commit.isDone());
+    firstManaged.setSemiSyncSource(false);
+  }
+
+  /** Starts a commit on the first server, which has no replica to acknowledge it. */
+  private FutureTask<?> startWaitingCommit(String sql) throws Exception {
+    firstManaged.setSemiSyncSource(true);
+    var commit =
+        new FutureTask<>(
+            () -> {
+              first.execute(sql);
+              return true;
+            });
+    Thread.startVirtualThread(commit);
+    await("the commit waits", () -> firstManaged.semiSync().waitingSessions() == 1);
+    return commit;
   }
 
   /**

@@ -16,6 +16,7 @@ import dev.mpp.core.model.ServerFacts.CommitProbe.Outcome;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.sql.CommitDiagnostics;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,22 @@ abstract class HeartbeatContract extends RealServerTestBase {
     } finally {
       dedicatedDb.restart();
     }
+  }
+
+  /** The caller has seen a writable server. No replica might acknowledge the heartbeat any more. */
+  @Test
+  void abandonsHeartbeatThatFenceHasOvertaken() throws Exception {
+    renewals.close();
+    server.fence();
+    server.releaseDeadManLock();
+    GtidSet fencedAt = server.executedGtids();
+    String heartbeat =
+        "CALL mpp.commit_next_heartbeat(/*M! '1700000000'*//*!80000 '6d707068626e'*/)";
+
+    var refusal = assertThrows(SQLException.class, () -> db.execute(heartbeat));
+
+    assertTrue(ServerError.READ_ONLY.matches(refusal), refusal.getMessage());
+    assertEquals(fencedAt, server.executedGtids());
   }
 
   /** Excludes tripwire sessions, because one from an earlier test may sleep for up to a minute. */

@@ -115,6 +115,7 @@ public final class UnattendedRejoin {
 
   private ErrantTransactionCheck compareAndValidate(ServerSession server, ServerSession source)
       throws IOException {
+    WaitingHeartbeats.release(server);
     ErrantTransactionCheck comparison = ErrantTransactionCheck.of(server, source);
     require(comparison.readOnly(), "it is writable");
     require(!comparison.errant().isEmpty(), "it has no errant transactions any more");

@@ -1,0 +1,83 @@
+package dev.mpp.node.mysql.admin;
+
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.CommitDiagnostics;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.statements.SemiSyncVariables;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Completes heartbeats that wait for a semi-sync ACK on a fenced server. A heartbeat can commit
+ * just after the fence, when no replica is left to acknowledge it. Rotating or resetting the binary
+ * log would then wait forever, while holding a lock that MPP's polls need.
+ */
+public final class WaitingHeartbeats {
+  /** The definer of MPP's procedures, and the applier. Neither reports a commit to a client. */
+  private static final Set<String> INTERNAL_USERS = Set.of("mppfence", "system user");
+
+  private static final int MAX_CHECKS = 250;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+
+  private WaitingHeartbeats() {}
+
+  /**
+   * Completes the waiting heartbeats, and leaves semi-sync enabled. Does nothing on a writable
+   * server. Call it before comparing GTIDs, because MySQL shows a GTID only after the commit.
+   *
+   * @throws IOException if the server fails, or a client's commit is waiting too; that client would
+   *     see its commit succeed just before the rejoin discards it
+   */
+  public static void release(ServerSession server) throws IOException {
+    for (int checks = 0; ; checks++) {
+      List<Map<String, String>> commits = listCommits(server);
+      if (commits.isEmpty() || server.isWritable()) {
+        return;
+      }
+      if (commits.stream().anyMatch(WaitingHeartbeats::isWaitingForAck)) {
+        requireNoClients(server, commits);
+        server.execute(SemiSyncVariables::releaseWaitingCommits);
+      } else if (checks == 0) {
+        return;
+      }
+      if (checks == MAX_CHECKS) {
+        throw new IOException(
+            server.address() + " is still completing commits: run the command again");
+      }
+      LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
+    }
+  }
+
+  private static void requireNoClients(ServerSession server, List<Map<String, String>> commits)
+      throws IOException {
+    List<String> clients =
+        commits.stream()
+            .filter(commit -> !INTERNAL_USERS.contains(Rows.text(commit, "User")))
+            .map(commit -> Rows.text(commit, "Id"))
+            .toList();
+    if (!clients.isEmpty()) {
+      throw new IOException(
+          ("clients have bypassed read_only on %s and are waiting for a semi-sync ACK: end these"
+                  + " sessions with KILL: %s")
+              .formatted(server.address(), String.join(", ", clients)));
+    }
+  }
+
+  /** Avoids information_schema, which MySQL cannot query while its disk is full. */
+  private static List<Map<String, String>> listCommits(ServerSession server) throws IOException {
+    return server.query(connection -> Rows.queryRows(connection, "SHOW PROCESSLIST")).stream()
+        .filter(
+            session ->
+                isWaitingForAck(session)
+                    || CommitDiagnostics.isCommitting(Rows.text(session, "State")))
+        .toList();
+  }
+
+  private static boolean isWaitingForAck(Map<String, String> session) {
+    return CommitDiagnostics.isWaitingForAck(Rows.text(session, "State"));
+  }
+}

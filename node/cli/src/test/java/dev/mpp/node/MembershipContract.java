@@ -175,6 +175,11 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
         .assertExit(1)
         .unwrapped()
         .assertOutContains("c cannot be removed");
+    // A dry run can pass just before MPP stops the replica to repoint it.
+    awaitCondition(
+        TIMEOUT,
+        "a replicates from the ACTIVE server",
+        () -> servers.get("a").runningSource().equals(removed.address().toString()));
     switchOver("a");
     cliAt("a").run("site drain c --reason test").assertExit(0);
     awaitCommand("reload --dry-run");

@@ -65,9 +65,7 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
       awaitCondition(
           TIMEOUT,
           "the added server replicates from the standby at its site",
-          () ->
-              added.queryRows("SHOW REPLICA STATUS").stream()
-                  .anyMatch(row -> row.containsValue("" + standby.address().port())));
+          () -> added.runningSource().equals(standby.address().toString()));
 
       server("remove", active).assertExit(1).assertErrContains("is ACTIVE");
       server("remove", standby).assertExit(2).assertErrContains("still in mpp.yml");

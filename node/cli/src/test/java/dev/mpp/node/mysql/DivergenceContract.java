@@ -34,6 +34,7 @@ import dev.mpp.node.mysql.admin.ErrantTransactionInspector;
 import dev.mpp.node.mysql.admin.ErrantTransactionReverter;
 import dev.mpp.node.mysql.admin.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.admin.UnattendedRejoin;
+import dev.mpp.node.mysql.admin.WaitingHeartbeats;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -53,6 +54,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -1108,6 +1110,33 @@ abstract class DivergenceContract extends RealServerPairTestBase {
 
     assertFalse(commit.isDone());
     firstManaged.setSemiSyncSource(false);
+  }
+
+  /** A killed session stays in the process list until the heartbeat ahead of it has completed. */
+  @ParameterizedTest
+  @ValueSource(strings = {"KILL", "KILL QUERY"})
+  void rejoinContinuesAfterClientBehindHeartbeatIsKilled(String kill) throws Exception {
+    assumeTrue(mariaDb, "super_read_only stops the administrator on MySQL");
+    diverge();
+    String gtid =
+        first.queryValue("SELECT CONCAT(1700000000 + @@server_id, '-', @@server_id, '-99')");
+    FutureTask<?> heartbeat = startWaitingCommit("CALL mpp.repeat_heartbeat('" + gtid + "')");
+    try (Connection client = first.connectAsRoot();
+        ServerSession server = first.openAdminSession()) {
+      String id = Rows.queryValue(client, "SELECT CONNECTION_ID()");
+      var insert = new FutureTask<>(() -> Rows.query(client, "INSERT INTO app.t (v) VALUES (102)"));
+      Thread.startVirtualThread(insert);
+      await("the client waits", () -> first.countSessions("STATE = 'Commit' AND ID = " + id) == 1);
+      assertContains(
+          assertThrows(IOException.class, () -> WaitingHeartbeats.release(server)).getMessage(),
+          id);
+
+      first.execute(kill + " " + id);
+      WaitingHeartbeats.release(server);
+
+      await("both commits end", () -> heartbeat.isDone() && insert.isDone());
+      assertThrows(ExecutionException.class, insert::get, "the client saw its commit succeed");
+    }
   }
 
   /** Starts a commit on the first server, which has no replica to acknowledge it. */

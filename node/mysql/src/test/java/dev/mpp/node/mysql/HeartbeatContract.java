@@ -101,9 +101,9 @@ abstract class HeartbeatContract extends RealServerTestBase {
     }
   }
 
-  /** The caller has seen a writable server. No replica might acknowledge the heartbeat any more. */
+  /** On a fenced server, the heartbeat could wait for a semi-sync ACK forever. */
   @Test
-  void abandonsHeartbeatThatFenceHasOvertaken() throws Exception {
+  void rollsBackHeartbeatOnFencedServer() throws Exception {
     renewals.close();
     server.fence();
     server.releaseDeadManLock();

@@ -3,9 +3,11 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.CommitDiagnostics;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.SemiSyncVariables;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,7 +41,7 @@ public final class WaitingHeartbeats {
         return;
       }
       if (commits.stream().anyMatch(WaitingHeartbeats::isWaitingForAck)) {
-        requireNoClients(server, commits);
+        requireDisconnectedClients(server, commits);
         server.execute(SemiSyncVariables::releaseWaitingCommits);
       } else if (checks == 0) {
         return;
@@ -52,18 +54,28 @@ public final class WaitingHeartbeats {
     }
   }
 
-  private static void requireNoClients(ServerSession server, List<Map<String, String>> commits)
-      throws IOException {
-    List<String> clients =
+  /**
+   * Fails unless an operator has killed every committing client. A killed session stays in the
+   * process list until the commit ahead of it ends. MariaDB also shows {@code Killed} after {@code
+   * KILL QUERY}, which leaves the client connected, so those sessions are killed again.
+   */
+  private static void requireDisconnectedClients(
+      ServerSession server, List<Map<String, String>> commits) throws IOException {
+    // If the session that waits for the ACK is killed first, the rest of its group reports success.
+    List<Map<String, String>> clients =
         commits.stream()
             .filter(commit -> !INTERNAL_USERS.contains(Rows.text(commit, "User")))
-            .map(commit -> Rows.text(commit, "Id"))
+            .sorted(Comparator.comparing(WaitingHeartbeats::isWaitingForAck))
             .toList();
-    if (!clients.isEmpty()) {
+    List<Long> ids = clients.stream().map(client -> Rows.number(client, "Id")).toList();
+    if (!clients.stream().allMatch(client -> Rows.text(client, "Command").equals("Killed"))) {
       throw new IOException(
-          ("clients have bypassed read_only on %s and are waiting for a semi-sync ACK: end these"
-                  + " sessions with KILL: %s")
-              .formatted(server.address(), String.join(", ", clients)));
+          ("%s is read-only, but has client commits that are waiting for a semi-sync ACK: run KILL"
+                  + " for the sessions %s, in this order")
+              .formatted(server.address(), ids));
+    }
+    if (!ids.isEmpty()) {
+      var _ = server.query(connection -> StoredProcedures.killSessions(connection, ids));
     }
   }
 

@@ -10,6 +10,8 @@ GRANT SELECT ON mpp.armed TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.fence_exemption TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.failsafe TO '${manager.user}'@'${manager.host}';
 GRANT SELECT ON mpp.binlog_failure TO '${manager.user}'@'${manager.host}';
+GRANT SELECT ON mpp.revert_check TO '${manager.user}'@'${manager.host}';
+GRANT SELECT ON mpp.emptied_tables TO '${manager.user}'@'${manager.host}';
 /*M! GRANT SELECT ON mpp.fence_record TO '${manager.user}'@'${manager.host}'*/;
 -- On MySQL, a procedure cannot enable or disable application events, so the manager account needs EVENT
 -- and SET_USER_ID (8.4: SET_ANY_DEFINER) for that. `mpp mysql prepare --switch-events` grants these

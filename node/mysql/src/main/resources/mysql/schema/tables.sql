@@ -79,6 +79,24 @@ CREATE TABLE IF NOT EXISTS mpp.pacing (
   next_state TEXT CHARACTER SET latin1 NOT NULL
 ) ENGINE = InnoDB*/;
 
+-- Has a row from before a revert until the reverted rows have matched the ACTIVE server's. Meanwhile the server
+-- stays out of the in-sync set. The row ends with a reseed or the next promotion. Not replicated.
+--   promotion: mpp.armed.at at the time of the revert, in seconds since 1970, or 0.
+--   rows_differ: whether the comparison has failed.
+CREATE TABLE IF NOT EXISTS mpp.revert_check (
+  server_id INT UNSIGNED NOT NULL PRIMARY KEY,
+  promotion DECIMAL(20, 6) NOT NULL,
+  rows_differ TINYINT NOT NULL DEFAULT 0
+) ENGINE = InnoDB;
+
+-- The MEMORY tables that a restart has emptied here, but not on the ACTIVE server. Not replicated.
+CREATE TABLE IF NOT EXISTS mpp.emptied_tables (
+  server_id INT UNSIGNED NOT NULL,
+  schema_name VARCHAR(64) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL,
+  table_name VARCHAR(64) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NOT NULL,
+  PRIMARY KEY (server_id, schema_name, table_name)
+) ENGINE = InnoDB;
+
 -- MariaDB: a time that MPP advances on the donor of a physical copy, and that dates the copied data. Not
 -- replicated.
 /*M! CREATE TABLE IF NOT EXISTS mpp.copy_stamp (

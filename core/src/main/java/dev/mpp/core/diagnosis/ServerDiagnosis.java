@@ -3,6 +3,7 @@ package dev.mpp.core.diagnosis;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.CommitProbe;
+import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.HealthCause;
@@ -64,6 +65,9 @@ public final class ServerDiagnosis {
     if (view.galeraAssessment().bottleneck()) {
       return Optional.of(faults.stallsCluster(view.galera().orElseThrow().progress()));
     }
+    if (needsReseedAfterRevert()) {
+      return faults.ofRisk(ConsistencyRisk.REVERT_MISMATCH, view.facts().orElseThrow().integrity());
+    }
     if (view.isForcedFailed()) {
       return Optional.of(faults.forcedFailed());
     }
@@ -80,6 +84,16 @@ public final class ServerDiagnosis {
         .or(() -> view.facts().flatMap(this::diagnoseReportedCause))
         .or(this::diagnoseState)
         .or(() -> view.facts().flatMap(this::diagnoseServerInService));
+  }
+
+  /** No other remedy helps such a server, unless it is down or its reseed has begun. */
+  private boolean needsReseedAfterRevert() {
+    return view.state() != ServerState.ACTIVE
+        && view.pollFailure().isEmpty()
+        && view.holdPurpose().isEmpty()
+        && view.facts()
+            .filter(facts -> facts.integrity().risks().containsKey(ConsistencyRisk.REVERT_MISMATCH))
+            .isPresent();
   }
 
   private boolean isFailing() {

@@ -240,6 +240,20 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
                       new Condition(
                           "may differ from the ACTIVE server",
                           "may have differed from the ACTIVE server")));
+      case UNVERIFIED_REVERT ->
+          Optional.of(
+              needingLocalCommand(
+                  FaultCode.RECOVERING,
+                  "its reverted rows have not been compared with the ACTIVE server's yet",
+                  remedy));
+      case REVERT_MISMATCH ->
+          Optional.of(
+              needingLocalCommand(
+                      FaultCode.DATA_INCONSISTENT, "its reverted rows do not match", remedy)
+                  .withCondition(
+                      new Condition(
+                          "differs from the ACTIVE server",
+                          "has differed from the ACTIVE server")));
       // Reported as a blocker of the site.
       case REPLICATION_DELAY, OLDER_COPY -> Optional.empty();
     };

@@ -30,6 +30,9 @@ import java.util.stream.Collectors;
  *                       while ACTIVE                                   server becoming ACTIVE
  * UNLOGGED_WRITES       the server has recorded that it was writable   declaration, or promotion
  *                       without its binary log; it has extra rows
+ * UNVERIFIED_REVERT     the server has recorded a revert whose rows    that comparison, a reseed,
+ *                       await a comparison with the ACTIVE server      or promotion
+ * REVERT_MISMATCH       the server has recorded that they differ       a reseed, or promotion
  * </pre>
  *
  * <p>A declaration is a {@link DataDeclaration} other than NONE.
@@ -77,6 +80,13 @@ public enum ConsistencyRisk {
           + " those rows",
       "restart the server if its binary log is still disabled; if another server has taken over,"
           + " first back up its tables, then run mpp rejoin %s --reseed --admin root"),
+  UNVERIFIED_REVERT(
+      "has reverted rows that may differ from the ACTIVE server's (%s)",
+      "wait for the comparison; without automatic rejoin, or if this persists, run"
+          + " mpp rejoin %s --admin root"),
+  REVERT_MISMATCH(
+      "has rows that differ from the ACTIVE server's, according to %s",
+      "mpp rejoin %s --reseed --admin root"),
   /** A risk reported or stored by a newer version of MPP. */
   OTHER(
       "may be missing writes from the ACTIVE server: %s",
@@ -101,7 +111,18 @@ public enum ConsistencyRisk {
 
   /** Returns whether the risk must be remembered because later polls no longer reveal it. */
   public boolean isPersistent() {
-    return this != FILTERING_CHANGES && this != REPLICATION_DELAY && this != OTHER;
+    return this != FILTERING_CHANGES
+        && this != REPLICATION_DELAY
+        && this != OTHER
+        && !followsRevert();
+  }
+
+  /**
+   * Returns whether the risk comes from a revert. The server itself stores such a risk, no
+   * declaration clears it, and it blocks promotion with any {@code rpo}.
+   */
+  public boolean followsRevert() {
+    return this == UNVERIFIED_REVERT || this == REVERT_MISMATCH;
   }
 
   /**

@@ -91,6 +91,13 @@ public record ReplicationIntegrity(
     return risks.containsKey(ConsistencyRisk.UNLOGGED_WRITES);
   }
 
+  /**
+   * Returns whether the server has reverted rows that are not known to match the ACTIVE server's.
+   */
+  public boolean hasDoubtfulRevert() {
+    return risks.keySet().stream().anyMatch(ConsistencyRisk::followsRevert);
+  }
+
   public ReplicationIntegrity withBinlogOff() {
     return withBinlogProblem(
         Optional.of(BinlogProblem.of(BinlogProblem.Kind.DISABLED_AFTER_ERROR)));
@@ -126,6 +133,7 @@ public record ReplicationIntegrity(
                     && entry.getKey() != ConsistencyRisk.OLDER_COPY)
         .filter(entry -> entry.getKey() != ConsistencyRisk.BINLOG_GAP)
         .filter(entry -> entry.getKey() != ConsistencyRisk.UNLOGGED_WRITES)
+        .filter(entry -> entry.getKey() != ConsistencyRisk.UNVERIFIED_REVERT)
         .map(Map.Entry::getValue)
         .collect(Collectors.joining(", "));
   }

@@ -30,6 +30,8 @@ public sealed interface WriteLoss {
     UNCHECKED,
     /** It has errant transactions that MPP has not inspected. */
     ERRANT,
+    /** It replicates again, and this node has seen no verdict on the errant transactions it had. */
+    REJOINED,
     /** Nothing indicates that it acknowledged its errant transactions. */
     INSPECTED,
     /** Its only errant transactions are writes of scheduled events after a restart. */
@@ -51,6 +53,8 @@ public sealed interface WriteLoss {
                 "no data loss is expected, but the old server has not been checked yet";
             case ERRANT ->
                 "no data loss is expected, but the old server's errant transactions have not been checked";
+            case REJOINED ->
+                "no data loss is expected: the old server has rejoined without its errant transactions (see mpp journal --kind rejoin)";
             case INSPECTED ->
                 "no data loss is expected: nothing indicates that a client saw the old server's errant transactions succeed";
             case STRAY_WRITES ->

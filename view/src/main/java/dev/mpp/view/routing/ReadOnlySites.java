@@ -135,6 +135,9 @@ record ReadOnlySites(
     if (server.state() == ServerState.ACTIVE) {
       return siteIsServing;
     }
+    if (server.facts().filter(facts -> facts.integrity().hasDoubtfulRevert()).isPresent()) {
+      return false;
+    }
     return server.state() == ServerState.STANDBY
         && server.status() == HealthLevel.OK
         && server

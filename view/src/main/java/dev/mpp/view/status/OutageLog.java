@@ -133,21 +133,23 @@ final class OutageLog {
       return withLoss(outage, new WriteLoss.None());
     }
     if (startSeen == WriteLoss.OldServer.INSPECTED
-        || startSeen == WriteLoss.OldServer.STRAY_WRITES) {
+        || startSeen == WriteLoss.OldServer.STRAY_WRITES
+        || startSeen == WriteLoss.OldServer.REJOINED) {
       return outage;
     }
-    // A rejoin removes errant transactions, but does not show that they were unacknowledged.
-    if (startSeen == WriteLoss.OldServer.ERRANT
-        || old.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS) {
+    if (old.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS) {
       return withLoss(outage, new WriteLoss.Unverified(WriteLoss.OldServer.ERRANT));
     }
     boolean replicates =
-        old.state() == ServerState.STANDBY
+        (old.state() == ServerState.STANDBY || startSeen == WriteLoss.OldServer.ERRANT)
             && old.consecutiveFailures() == 0
             && old.facts().filter(facts -> facts.isReadOnly() && facts.isReplicating()).isPresent();
-    return replicates
-        ? withLoss(outage, new WriteLoss.Unverified(WriteLoss.OldServer.REPLICATING))
-        : outage;
+    // A rejoin removes errant transactions, but does not show that they were unacknowledged.
+    WriteLoss.OldServer state =
+        startSeen == WriteLoss.OldServer.ERRANT
+            ? WriteLoss.OldServer.REJOINED
+            : WriteLoss.OldServer.REPLICATING;
+    return replicates ? withLoss(outage, new WriteLoss.Unverified(state)) : outage;
   }
 
   private static Outage withLoss(Outage outage, WriteLoss loss) {

@@ -367,7 +367,7 @@ class OutageHistoryTest {
   }
 
   @Test
-  void lossStaysUncheckedAfterErrantTransactionsWithoutVerdictAreRemoved() {
+  void reportsRejoinAfterErrantTransactionsWithoutVerdictAreRemoved() {
     advanceMillis(2_000);
     site2ServerDown = true;
     active = SITE1;
@@ -375,10 +375,11 @@ class OutageHistoryTest {
     advanceMillis(2_000);
     cause = HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-5..9");
     advanceMillis(1_000);
+    assertContains(statusSummary(), "errant transactions have not been checked");
     site2ServerDown = false;
     advanceMillis(1_000);
     assertEquals(
-        Optional.of(new WriteLoss.Unverified(WriteLoss.OldServer.ERRANT)),
+        Optional.of(new WriteLoss.Unverified(WriteLoss.OldServer.REJOINED)),
         history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow().writeLoss());
   }
 
@@ -393,7 +394,7 @@ class OutageHistoryTest {
     site2ServerDown = false;
     advanceMillis(1_000);
     assertEquals(
-        Optional.of(new WriteLoss.Unverified(WriteLoss.OldServer.ERRANT)),
+        Optional.of(new WriteLoss.Unverified(WriteLoss.OldServer.REJOINED)),
         history.lastOutage(SnapshotFixtures.SERVICE).orElseThrow().writeLoss());
   }
 

@@ -67,7 +67,8 @@ class InterruptedRejoinIT {
     var trial = new PartitionTrial(deployment);
     for (Victim victim : VICTIMS) {
       interruptRejoin(deployment, trial, victim, listRepairSteps(trial.active().flavor()));
-      interruptRejoin(deployment, trial, victim, List.of(step("VERIFY")));
+      interruptRejoin(
+          deployment, trial, victim, List.of(method(ADMIN + "RevertedRowComparison", "run")));
     }
     trial.finish();
   }

@@ -52,7 +52,10 @@ public final class DataLossPolicy {
         .keySet()
         .removeIf(
             risk ->
-                hasRpoBound ? risk == ConsistencyRisk.OLDER_COPY : !topology.service().rpoZero());
+                !risk.followsRevert()
+                    && (hasRpoBound
+                        ? risk == ConsistencyRisk.OLDER_COPY
+                        : !topology.service().rpoZero()));
     return risks;
   }
 

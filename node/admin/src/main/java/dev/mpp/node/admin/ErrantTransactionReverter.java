@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -30,7 +29,8 @@ import java.util.concurrent.locks.LockSupport;
  * {@link RevertRecord}, so an interrupted revert can be repeated. Not thread-safe.
  *
  * <p>A revert is exact or refused: {@link RevertAnalysis} admits only what is known to be safe, and
- * {@link RowReverter} compares every row before it commits.
+ * {@link RowReverter} compares every row before it commits. A {@link RevertedRowComparison} with
+ * the ACTIVE server follows.
  *
  * <p>The transactions may be local or replicated. After the rows, a {@link GtidReservation} keeps
  * their GTIDs from being reused. MariaDB then removes them from its binary log state and replica
@@ -47,9 +47,6 @@ public final class ErrantTransactionReverter {
   private static final int MAX_ATTEMPTS = 50;
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
-  /** How long a row that is being written may differ. Shorter than the default hold-down. */
-  private static final Duration ROW_CONVERGENCE_TIMEOUT = Duration.ofSeconds(30);
-
   /** Opens administrator sessions on one server. */
   public interface AdminSessionFactory {
     ServerSession open() throws IOException;
@@ -63,7 +60,6 @@ public final class ErrantTransactionReverter {
   private boolean changesRows;
   private boolean changesApplicationRows;
   private Optional<Transaction> firstTransaction = Optional.empty();
-  private List<String> sampleQueries = List.of();
   private Optional<RevertRefusal> refusal = Optional.empty();
 
   private ErrantTransactionReverter(
@@ -138,7 +134,6 @@ public final class ErrantTransactionReverter {
     firstTransaction = analysis.firstTransaction();
     changesRows = analysis.changesRows();
     changesApplicationRows = analysis.changesApplicationRows();
-    sampleQueries = analysis.sampleQueries();
     return this;
   }
 
@@ -230,7 +225,7 @@ public final class ErrantTransactionReverter {
       if (!outside.isEmpty()) {
         throw new IOException(outside.describe());
       }
-      revertRows(server, spoolDirectory);
+      revertRows(server, active, spoolDirectory);
     }
     // The relay log could contain the same or further errant transactions.
     if (!receivedGtids(server).isEmpty()) {
@@ -253,7 +248,7 @@ public final class ErrantTransactionReverter {
    * Analyzes the binary log again, because settings may have changed and further transactions may
    * have been applied since the plan was made.
    */
-  private void revertRows(ServerSession server, Path spoolDirectory)
+  private void revertRows(ServerSession server, ServerSession active, Path spoolDirectory)
       throws IOException, SQLException {
     try (var spool = new RevertSpool(spoolDirectory, limits.eventBytes())) {
       var analysis = new RevertAnalysis(server, comparison.errant(), limits, spool);
@@ -261,6 +256,10 @@ public final class ErrantTransactionReverter {
       if (current.isPresent()) {
         throw new RevertRefusedException(current.get());
       }
+      if (analysis.emptiesMemoryTable()) {
+        var _ = EmptiedMemoryTables.record(server, active, comparison.errant());
+      }
+      RevertedRowComparison.require(server, analysis.sampleQueries());
       new RowReverter(server, analysis, spool, limits).revert(comparison.errant());
     }
   }
@@ -306,90 +305,5 @@ public final class ErrantTransactionReverter {
       LockSupport.parkNanos(RETRY_DELAY.toNanos());
       Rows.query(server, "PURGE BINARY LOGS TO " + SqlQuoting.literal(newest));
     }
-  }
-
-  /**
-   * Thrown if a reverted row differs from the ACTIVE server's although the replica has caught up.
-   */
-  public static final class RowMismatchException extends IOException {
-    private static final long serialVersionUID = 1;
-
-    RowMismatchException(String message) {
-      super(message);
-    }
-  }
-
-  /**
-   * Waits until the reverted rows, up to 200, match the ACTIVE server's.
-   *
-   * @return the number of rows compared; skips rows without a primary key, and rows that the ACTIVE
-   *     server keeps changing
-   * @throws RowMismatchException if a row still differs after catching up
-   * @throws IOException if the server does not catch up in time
-   */
-  public int verifyRows(ServerSession active, Duration timeout) throws IOException {
-    long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    return runWithRetry(sessions, server -> verifyRows(server, active, deadlineNanos));
-  }
-
-  /**
-   * Compares a limited number of reverted rows with the ACTIVE server, allowing time for
-   * replication to catch up. Throws on a lasting difference or timeout.
-   *
-   * @return the number of rows compared
-   */
-  private int verifyRows(ServerSession server, ServerSession active, long deadlineNanos)
-      throws IOException, SQLException {
-    int matchingRows = 0;
-    for (String rowQuery : sampleQueries) {
-      if (awaitMatchingRow(server, active, rowQuery, deadlineNanos)) {
-        matchingRows++;
-      }
-    }
-    return matchingRows;
-  }
-
-  /**
-   * A difference proves an error only if the ACTIVE server's row has stayed the same while the
-   * replica caught up with it. Otherwise it may be replication lag.
-   *
-   * @return false if the ACTIVE server changed the row meanwhile; replication then replaces the row
-   */
-  private boolean awaitMatchingRow(
-      ServerSession server, ServerSession active, String rowQuery, long deadlineNanos)
-      throws IOException, SQLException {
-    long expected = readRow(active, rowQuery);
-    if (expected == readRow(server, rowQuery)) {
-      return true;
-    }
-    GtidSet activeGtids = active.query(active.dialect()::readExecutedGtids);
-    long convergenceDeadlineNanos =
-        Math.min(deadlineNanos, System.nanoTime() + ROW_CONVERGENCE_TIMEOUT.toNanos());
-    while (true) {
-      long nowNanos = System.nanoTime();
-      boolean shouldMatch =
-          nowNanos > convergenceDeadlineNanos
-              && server.query(server.dialect()::readExecutedGtids).contains(activeGtids);
-      if (expected == readRow(server, rowQuery)) {
-        return true;
-      }
-      if (expected != readRow(active, rowQuery)) {
-        return false;
-      }
-      if (shouldMatch) {
-        throw new RowMismatchException(
-            "%s differs from ACTIVE %s: %s; to replace its data, add --reseed"
-                .formatted(server.address(), active.address(), rowQuery));
-      }
-      if (nowNanos > deadlineNanos) {
-        throw new IOException(
-            "the server is replicating but has not caught up, so its rows were not compared");
-      }
-      LockSupport.parkNanos(RETRY_DELAY.toNanos());
-    }
-  }
-
-  private long readRow(ServerSession server, String rowQuery) throws SQLException {
-    return RowFingerprints.sumOfQuery(server.connection(), rowQuery, limits.eventBytes());
   }
 }

@@ -15,8 +15,8 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.GtidStateGuard;
+import dev.mpp.node.mysql.statements.RejoinStateReader;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +47,7 @@ public final class Rejoin {
     record Consistent() implements Outcome {}
 
     /**
-     * The errant transactions are reverted. Call {@link #verifyRows} once the server replicates.
+     * The errant transactions are reverted. The server awaits a {@link RevertedRowComparison}.
      *
      * @param awaited MySQL: servers that are unreachable or still have the transactions, each with
      *     the reason; the server can replicate only when there are none
@@ -116,21 +116,26 @@ public final class Rejoin {
   }
 
   /**
-   * Compares the reverted rows with the ACTIVE server's. If they differ, holds the server out of
-   * service, because its GTID position looks complete. May be called from another thread.
+   * Clears the errant GTIDs if all errant transactions change no rows, and otherwise changes
+   * nothing. Keeps the I/O thread and the relay log, which may hold the only other copy of
+   * acknowledged commits.
    *
-   * @param timeout the time that the server may take to catch up
-   * @return the number of matching rows
-   * @throws ErrantTransactionReverter.RowMismatchException if a row differs
+   * @return whether GTIDs were cleared
+   * @throws IOException if a server fails; the call can be repeated
    */
-  public int verifyRows(Outcome.Reverted reverted, Duration timeout) throws IOException {
-    supervisor.beginStep(RejoinStep.VERIFY);
-    try (ServerSession active = servers.privilegedSessions(reverted.active()).open()) {
-      return reverted.plan().verifyRows(active, timeout);
-    } catch (ErrantTransactionReverter.RowMismatchException e) {
-      supervisor.holdServer(e);
-      throw e;
+  public boolean healIfHarmless(ServerSession active) throws IOException {
+    Divergence divergence = runAsObserver(server -> Divergence.of(server, active));
+    if (divergence.errant().isEmpty() || !divergence.comparison().readOnly()) {
+      return false;
     }
+    supervisor.admit(divergence);
+    boolean needsNewRelayLog =
+        divergence.errant() instanceof ErrantGtidSet.OfMariaDb errant
+            && runAsObserver(
+                server -> HarmlessErrantTransactions.wereReplicated(server.connection(), errant));
+    return !needsNewRelayLog
+        && findOutsideTransactions(divergence, active).isEmpty()
+        && tryResolveHarmless(divergence);
   }
 
   private void finishInterruptedReset() throws IOException {
@@ -257,6 +262,11 @@ public final class Rejoin {
 
   /** Returns why the server could not replicate even without errant transactions. */
   private Optional<String> findObstacleToReplication(ServerSession active) throws IOException {
+    if (runAsObserver(server -> RejoinStateReader.read(server.connection(), server.isMariaDb()))
+            .comparison()
+        == RejoinStateReader.Comparison.ROWS_DIFFER) {
+      return Optional.of("its rows differed from the ACTIVE server's after a revert");
+    }
     ReplicaSetup.ChannelStatus channel = runAsObserver(ReplicaSetup::readStatus);
     if (channel.needsPurgedBinlogs() && channel.replicatesFrom(active.address())) {
       return Optional.of("its source has purged required binary logs");
@@ -331,18 +341,39 @@ public final class Rejoin {
           "the errant transactions change no rows, so no reseed is needed: " + harmless.get());
       if (server.isMariaDb()) {
         safeguards(divergence).beforeDeletingLogs(Change.DELETE_BINARY_LOGS);
+      } else {
+        supervisor.requireUnchanged(divergence);
       }
       supervisor.beginStep(RejoinStep.REPAIR);
+      for (var table : EmptiedMemoryTables.record(server, active, divergence.errant())) {
+        supervisor.report(
+            "a restart emptied the MEMORY table %s, which now differs from the ACTIVE server's"
+                .formatted(table));
+      }
       if (divergence.errant() instanceof ErrantGtidSet.OfMariaDb errant) {
         new GtidReservation(active, Map.of(), servers.externalReplicas().withoutReplicas())
             .skipSequenceNumbers(server, errant.ranges());
-      }
-      HarmlessErrantTransactions.resolve(server, active, divergence.errant());
-      if (server.isMariaDb()) {
+        removeExaminedGtids(server, errant, divergence.comparison().executed());
         supervisor.report("the server's binary logs were deleted to remove the errant GTIDs");
+      } else {
+        HarmlessErrantTransactions.resolve(server, active, divergence.errant());
       }
       return true;
     }
+  }
+
+  /** The reset must not delete the binary log of a write that nobody has examined. */
+  private static void removeExaminedGtids(
+      ServerSession server, ErrantGtidSet.OfMariaDb errant, GtidSet examined) throws IOException {
+    long serverId = Long.parseLong(server.query(c -> Rows.queryValue(c, "SELECT @@server_id")));
+    String state = server.query(HarmlessErrantTransactions::readBinlogState);
+    if (HarmlessErrantTransactions.splitGtids(state).stream()
+        .filter(gtid -> !gtid.isEmpty())
+        .filter(gtid -> HarmlessErrantTransactions.gtidComponent(gtid, 1) == serverId)
+        .anyMatch(gtid -> !examined.contains(GtidSet.parse(gtid)))) {
+      throw refusal(Reason.STATE_CHANGED, "the server has written further transactions");
+    }
+    server.execute(c -> HarmlessErrantTransactions.removeErrantGtids(c, errant, state));
   }
 
   private ErrantTransactionReverter plan(Divergence divergence) throws IOException {
@@ -352,7 +383,10 @@ public final class Rejoin {
 
   private Outcome revertOrRefuse(Divergence divergence, ServerSession active) throws IOException {
     try {
-      return revert(divergence, plan(divergence), safeguards(divergence), active);
+      ErrantTransactionReverter plan = plan(divergence);
+      return !plan.changesRows() && !plan.isAlreadyReverted() && healIfHarmless(active)
+          ? new Outcome.Consistent()
+          : revert(divergence, plan, safeguards(divergence), active);
     } catch (RevertRefusedException e) {
       throw new RepairRefusedException(
           Reason.NEEDS_RESEED, e.getMessage() + "; it has to be reseeded (--reseed)");

@@ -76,7 +76,4 @@ public interface RejoinSupervisor extends ProgressReporter {
 
   /** Records the discard. Called immediately before the change, so that no crash can hide it. */
   void journal(Discard discard) throws IOException;
-
-  /** Holds the server out of service, because its reverted rows differ from the ACTIVE server's. */
-  void holdServer(ErrantTransactionReverter.RowMismatchException mismatch) throws IOException;
 }

@@ -79,6 +79,7 @@ final class RevertAnalysis {
   private byte[] formatDescription = new byte[0];
   private boolean canReserveTags;
   private boolean changesRows;
+  private boolean emptiesMemoryTable;
   private boolean changesApplicationRows;
 
   // State of the current transaction. Savepoints are mapped to the size of the spool.
@@ -335,6 +336,7 @@ final class RevertAnalysis {
   }
 
   private void requireHarmless(String gtid, Statement statement) throws IOException, SQLException {
+    emptiesMemoryTable |= HarmlessErrantTransactions.findEmptiedTable(statement.sql()).isPresent();
     if (!isHarmless(server, statement)) {
       throw new RevertRefusedException(
           Kind.STATEMENT,
@@ -448,6 +450,10 @@ final class RevertAnalysis {
 
   Collection<TableDefinition> changedTables() {
     return changedTables.values();
+  }
+
+  boolean emptiesMemoryTable() {
+    return emptiesMemoryTable;
   }
 
   /** Returns queries for some of the changed rows, to compare with the ACTIVE server later. */

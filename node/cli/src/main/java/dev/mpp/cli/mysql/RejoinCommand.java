@@ -2,11 +2,14 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.HoldPurpose;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.admin.BinlogArchive;
+import dev.mpp.node.admin.EmptiedMemoryTables;
 import dev.mpp.node.admin.ErrantTransactionExport;
 import dev.mpp.node.admin.Rejoin;
 import dev.mpp.node.admin.RejoinOptions;
 import dev.mpp.node.admin.RepairServers;
+import dev.mpp.node.admin.RevertedRowComparison;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
@@ -179,8 +182,20 @@ public final class RejoinCommand extends ReplicaCommand {
             cli(), config, server, repairServers, active, options, consent);
     var rejoin = new Rejoin(repairServers, options, supervisor, Optional.of(createReseed(server)));
     return switch (rejoin.run(active)) {
-      case Rejoin.Outcome.Consistent() -> startReplication(server, active, false);
-      case Rejoin.Outcome.Reverted reverted -> replicateAndVerify(server, active, rejoin, reverted);
+      case Rejoin.Outcome.Consistent() ->
+          administrator.isSpecified()
+              ? replicateAndCompare(server, active, repairServers, supervisor)
+              : startReplication(server, active, false);
+      case Rejoin.Outcome.Reverted reverted -> {
+        if (!reverted.awaited().isEmpty()) {
+          yield refuseToReplicate(server, reverted);
+        }
+        int status = replicateAndCompare(server, active, repairServers, supervisor);
+        if (status == 0 && !active.isMariaDb()) {
+          compareReleasedServers(active, repairServers);
+        }
+        yield status;
+      }
       case Rejoin.Outcome.Reseeded() -> {
         printAndFlush("rejoin complete");
         yield 0;
@@ -207,24 +222,54 @@ public final class RejoinCommand extends ReplicaCommand {
         noArchive ? Optional.empty() : Optional.of(archive));
   }
 
-  private int replicateAndVerify(
-      Server server, ServerSession active, Rejoin rejoin, Rejoin.Outcome.Reverted reverted)
+  private int refuseToReplicate(Server server, Rejoin.Outcome.Reverted reverted) {
+    reverted.awaited().forEach((other, reason) -> printAndFlush(other + " " + reason));
+    return refuse(
+        server.address()
+            + " cannot replicate until the errant transactions are reverted on all"
+            + " servers. Run mpp rejoin for each server listed above, then again for this"
+            + " server if needed. Remove permanently lost servers from mpp.yml. If you"
+            + " force one of these servers to become ACTIVE first, reseed the others,"
+            + " because their data will differ undetected");
+  }
+
+  /** Also resumes the comparisons that an earlier rejoin has left. */
+  private int replicateAndCompare(
+      Server server, ServerSession active, RepairServers all, TerminalRejoinSupervisor supervisor)
       throws IOException {
-    if (!reverted.awaited().isEmpty()) {
-      reverted.awaited().forEach((other, reason) -> printAndFlush(other + " " + reason));
-      return refuse(
-          server.address()
-              + " cannot replicate until the errant transactions are reverted on all"
-              + " servers. Run mpp rejoin for each server listed above, then again for this"
-              + " server if needed. Remove permanently lost servers from mpp.yml. If you"
-              + " force one of these servers to become ACTIVE first, reseed the others,"
-              + " because their data will differ undetected");
-    }
+    // Loaded first, because the node may finish the comparison once the server replicates.
+    var comparison = RevertedRowComparison.load(all.privilegedSessions(server.address()));
     int status = startReplication(server, active, false);
-    if (status == 0) {
-      int rows = rejoin.verifyRows(reverted, Duration.ofSeconds(replication.waitSeconds()));
-      printLine("compared with %s: all %d checked rows match", active.address(), rows);
+    if (status != 0) {
+      return status;
     }
-    return status;
+    try (ServerSession reader = all.privilegedSessions(active.address()).open()) {
+      if (comparison.isPending()) {
+        int rows = comparison.run(reader, Duration.ofSeconds(replication.waitSeconds()));
+        printLine("compared with %s: all %d checked rows match", active.address(), rows);
+      }
+      try (ServerSession session = all.privilegedSessions(server.address()).open()) {
+        EmptiedMemoryTables.recheck(session, reader);
+      }
+    } catch (RevertedRowComparison.RowMismatchException e) {
+      supervisor.holdServer(e);
+      throw e;
+    }
+    return 0;
+  }
+
+  /** MySQL servers that were reverted earlier could not replicate until this revert. */
+  private void compareReleasedServers(ServerSession active, RepairServers all) {
+    for (ServerAddress other : all.all()) {
+      if (!other.equals(all.server()) && !other.equals(active.address())) {
+        try (ServerSession reader = all.privilegedSessions(active.address()).open()) {
+          var _ =
+              RevertedRowComparison.load(all.privilegedSessions(other))
+                  .run(reader, Duration.ofSeconds(replication.waitSeconds()));
+        } catch (IOException e) {
+          printAndFlush("the reverted rows of " + other + " were not confirmed: " + e.getMessage());
+        }
+      }
+    }
   }
 }

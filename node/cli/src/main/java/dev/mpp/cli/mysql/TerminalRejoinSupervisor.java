@@ -3,17 +3,18 @@ package dev.mpp.cli.mysql;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.admin.Divergence;
 import dev.mpp.node.admin.ErrantTransactionCheck;
-import dev.mpp.node.admin.ErrantTransactionReverter;
 import dev.mpp.node.admin.RejoinOptions;
 import dev.mpp.node.admin.RejoinSupervisor;
 import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
 import dev.mpp.node.admin.RepairServers;
+import dev.mpp.node.admin.RevertedRowComparison;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.hook.RoleHooks;
@@ -218,15 +219,18 @@ final class TerminalRejoinSupervisor extends TerminalProgress implements RejoinS
     }
   }
 
-  @Override
-  public void holdServer(ErrantTransactionReverter.RowMismatchException mismatch)
-      throws IOException {
+  /**
+   * Holds the server out of service after a mismatch. The hold also protects a server whose older
+   * node or schema does not report the recorded mismatch.
+   */
+  void holdServer(RevertedRowComparison.RowMismatchException mismatch) throws IOException {
     try {
       ServerRequests.holdAsFailed(
           cli,
           server.address(),
           Optional.empty(),
-          "rows differ from the ACTIVE server: mpp rejoin --reseed, or mpp server unset");
+          "rows differ from the ACTIVE server: "
+              + ConsistencyRisk.REVERT_MISMATCH.remedyFor(server.address()));
     } catch (CliFailure notHeld) {
       throw new IOException(
           ("%s. The server could NOT be held out of service (%s) and may become ACTIVE. At its"

@@ -33,6 +33,7 @@ import dev.mpp.node.admin.ErrantTransactionReverter;
 import dev.mpp.node.admin.Rejoin;
 import dev.mpp.node.admin.RejoinOptions;
 import dev.mpp.node.admin.RepairServers;
+import dev.mpp.node.admin.RevertedRowComparison;
 import dev.mpp.node.admin.WaitingHeartbeats;
 import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.node.api.OperatorServer;
@@ -59,6 +60,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -1107,14 +1109,15 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   @Tag("nightly")
   void doesNotMistakeReplicationLagForDifferentRows() throws Exception {
     diverge();
-    ErrantTransactionReverter plan = planRevert();
-    runWithSimulatedNode(withRootAndYes(discardErrantArgs())).assertExit(0);
+    rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED);
+    var pending = RevertedRowComparison.load(() -> openAsRoot(first));
+    runWithSimulatedNode("rejoin", first.name()).assertExit(0);
     firstManaged.awaitCaughtUpWith(secondManaged);
     firstManaged.stopReplication();
     try (ServerSession active = openAsRoot(second);
         ServerSession writer = openAsRoot(second)) {
       Rows.query(writer.connection(), "LOCK TABLES app.t WRITE, app.locks WRITE");
-      var comparison = new FutureTask<>(() -> plan.verifyRows(active, Duration.ofSeconds(15)));
+      var comparison = new FutureTask<>(() -> pending.run(active, Duration.ofSeconds(15)));
       Thread.ofVirtual().start(comparison);
       await(
           "the comparison waits for the first row",
@@ -1163,6 +1166,37 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     var held =
         assertInstanceOf(SiteEvent.OperatorOverride.class, control.submittedEvents.getLast());
     assertContains(held.reason(), "rows differ from the ACTIVE server");
+
+    first.restart();
+    awaitRisks(ConsistencyRisk.REVERT_MISMATCH);
+    mpp.runAsRoot("rejoin", first.name(), "--yes")
+        .assertExit(1)
+        .assertOutContains("must be reseeded, because its rows differed");
+    runWithSimulatedNode(reseedArgs(first)).assertExit(0);
+    awaitRisks();
+  }
+
+  @Test
+  void revertStaysUnverifiedUntilLaterRejoinComparesIt() throws Exception {
+    diverge();
+    rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED);
+    awaitRisks(ConsistencyRisk.UNVERIFIED_REVERT);
+    first.executeLocally(
+        "INSERT INTO mpp.revert_samples (server_id, query)"
+            + " VALUES (@@server_id, 'SELECT * FROM `app`.`t` WHERE `v` = 0; KILL CONNECTION_ID()')");
+    second.execute("DROP TABLE app.locks");
+
+    runWithSimulatedNode(withRootAndYes("rejoin", first.name()))
+        .assertExit(0)
+        .assertOutContains("checked rows match");
+    awaitRisks();
+  }
+
+  private void awaitRisks(ConsistencyRisk... risks) throws Exception {
+    firstManaged.awaitReachable();
+    await(
+        "polls report " + List.of(risks),
+        () -> firstManaged.facts().integrity().risks().keySet().equals(Set.of(risks)));
   }
 
   /**
@@ -1464,7 +1498,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
             Optional.of(mpp.file("saved.sql")),
             Optional.of(BinlogArchive.inDataDirectory(dir)));
     var supervisor =
-        new LossReportSupervisor(report) {
+        new LossReportSupervisor(Optional.of(report)) {
           @Override
           public void runArchiveHooks(BinaryLogs logs) throws IOException {
             assertFalse(logs.close().isEmpty());
@@ -1477,9 +1511,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
           public void journal(Discard discard) {
             assertEquals(discard.revertedRows().isPresent(), Files.exists(mpp.file("saved.sql")));
           }
-
-          @Override
-          public void holdServer(ErrantTransactionReverter.RowMismatchException mismatch) {}
         };
     try (ServerSession active = second.openAdminSession()) {
       var _ = new Rejoin(servers, options, supervisor, Optional.empty()).run(active);

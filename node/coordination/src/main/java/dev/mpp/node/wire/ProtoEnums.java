@@ -277,7 +277,8 @@ final class ProtoEnums {
 
   static ConsistencyRiskKind encodeConsistencyRiskKind(ConsistencyRisk value) {
     return switch (value) {
-      case OTHER -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNSPECIFIED;
+      case OTHER, UNVERIFIED_REVERT, REVERT_MISMATCH ->
+          ConsistencyRiskKind.CONSISTENCY_RISK_KIND_UNSPECIFIED;
       case FILTERING_CHANGES -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_FILTERING_CHANGES;
       case SKIPPED_CHANGES -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_SKIPPED_CHANGES;
       case GTID_REUSE -> ConsistencyRiskKind.CONSISTENCY_RISK_KIND_GTID_REUSE;

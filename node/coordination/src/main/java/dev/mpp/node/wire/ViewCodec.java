@@ -175,6 +175,17 @@ public final class ViewCodec {
               ReplicationStatus.ErrorKind.OTHER,
               ReplicationErrorKind.REPLICATION_ERROR_KIND_UNSPECIFIED,
               ProtoEnums::encodeReplicationErrorKind);
+
+  /**
+   * The wire names of the risks that are never stored. The format of {@code mpp.db} fixes the
+   * values of {@link ConsistencyRiskKind}, so these risks are sent without a kind, and with their
+   * name before the cause. Older nodes treat them as {@link ConsistencyRisk#OTHER}.
+   */
+  private static final Map<ConsistencyRisk, String> RISK_PREFIXES =
+      Map.of(
+          ConsistencyRisk.UNVERIFIED_REVERT, "unverified-revert: ",
+          ConsistencyRisk.REVERT_MISMATCH, "revert-mismatch: ");
+
   private static final WireEnum<ConsistencyRisk, ConsistencyRiskKind> RISK =
       new WireEnum<>(
           ConsistencyRisk.OTHER,
@@ -774,7 +785,7 @@ public final class ViewCodec {
             risk ->
                 dev.mpp.proto.v1.ConsistencyRisk.newBuilder()
                     .setKind(RISK.encode(risk.getKey()))
-                    .setCause(risk.getValue())
+                    .setCause(RISK_PREFIXES.getOrDefault(risk.getKey(), "") + risk.getValue())
                     .build())
         .toList();
   }
@@ -783,10 +794,20 @@ public final class ViewCodec {
   static Map<ConsistencyRisk, String> decodeRisks(List<dev.mpp.proto.v1.ConsistencyRisk> encoded) {
     Map<ConsistencyRisk, String> risks = new TreeMap<>();
     for (dev.mpp.proto.v1.ConsistencyRisk risk : encoded) {
-      risks.merge(
-          RISK.decode(risk.getKind()), risk.getCause(), (first, next) -> first + "; " + next);
+      ConsistencyRisk kind =
+          RISK.decodeIfKnown(risk.getKind()).orElseGet(() -> decodeRiskPrefix(risk.getCause()));
+      String cause = risk.getCause().substring(RISK_PREFIXES.getOrDefault(kind, "").length());
+      risks.merge(kind, cause, (first, next) -> first + "; " + next);
     }
     return risks;
+  }
+
+  private static ConsistencyRisk decodeRiskPrefix(String cause) {
+    return RISK_PREFIXES.entrySet().stream()
+        .filter(prefix -> cause.startsWith(prefix.getValue()))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElse(ConsistencyRisk.OTHER);
   }
 
   private static dev.mpp.proto.v1.BinlogProblem encode(BinlogProblem problem) {

@@ -141,8 +141,24 @@ final class AutoRejoinWorkerTest {
   }
 
   private List<ServerAddress> selected(NodeSnapshot snapshot) {
-    return AutoRejoinWorker.findJobs(snapshot, config, SnapshotFixtures.NOW_NANOS).stream()
-        .map(job -> job.report().server())
+    return RejoinJobs.find(snapshot, config, SnapshotFixtures.NOW_NANOS).stream()
+        .flatMap(job -> job.report().stream().map(LossReport::server))
+        .toList();
+  }
+
+  @Test
+  void examinesErrantServerWithoutReportUnlessPausedOrUnconfigured() {
+    assertEquals(List.of(ERRANT.address()), examined(snapshot(ERRANT)));
+    assertEquals(List.of(ERRANT.address()), examined(snapshot(ERRANT, Verdict.UNKNOWN)));
+    assertEquals(List.of(), examined(SnapshotFixtures.paused(snapshot(ERRANT))));
+    config = with(config, "autoRejoin", Optional.empty());
+    assertEquals(List.of(), examined(snapshot(ERRANT)));
+  }
+
+  private List<ServerAddress> examined(NodeSnapshot snapshot) {
+    return RejoinJobs.find(snapshot, config, SnapshotFixtures.NOW_NANOS).stream()
+        .filter(job -> job.report().isEmpty())
+        .map(job -> job.target().server())
         .toList();
   }
 

@@ -46,7 +46,23 @@ public final class HarmlessErrantTransactions {
   /** Each commit may wait for an ACK from another site, and a call must end within a minute. */
   private static final int GTIDS_PER_CALL = 100;
 
+  /** A MEMORY table that a restart has emptied. */
+  public record MemoryTable(String schema, String name) {
+    @Override
+    public String toString() {
+      return schema + "." + name;
+    }
+  }
+
   private HarmlessErrantTransactions() {}
+
+  /** Returns the table if the statement claims that a restart has emptied a MEMORY table. */
+  public static Optional<MemoryTable> findEmptiedTable(String statement) {
+    Matcher table = MEMORY_TABLE_TRUNCATE.matcher(statement);
+    return table.matches()
+        ? Optional.of(new MemoryTable(table.group(1), table.group(2)))
+        : Optional.empty();
+  }
 
   /** Returns whether a statement from the binary log changes no rows. */
   public static boolean isHarmless(String statement) {
@@ -62,10 +78,10 @@ public final class HarmlessErrantTransactions {
     String memoryTableQuery =
         "SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND ENGINE = 'MEMORY'";
     for (String statement : statements) {
-      Matcher table = MEMORY_TABLE_TRUNCATE.matcher(statement);
+      MemoryTable table = findEmptiedTable(statement).orElse(null);
       if (!isHarmless(statement)
-          && !(table.matches()
-              && Rows.exists(connection, memoryTableQuery, table.group(1), table.group(2)))) {
+          && (table == null
+              || !Rows.exists(connection, memoryTableQuery, table.schema(), table.name()))) {
         return false;
       }
     }
@@ -116,7 +132,7 @@ public final class HarmlessErrantTransactions {
           statementChars += statement.length();
           disqualified =
               statementChars > MAX_STATEMENT_CHARS
-                  || !(isHarmless(statement) || MEMORY_TABLE_TRUNCATE.matcher(statement).matches());
+                  || !(isHarmless(statement) || findEmptiedTable(statement).isPresent());
         }
       }
       if (!disqualified && descriptions.size() <= MAX_DESCRIPTIONS) {
@@ -164,7 +180,8 @@ public final class HarmlessErrantTransactions {
       throws IOException {
     switch (errant) {
       case ErrantGtidSet.OfMariaDb errantSet ->
-          server.execute(connection -> removeErrantGtids(connection, errantSet));
+          server.execute(
+              connection -> removeErrantGtids(connection, errantSet, readBinlogState(connection)));
       case ErrantGtidSet.OfMySql errantSet -> {
         for (String range : errantSet.rangeStrings()) {
           active.execute(connection -> reserveGtids(connection, range));
@@ -194,11 +211,13 @@ public final class HarmlessErrantTransactions {
 
   /**
    * Removes errant GTIDs from MariaDB's binary log state and from {@code gtid_slave_pos}. The
-   * server reports them until both steps are done, so an interrupted call can be repeated.
+   * server reports them until both steps are done, so an interrupted call can be repeated. The
+   * relay log is kept unless {@link #wereReplicated} holds.
+   *
+   * @param state the {@code gtid_binlog_state}; nothing changes if the server has left it
    */
-  private static void removeErrantGtids(Connection connection, ErrantGtidSet.OfMariaDb errant)
-      throws SQLException {
-    String state = readBinlogState(connection);
+  public static void removeErrantGtids(
+      Connection connection, ErrantGtidSet.OfMariaDb errant, String state) throws SQLException {
     List<String> newState = new ArrayList<>(splitGtids(state));
     for (Range range : errant.ranges()) {
       if (newState.remove(formatGtid(range, range.to())) && range.from() > 1) {
@@ -208,20 +227,28 @@ public final class HarmlessErrantTransactions {
     resetBinlogState(connection, state, newState);
     // For errant GTIDs applied through replication, resume after the domain's last remaining GTID.
     List<String> position = new ArrayList<>();
-    List<String> applied =
-        splitGtids(Rows.queryValue(connection, "SELECT @@global.gtid_slave_pos"));
-    for (String last : applied) {
+    for (String last : readAppliedGtids(connection)) {
       (errant.contains(last) ? splitGtids(joinSorted(newState)).reversed() : List.of(last))
           .stream()
               .filter(gtid -> !gtid.isEmpty() && gtidComponent(gtid, 0) == gtidComponent(last, 0))
               .findFirst()
               .ifPresent(position::add);
     }
-    if (applied.stream().anyMatch(errant::contains)) {
+    if (wereReplicated(connection, errant)) {
       StoredProcedures.controlReplication(connection, "stop");
       Rows.query(connection, "CALL mpp.new_relay_log()");
       Rows.query(connection, "SET GLOBAL gtid_slave_pos = ?", String.join(",", position));
     }
+  }
+
+  /** Returns whether MariaDB's replica position names an errant transaction. */
+  public static boolean wereReplicated(Connection connection, ErrantGtidSet.OfMariaDb errant)
+      throws SQLException {
+    return readAppliedGtids(connection).stream().anyMatch(errant::contains);
+  }
+
+  private static List<String> readAppliedGtids(Connection connection) throws SQLException {
+    return splitGtids(Rows.queryValue(connection, "SELECT @@global.gtid_slave_pos"));
   }
 
   /** Returns MariaDB's {@code gtid_binlog_state}. */

@@ -360,7 +360,12 @@ final class ManagedServer implements MySqlServer {
    */
   private LoginProbeResult mostUrgentLoginStatus(LoginProbeResult last) {
     String otherProblem =
-        Stream.of(schemaProblem, overload.problem(), outsideChannels.problem(), events.problem())
+        Stream.of(
+                schemaProblem,
+                overload.problem(),
+                outsideChannels.problem(),
+                events.problem(),
+                context.flavor.poller().describeEmptiedTables())
             .filter(problem -> !problem.isEmpty())
             .findFirst()
             .orElse("");

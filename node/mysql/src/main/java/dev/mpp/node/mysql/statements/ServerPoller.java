@@ -70,6 +70,7 @@ public final class ServerPoller {
   private final String baseQuery;
   final ReplicaIntegrityMonitor integrityMonitor;
   private final FailsafeStatusReader failsafe;
+  private final RejoinStateReader rejoinState;
   private final GtidGapReader gaps = new GtidGapReader();
   private final LocalWriteDetector localWriteDetector = new LocalWriteDetector();
 
@@ -114,6 +115,7 @@ public final class ServerPoller {
     this.dialect = dialect;
     this.mariaDb = dialect.mariaDb();
     this.failsafe = new FailsafeStatusReader(dialect);
+    this.rejoinState = new RejoinStateReader(mariaDb);
     this.integrityMonitor = new ReplicaIntegrityMonitor(dialect, observed);
     this.semiSyncVariables = mariaDb ? SemiSyncVariables.MARIADB : SemiSyncVariables.NONE;
     this.baseQuery =
@@ -309,6 +311,12 @@ public final class ServerPoller {
               integrityMonitor.binlogFailure.poll(connection, mayHaveChanged));
     }
     if (facts.access() == WriteAccess.ALL) {
+      rejoinState.onWritable();
+    } else if (prepared) {
+      rejoinState.poll(connection, fullPoll, !facts.isIoThreadStarted());
+    }
+    integrity = rejoinState.addRiskTo(integrity);
+    if (facts.access() == WriteAccess.ALL) {
       namedChannels = null;
     } else if (namedChannels == null || fullPoll) {
       namedChannels = readNamedChannels(connection, channels);
@@ -441,6 +449,13 @@ public final class ServerPoller {
   /** Returns the local transactions of a MariaDB replica as of the last poll. Thread-safe. */
   public Optional<LocalWriteDetector.LocalWrites> localWrites() {
     return localWriteDetector.detected();
+  }
+
+  /**
+   * Describes the MEMORY tables that lack rows of the ACTIVE server; empty if none. Thread-safe.
+   */
+  public String describeEmptiedTables() {
+    return rejoinState.describeEmptiedTables();
   }
 
   /**

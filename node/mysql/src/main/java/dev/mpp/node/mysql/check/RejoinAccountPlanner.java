@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -43,6 +44,10 @@ final class RejoinAccountPlanner {
       SELECT HOST FROM information_schema.PROCESSLIST
       WHERE (USER = ? OR ID = CONNECTION_ID()) AND HOST LIKE '%:%' AND NOT @@GLOBAL.skip_name_resolve\
       """;
+
+  private static final String REUSE_CHECK_QUERY =
+      "SELECT 1 FROM information_schema.PLUGINS"
+          + " WHERE PLUGIN_NAME = 'password_reuse_check' AND PLUGIN_STATUS = 'ACTIVE'";
 
   private enum Access {
     FULL,
@@ -124,7 +129,10 @@ final class RejoinAccountPlanner {
       Map<String, Access> wanted,
       boolean recreatesProcedures)
       throws SQLException {
-    List<String> outdated = listHostsWithOutdatedPassword(login);
+    List<String> outdated = listHosts(login, PasswordDigest.Match.DIFFERENT);
+    boolean mayBeTakenForReuse =
+        !listHosts(login, PasswordDigest.Match.SAME).isEmpty()
+            && Rows.exists(server.connection(), REUSE_CHECK_QUERY);
     String accountOptions =
         (server.isEncrypted() ? " REQUIRE SSL" : "")
             + " WITH MAX_USER_CONNECTIONS "
@@ -135,9 +143,7 @@ final class RejoinAccountPlanner {
         (host, access) -> {
           String account = SqlQuoting.account(login.user(), host);
           if (!existing.containsKey(host)) {
-            steps.add(
-                SqlStep.withPassword(
-                    "CREATE USER IF NOT EXISTS " + account + " IDENTIFIED", login, accountOptions));
+            steps.addAll(planCreation(login, account, accountOptions, mayBeTakenForReuse));
           } else if (outdated.contains(host)) {
             steps.add(SqlStep.withPassword("ALTER USER " + account + " IDENTIFIED", login, ""));
           }
@@ -157,6 +163,25 @@ final class RejoinAccountPlanner {
         .map(host -> SqlStep.of("DROP USER IF EXISTS " + SqlQuoting.account(login.user(), host)))
         .forEach(steps::add);
     return steps;
+  }
+
+  /**
+   * MariaDB's {@code password_reuse_check} remembers dropped accounts, and a reseed copies its
+   * history. It would refuse the user's current password for a host that had an account before, so
+   * such an account is created for a host that cannot exist, and then renamed.
+   */
+  private static List<SqlStep> planCreation(
+      Credentials login, String account, String options, boolean mayBeTakenForReuse) {
+    String created =
+        mayBeTakenForReuse
+            ? SqlQuoting.account(login.user(), UUID.randomUUID() + ".invalid")
+            : account;
+    SqlStep create =
+        SqlStep.withPassword(
+            "CREATE USER IF NOT EXISTS " + created + " IDENTIFIED", login, options);
+    return mayBeTakenForReuse
+        ? List.of(create, SqlStep.of("RENAME USER %s TO %s".formatted(created, account)))
+        : List.of(create);
   }
 
   private List<String> planLimitedGrants(
@@ -208,12 +233,14 @@ final class RejoinAccountPlanner {
     return byHost;
   }
 
-  private List<String> listHostsWithOutdatedPassword(Credentials login) throws SQLException {
+  /** Returns the hosts of the accounts that MPP created and whose password compares like this. */
+  private List<String> listHosts(Credentials login, PasswordDigest.Match match)
+      throws SQLException {
     String password = login.password().get();
     return UserAccounts.query(server, login.user(), UserAccounts.Role.REJOIN, List.of())
         .accounts()
         .stream()
-        .filter(a -> a.isCreatedByMpp() && a.compare(password) == PasswordDigest.Match.DIFFERENT)
+        .filter(a -> a.isCreatedByMpp() && a.compare(password) == match)
         .map(UserAccounts.Account::host)
         .toList();
   }

@@ -15,5 +15,10 @@ class MySqlLostGtidStateIT extends LostGtidStateContract {
     firstManaged.stopReplication();
 
     assertReplicationIsRefused();
+
+    // The server's own history begins again, so no source lacks its first transaction.
+    resetGtidState();
+    first.execute("FLUSH TABLES");
+    assertReplicationIsRefused();
   }
 }

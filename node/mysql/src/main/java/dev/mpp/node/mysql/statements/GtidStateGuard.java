@@ -11,6 +11,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Keeps a server from replicating transactions that its data already contains, after it has lost
@@ -76,7 +77,7 @@ public final class GtidStateGuard {
         executed.isEmpty()
             || (executed instanceof MySqlGtidSet own
                 && activeGtids.orElse(null) instanceof MySqlGtidSet active
-                && lacksStartOfHistory(own, active))
+                && lacksStartOfHistory(withoutWritesSinceReset(connection, own, active), active))
             || (!gaps.isEmpty()
                 && activeGtids.isPresent()
                 && isBeforePromotion(connection, gaps.getLast(), executed, activeGtids.get()));
@@ -85,6 +86,25 @@ public final class GtidStateGuard {
         || ReplicationChannel.readDefault(connection, dialect)
             .filter(ReplicationChannel::isSqlThreadRunning)
             .isPresent();
+  }
+
+  /**
+   * Leaves out a MySQL server's own transactions if they cannot explain its data. After a reset,
+   * even a {@code FLUSH} starts that history again at 1. The transactions are no evidence if the
+   * server was never ACTIVE, or if the ACTIVE server has later ones.
+   */
+  private static MySqlGtidSet withoutWritesSinceReset(
+      Connection connection, MySqlGtidSet executed, MySqlGtidSet active) throws SQLException {
+    String uuid = Rows.queryValue(connection, "SELECT @@global.server_uuid");
+    boolean wasActive =
+        ServerError.UNPREPARED.defaultOnError(
+            true, () -> Rows.exists(connection, "SELECT 1 FROM mpp.armed"));
+    if (wasActive && !active.without(executed).intervals().containsKey(uuid)) {
+      return executed;
+    }
+    var others = new TreeMap<>(executed.intervals());
+    others.remove(uuid);
+    return new MySqlGtidSet(others);
   }
 
   /**

@@ -77,10 +77,12 @@ final class DiscardSafeguards {
       throws IOException {
     supervisor.beginStep(RejoinStep.EXPORT);
     Path file = options.exportFile().orElseThrow();
-    supervisor.prepareExport(file);
+    boolean isFromEarlierAttempt = supervisor.prepareExport(file);
     boolean isComplete =
-        new ErrantTransactionExport(divergence.errant(), divergence.active(), supervisor.output())
-            .export(sessions, first, file);
+        isFromEarlierAttempt
+            || new ErrantTransactionExport(
+                    divergence.errant(), divergence.active(), supervisor.output())
+                .export(sessions, first, file);
     Discard discard;
     try {
       if (!isComplete) {
@@ -88,7 +90,7 @@ final class DiscardSafeguards {
       }
       discard = confirmAndArchive(change, Optional.of(file).filter(_ -> revertsApplicationRows));
     } catch (IOException e) {
-      if (!hasRotatedLogs) {
+      if (!hasRotatedLogs && !isFromEarlierAttempt) {
         ErrantTransactionExport.delete(file);
       }
       throw e;

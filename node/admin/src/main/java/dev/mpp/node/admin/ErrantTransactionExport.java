@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +66,8 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
 
   /**
    * Writes and syncs the listing and the raw events for an operator to review. Only the owner can
-   * read the files, because statements contain data and possibly passwords.
+   * read the files, because statements contain data and possibly passwords. The listing gets its
+   * name last, so that an interrupted export never looks finished.
    *
    * @return why the export is incomplete, or empty if it is complete
    */
@@ -75,13 +77,16 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
       Optional<Transaction> knownFirst,
       Path file)
       throws IOException, SQLException {
-    if (Files.exists(binlogFileFor(file))) {
-      throw new FileAlreadyExistsException(binlogFileFor(file).toString());
+    for (Path target : List.of(file, binlogFileFor(file))) {
+      if (isUsed(target)) {
+        throw new FileAlreadyExistsException(target.toString());
+      }
     }
     // Created outside the try block so that the cleanup never deletes a pre-existing file.
     Writer text =
         new BufferedWriter(
-            new OutputStreamWriter(DiskReserve.createFile(file), StandardCharsets.UTF_8));
+            new OutputStreamWriter(
+                DiskReserve.createFile(partialFileFor(file)), StandardCharsets.UTF_8));
     var listing = new ErrantListing(session, text, out, true);
     Optional<String> incompleteReason;
     boolean succeeded = false;
@@ -111,6 +116,7 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
           listing.comment("INCOMPLETE: " + incompleteReason.get() + ".");
         }
       }
+      Files.move(partialFileFor(file), file);
       // The files may soon be the only copy. Closing them has synced their contents.
       Path directory = file.toAbsolutePath().resolveSibling(".");
       if (Files.isReadable(directory)) {
@@ -186,6 +192,14 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
     return Path.of(file + ".binlog");
   }
 
+  private static Path partialFileFor(Path file) {
+    return Path.of(file + ".partial");
+  }
+
+  private static List<Path> filesOf(Path file) {
+    return List.of(file, binlogFileFor(file), partialFileFor(file));
+  }
+
   /**
    * Returns {@code file} if an export can create its files under that name. Otherwise returns the
    * first such name with a number, such as {@code discarded-2.sql}.
@@ -195,7 +209,9 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
     int dot = name.lastIndexOf('.');
     int stemLength = dot > 0 ? dot : name.length();
     Path candidate = file;
-    for (int number = 2; isUsed(candidate) || isUsed(binlogFileFor(candidate)); number++) {
+    for (int number = 2;
+        filesOf(candidate).stream().anyMatch(ErrantTransactionExport::isUsed);
+        number++) {
       candidate =
           file.resolveSibling(
               name.substring(0, stemLength) + "-" + number + name.substring(stemLength));
@@ -207,9 +223,15 @@ public record ErrantTransactionExport(ErrantGtidSet errant, ServerAddress active
     return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** Deletes both files created by {@link #export}. */
+  /** Returns whether an {@link #export} to this file has run to its end. */
+  public static boolean isFinished(Path file) {
+    return Files.exists(file) && Files.exists(binlogFileFor(file));
+  }
+
+  /** Deletes the files of a finished or interrupted {@link #export}. */
   public static void delete(Path file) throws IOException {
-    Files.deleteIfExists(file);
-    Files.deleteIfExists(binlogFileFor(file));
+    for (Path part : filesOf(file)) {
+      Files.deleteIfExists(part);
+    }
   }
 }

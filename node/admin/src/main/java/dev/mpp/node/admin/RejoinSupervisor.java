@@ -62,8 +62,12 @@ public interface RejoinSupervisor extends ProgressReporter {
   /**
    * Called before the errant transactions are exported. They are not reverted yet, and a revert has
    * found all of them in the binary log.
+   *
+   * @return whether an earlier attempt has saved the same transactions in this file
    */
-  default void prepareExport(Path file) throws IOException {}
+  default boolean prepareExport(Path file) throws IOException {
+    return false;
+  }
 
   /** Runs the operator's {@code archive-binary-logs} hooks, if there are any. */
   void runArchiveHooks(BinaryLogs logs) throws IOException;

@@ -42,8 +42,12 @@ final class RowReverter {
   private static final Duration NEAR_MAINTENANCE_LIMIT =
       MaintenanceAllowance.LIMIT.minusSeconds(10);
 
-  /** Errors that mean that the rows are not as the binary log describes them. */
-  private static final Set<Integer> ROW_ERRORS = Set.of(1022, 1032, 1062, 1169, 1586);
+  /**
+   * Errors that mean that the rows are not as the binary log describes them: a missing row, or a
+   * violated key, foreign key, NOT NULL or CHECK constraint.
+   */
+  private static final Set<Integer> ROW_ERRORS =
+      Set.of(1022, 1032, 1048, 1062, 1169, 1216, 1217, 1451, 1452, 1586, 3819, 4025);
 
   /** Set explicitly, because an error without a code is treated as a broken connection. */
   private static final int ER_UNKNOWN_ERROR = 1105;

@@ -330,10 +330,14 @@ public final class AutoRejoinWorker extends PeriodicWorker {
       LOG.info("automatic rejoin of {}: step {}", job.target().server(), step);
     }
 
-    /** Replaces the export of an earlier attempt, which may have been interrupted. */
+    /** Keeps a finished export, because the binary logs may expire before another one ends. */
     @Override
-    public void prepareExport(Path file) throws IOException {
+    public boolean prepareExport(Path file) throws IOException {
+      if (ErrantTransactionExport.isFinished(file)) {
+        return true;
+      }
       ErrantTransactionExport.delete(file);
+      return false;
     }
 
     @Override

@@ -18,21 +18,25 @@ record RejoinProblem(NodeWarning warning, boolean isFinal) {
   /**
    * Classifies the exception that has ended an attempt. Transactions of an outside source usually
    * reach the ACTIVE server soon. If they have not by the next attempt, an operator is needed, but
-   * a later attempt can still succeed.
+   * a later attempt can still succeed. An incomplete export is tried once more, because a stopping
+   * server also ends its binary log early.
    *
    * @param isRepeated whether an earlier attempt has failed too
    */
   static RejoinProblem of(
       SiteId site, ServerAddress server, Exception failure, boolean isRepeated) {
-    if (failure instanceof RepairRefusedException refusal
-        && (refusal.isPermanent()
-            || (isRepeated && refusal.reason() == Reason.OUTSIDE_TRANSACTIONS))) {
-      FaultCode code = FaultCode.AUTO_REJOIN_REFUSED;
-      String message = "%s cannot rejoin automatically: %s".formatted(server, failure.getMessage());
-      // The description of outside transactions has its own remedies.
-      String remedy = refusal.isPermanent() ? "; " + code.remedyFor(site, server) : "";
-      return new RejoinProblem(
-          new NodeWarning(code, server.toString(), message + remedy), refusal.isPermanent());
+    if (failure instanceof RepairRefusedException refusal) {
+      boolean isFinal =
+          refusal.isPermanent() || (isRepeated && refusal.reason() == Reason.EXPORT_INCOMPLETE);
+      if (isFinal || (isRepeated && refusal.reason() == Reason.OUTSIDE_TRANSACTIONS)) {
+        FaultCode code = FaultCode.AUTO_REJOIN_REFUSED;
+        String message =
+            "%s cannot rejoin automatically: %s".formatted(server, failure.getMessage());
+        // The description of outside transactions has its own remedies.
+        String remedy = isFinal ? "; " + code.remedyFor(site, server) : "";
+        return new RejoinProblem(
+            new NodeWarning(code, server.toString(), message + remedy), isFinal);
+      }
     }
     return retried(
         server,

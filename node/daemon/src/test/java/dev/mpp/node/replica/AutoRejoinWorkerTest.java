@@ -3,6 +3,7 @@ package dev.mpp.node.replica;
 import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidSet;
@@ -134,6 +135,14 @@ final class AutoRejoinWorkerTest {
     assertEquals(FaultCode.AUTO_REJOIN_FAILED, problem(refusal, false).warning().code());
     assertEquals(FaultCode.AUTO_REJOIN_REFUSED, problem(refusal, true).warning().code());
     assertFalse(problem(refusal, true).isFinal());
+  }
+
+  @Test
+  void givesUpWhenExportIsIncompleteAgain() {
+    var refusal = new RepairRefusedException(Reason.EXPORT_INCOMPLETE, "the log is damaged");
+    assertFalse(problem(refusal, false).isFinal());
+    assertTrue(problem(refusal, true).isFinal());
+    assertEquals(FaultCode.AUTO_REJOIN_REFUSED, problem(refusal, true).warning().code());
   }
 
   private static RejoinProblem problem(Exception failure, boolean isRepeated) {

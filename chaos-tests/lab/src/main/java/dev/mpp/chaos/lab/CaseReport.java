@@ -261,11 +261,21 @@ public record CaseReport(
     if (runs.stream().noneMatch(RunResult::faultInjected)) {
       return List.of();
     }
-    return List.of(
-        totalRow("Acknowledged commits", RunFindings::ackedRows),
-        totalRow("Acknowledged commits lost", RunFindings::ackedRowsLost),
-        totalRow("Time with two writable servers (ms)", RunFindings::dualWritableMs),
-        totalRow("Changes of ACTIVE server", RunFindings::roleChanges));
+    return Stream.concat(
+            Stream.of(
+                totalRow("Acknowledged commits", RunFindings::ackedRows),
+                totalRow("Acknowledged commits lost", RunFindings::ackedRowsLost),
+                totalRow("Time with two writable servers (ms)", RunFindings::dualWritableMs),
+                totalRow("Changes of ACTIVE server", RunFindings::roleChanges)),
+            Stream.of(RunResult.FALSE_ALARM_KEY, RunResult.UNKNOWN_LOSS_KEY)
+                .filter(key -> runs.stream().anyMatch(run -> run.details().containsKey(key)))
+                .map(this::runCountRow))
+        .toList();
+  }
+
+  private ObjectNode runCountRow(String detailKey) {
+    return ResultTable.row("check", ResultLabels.of(detailKey) + " (runs)")
+        .put("total", runs.stream().filter(run -> !run.detail(detailKey).isEmpty()).count());
   }
 
   private ObjectNode totalRow(String label, ToLongFunction<RunFindings> value) {

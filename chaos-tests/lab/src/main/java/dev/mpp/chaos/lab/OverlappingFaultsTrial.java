@@ -24,7 +24,8 @@ import java.util.function.BooleanSupplier;
 /**
  * One soak round with overlapping random faults. Any server may end up ACTIVE, and writes may stop
  * while faults last. Afterwards the service must return to OK with identical rows on all servers,
- * needing no operator command other than {@code mpp rejoin}. Used by the runner thread only.
+ * needing no operator command other than {@code mpp rejoin}. No node may report that commits may be
+ * lost unless some are. Used by the runner thread only.
  */
 public final class OverlappingFaultsTrial extends Trial {
   private static final Duration RECOVERY_LIMIT = Duration.ofSeconds(90);
@@ -32,6 +33,7 @@ public final class OverlappingFaultsTrial extends Trial {
   private final Lab localLab;
   private final FaultPlan plan;
   private final RejoinOperator operator;
+  private final LogTailer nodeLogs;
   private final List<ChildProcess> commands = new ArrayList<>();
 
   private OverlappingFaultsTrial(RunContext scene) {
@@ -39,6 +41,7 @@ public final class OverlappingFaultsTrial extends Trial {
     localLab = scene.localLab();
     plan = FaultPlan.draw(scene.seed());
     operator = new RejoinOperator(localLab);
+    nodeLogs = new LogTailer(localLab.dataSites(), site -> localLab.node(site).log());
     details.put(RunResult.FAULT_KEY, plan.describe());
   }
 
@@ -160,11 +163,28 @@ public final class OverlappingFaultsTrial extends Trial {
   @Override
   protected void addResults(ClientHistory history, RunFindings findings) {
     metrics.put("manualRejoins", OptionalLong.of(operator.countHandledServers()));
+    repairs = operator.repairs();
+    details.put(RunResult.OPERATOR_KEY, operator.describeReasons());
+    details.put(RunResult.UNKNOWN_LOSS_KEY, findLogLine("data loss is unknown"));
+    String falseAlarm = findings.ackedRowsLost() == 0 ? findLogLine("commits may be lost: ") : "";
+    details.put(RunResult.FALSE_ALARM_KEY, falseAlarm);
+    if (!falseAlarm.isEmpty()) {
+      addViolation("MPP reported that acknowledged commits may be lost, but none was");
+    }
+  }
+
+  /** Returns the round's first such line in a node's log, which includes its journal, or "". */
+  private String findLogLine(String text) {
+    return nodeLogs
+        .findFirst(faultAtNanos, line -> line.text().contains(text))
+        .map(LogTailer.Line::text)
+        .orElse("");
   }
 
   @Override
   public void close() {
     commands.forEach(ChildProcess::kill);
+    nodeLogs.close();
     super.close();
   }
 }

@@ -41,6 +41,7 @@ final class RejoinOperator {
 
   private final Lab lab;
   private final Map<String, Long> firstReportedNanos = new TreeMap<>();
+  private final Map<String, String> reasons = new TreeMap<>();
   private final List<String> attempts = new ArrayList<>();
   private final Set<String> reverted = new HashSet<>();
   private final Set<String> reseeded = new HashSet<>();
@@ -58,8 +59,7 @@ final class RejoinOperator {
     BooleanSupplier allReplicating =
         () -> {
           rejoinReportedServers();
-          trial.repairs =
-              new RunResult.Repairs(reverted.size(), reseeded.size(), attempts.isEmpty() ? 0 : 1);
+          trial.repairs = repairs();
           return trial.load.isSteady();
         };
     boolean inStep = Waits.await(Trial.SYNC_TIMEOUT, Trial.POLL_INTERVAL, allReplicating);
@@ -80,6 +80,15 @@ final class RejoinOperator {
           (address, serverRows) ->
               trial.addViolation("rows differ: " + address + " has " + serverRows.size()));
     }
+  }
+
+  RunResult.Repairs repairs() {
+    return new RunResult.Repairs(reverted.size(), reseeded.size(), attempts.isEmpty() ? 0 : 1);
+  }
+
+  /** Returns the status messages on which the operator first acted; empty if there were none. */
+  String describeReasons() {
+    return String.join("; ", reasons.values());
   }
 
   /** Counts the servers for which the operator had to act. */
@@ -121,6 +130,7 @@ final class RejoinOperator {
       return;
     }
     lab.console().log(address + ": " + message);
+    reasons.putIfAbsent(address, address + ": " + message);
     attempts.add(address);
     boolean reseed =
         message.contains("must be reseeded")

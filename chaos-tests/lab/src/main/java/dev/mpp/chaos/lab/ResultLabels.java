@@ -12,6 +12,9 @@ final class ResultLabels {
       case "fault" -> "Fault";
       case "did" -> "MPP action";
       case "told" -> "Alert";
+      case RunResult.FALSE_ALARM_KEY -> "False \"may be lost\"";
+      case RunResult.UNKNOWN_LOSS_KEY -> "Reported as \"data loss is unknown\"";
+      case RunResult.OPERATOR_KEY -> "Operator needed";
       case "why" -> "Reason";
       case "tookOver" -> "New ACTIVE site";
       case "copied" -> "Repair";

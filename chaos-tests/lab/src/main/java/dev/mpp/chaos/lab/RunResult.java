@@ -34,6 +34,15 @@ public record RunResult(
   /** The key of a detail whose values the report counts across runs. */
   static final String REASON_KEY = "why";
 
+  /** The key of the detail that quotes a report of lost commits, although none was lost. */
+  static final String FALSE_ALARM_KEY = "falseLossAlarm";
+
+  /** The key of the detail that quotes a report that the data loss is unknown. */
+  static final String UNKNOWN_LOSS_KEY = "unknownLoss";
+
+  /** The key of the detail that says for which servers an operator had to act, and why. */
+  static final String OPERATOR_KEY = "operatorNeeded";
+
   /**
    * Counts servers that were left with unacknowledged transactions. That is no data loss, but
    * requires operator action.

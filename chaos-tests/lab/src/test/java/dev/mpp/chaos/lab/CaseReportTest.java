@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the pass criteria and the text, JSON and Markdown output of chaos reports. */
@@ -197,6 +198,28 @@ class CaseReportTest {
             .contains(
                 "Missed speed target: Fault to new ACTIVE server writable (ms): median at most 700 ms"));
     assertTrue(slow.toJson().contains("\"missedTargets\":[\"Fault to new ACTIVE"), slow.toJson());
+  }
+
+  @Test
+  void countsAndQuotesFalseLossAlarms() {
+    List<RunResult> runs =
+        Stream.of("", "commits may be lost: 0-1-7", "")
+            .map(alarm -> Map.of(RunResult.FALSE_ALARM_KEY, alarm, RunResult.UNKNOWN_LOSS_KEY, ""))
+            .map(
+                details ->
+                    new RunResult(
+                        1,
+                        details,
+                        Map.of(),
+                        NO_VIOLATIONS,
+                        RunResult.Repairs.NONE,
+                        List.of(),
+                        true))
+            .toList();
+    String text = reportWithFailoverTime(1).withRuns(runs).toText().replaceAll(" +", " ");
+    assertTrue(text.contains("False \"may be lost\": commits may be lost: 0-1-7"), text);
+    assertTrue(text.contains("False \"may be lost\" (runs) 1"), text);
+    assertTrue(text.contains("\"data loss is unknown\" (runs) 0"), text);
   }
 
   private static CaseReport reportWithFailoverTime(long failoverMillis) {

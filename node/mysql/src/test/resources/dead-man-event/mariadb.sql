@@ -274,6 +274,8 @@ DO BEGIN
       IF may_fence THEN
         fence: BEGIN
           DECLARE client_id BIGINT UNSIGNED;
+          -- The newest session at the start of this round, and of each of the two rounds before.
+          DECLARE newest_id, previous_newest_id, overdue_id BIGINT UNSIGNED DEFAULT 0;
           DECLARE has_client, is_sleeping, pauses, rounds INT DEFAULT 0;
           DECLARE clients CURSOR FOR
             SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
@@ -283,6 +285,7 @@ DO BEGIN
               AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon')
               AND (USER <> 'mpp' OR COALESCE(INFO, '') LIKE '%mpp.canary%')
               AND NOT (is_semi_sync AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))
+              AND NOT (is_semi_sync AND rounds > 1 AND TIME_MS < 1500 AND ID > overdue_id)
             ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0);
           -- SQLSTATE 24000: the cursor could not be opened.
           DECLARE CONTINUE HANDLER FOR NOT FOUND, SQLSTATE '24000' SET has_client = 0;
@@ -301,6 +304,10 @@ DO BEGIN
           SET GLOBAL read_only = 1;
           WHILE (CASE CONCAT(@@GLOBAL.read_only) WHEN '0' THEN 0 WHEN '1' THEN 1 WHEN 'OFF' THEN 0 WHEN 'ON' THEN 1 WHEN 'NO_LOCK' THEN 1 WHEN 'NO_LOCK_NO_ADMIN' THEN 1 ELSE -1 END) <> 1 AND rounds < 30 DO
             SET rounds = rounds + 1;
+            IF is_semi_sync THEN
+              SET overdue_id = previous_newest_id, previous_newest_id = newest_id,
+                newest_id = (SELECT MAX(ID) FROM information_schema.PROCESSLIST);
+            END IF;
             SET has_client = 1;
             OPEN clients;
             FETCH clients INTO client_id, is_sleeping;

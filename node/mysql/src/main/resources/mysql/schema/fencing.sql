@@ -37,9 +37,9 @@ END;;
 -- the oldest commit is killed last. The leader can also be the applier of an outside channel. Parallel
 -- appliers are killed like clients, because each of their groups would otherwise wait for an ACK in turn.
 --
--- Killing the leader increments Rpl_semi_sync_master_no_tx. @mpp_commits_without_ack receives the previous
--- value, which tells MPP whether any client saw a commit succeed without an ACK. @mpp_fence_query_id
--- receives the pending statement.
+-- Killing the leader increments Rpl_semi_sync_master_no_tx, even if the leader is not waiting yet.
+-- @mpp_commits_without_ack receives the previous value, which tells MPP whether any client saw a commit
+-- succeed without an ACK. @mpp_fence_query_id receives the pending statement.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.kill_waiting_commits(INOUT killed INT)
 SQL SECURITY INVOKER
 COMMENT 'MPP: kills commits that wait for a semi-sync ACK'
@@ -48,23 +48,27 @@ BEGIN
     WHERE INFO LIKE 'SET GLOBAL read_only%' AND STATE = 'Waiting for backup lock');
   DECLARE is_leader_waiting INT DEFAULT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
     WHERE STATE LIKE '%semi-sync ACK%');
+  DECLARE oldest_commit_id BIGINT UNSIGNED DEFAULT IF(is_leader_waiting, NULL, (
+    SELECT ID FROM information_schema.PROCESSLIST WHERE STATE = 'Commit' AND USER <> 'system user'
+    ORDER BY TIME_MS DESC LIMIT 1));
   DECLARE commits_without_ack BIGINT UNSIGNED;
   DECLARE CONTINUE HANDLER FOR 1094 SET killed = killed - 1; -- the session has already exited
   FOR client IN (
-    SELECT ID, STATE LIKE '%semi-sync ACK%' AS awaits_ack FROM information_schema.PROCESSLIST
+    SELECT ID, STATE LIKE '%semi-sync ACK%' OR ID <=> oldest_commit_id AS is_leader
+    FROM information_schema.PROCESSLIST
     WHERE fence_query_id IS NOT NULL AND ID <> CONNECTION_ID() AND USER <> 'event_scheduler'
       AND (USER <> 'system user' OR STATE LIKE '%semi-sync ACK%' OR (COMMAND = 'Slave_worker' AND is_leader_waiting))
       AND COMMAND NOT IN ('Binlog Dump', 'Daemon')
       AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
-    ORDER BY awaits_ack, STATE = 'Commit', TIME_MS) DO
-    IF client.awaits_ack THEN
+    ORDER BY STATE LIKE '%semi-sync ACK%', is_leader, STATE = 'Commit', TIME_MS) DO
+    IF client.is_leader THEN
       BEGIN
         DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
         SET commits_without_ack = (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS
           WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX');
       END;
     END IF;
-    IF client.awaits_ack IS NOT TRUE OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+    IF client.is_leader IS NOT TRUE OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
         WHERE QUERY_ID = fence_query_id AND STATE = 'Waiting for backup lock') THEN
       SET @mpp_commits_without_ack = COALESCE(@mpp_commits_without_ack, commits_without_ack),
         @mpp_fence_query_id = fence_query_id;
@@ -74,6 +78,52 @@ BEGIN
   END FOR;
 END */;;
 
+-- Internal, MariaDB: merges a count of commits without an ACK into mpp.fence_record, and returns the saved count
+-- in p_count. With NULL, the procedure only reads the record.
+--
+-- The node and several runs of the dead-man event can all kill commits for one fence. Each reads a count that
+-- the earlier kills have raised, so the lowest count is kept. The record belongs to the same fence until the
+-- server commits a transaction of its own. Heartbeats and outside channels can still commit after a fence.
+--
+-- Nothing is saved if a second replica sends ACKs, or if a restart has reset the counter since the promotion.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.merge_fence_record(INOUT p_count BIGINT UNSIGNED)
+MODIFIES SQL DATA
+SQL SECURITY INVOKER
+COMMENT 'MPP: keeps the lowest count of commits without an ACK for a fence'
+BEGIN
+  DECLARE other_gtids TEXT DEFAULT CONCAT(
+    '(?<![0-9])((1[7-9]|20)[0-9]{8}-[0-9]+|[0-9]+-(?!', @@GLOBAL.server_id, '-)[0-9]+)-[0-9]+,');
+  DECLARE binlog_state TEXT DEFAULT @@GLOBAL.gtid_binlog_state;
+  DECLARE own_gtids BLOB DEFAULT REGEXP_REPLACE(CONCAT(binlog_state, ','), other_gtids, '');
+  DECLARE uptime, acking_replicas BIGINT UNSIGNED;
+  DECLARE checked_at DATETIME;
+  IF p_count IS NOT NULL AND ${read-only} = 1 THEN
+    SELECT NOW(), MAX(IF(VARIABLE_NAME = 'UPTIME', VARIABLE_VALUE, NULL)),
+      MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL))
+    INTO checked_at, uptime, acking_replicas FROM information_schema.GLOBAL_STATUS;
+    IF acking_replicas <= 1 AND EXISTS (SELECT 1 FROM mpp.armed WHERE at >= checked_at - INTERVAL uptime SECOND) THEN
+      SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1 FOR
+      INSERT INTO mpp.fence_record (id, commits_without_ack, gtid_position) VALUES (1, p_count, binlog_state)
+      ON DUPLICATE KEY UPDATE
+        commits_without_ack = IF(REGEXP_REPLACE(CONCAT(gtid_position, ','), other_gtids, '') = own_gtids,
+          LEAST(commits_without_ack, p_count), p_count),
+        gtid_position = binlog_state;
+    END IF;
+  END IF;
+  SELECT MAX(commits_without_ack) INTO p_count FROM mpp.fence_record
+  WHERE REGEXP_REPLACE(CONCAT(gtid_position, ','), other_gtids, '') = own_gtids;
+END */;;
+
+-- MariaDB: saves the count that the node's fence read before it killed the waiting commits.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_node_fence(IN p_count BIGINT UNSIGNED)
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: saves the count of commits without an ACK after a fence by the node'
+BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('record_node_fence'); END IF;
+  CALL mpp.merge_fence_record(p_count);
+END */;;
+
 -- Internal, MariaDB: completes the kills of mpp.kill_waiting_commits in this session, and saves the count of
 -- commits without an ACK that preceded them, for the loss report. The dead-man event calls this procedure
 -- without a lock. The procedure writes only when the server is already read-only, so it cannot delay a fence.
@@ -81,12 +131,11 @@ END */;;
 -- Kills raise the count. That is harmless if the killed commits ended while the same SET GLOBAL read_only was
 -- pending. The kills are therefore repeated during that statement, because an applier can lead a further group.
 -- If the statement times out nevertheless, for example during a rollback, clients can write again. The count
--- is then saved only if the count after the kills is the final one, or the one that a later run has saved.
+-- is then saved only if the count after the kills is the final one, or the one that a later run or the node
+-- has saved.
 --
 -- The run that fenced the server kills no waiting commit, and passes the count from before its first attempt.
 -- It saves the current count if that is unchanged, or if the fence was too short for another run to help.
---
--- Nothing is saved if a second replica sends ACKs, or if a restart has reset the counter since the promotion.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_fence(
   IN p_count_before_fence BIGINT UNSIGNED, IN p_was_short INT)
 MODIFIES SQL DATA
@@ -97,8 +146,7 @@ BEGIN
   DECLARE count_before_kills BIGINT UNSIGNED DEFAULT @mpp_commits_without_ack;
   DECLARE is_pending INT DEFAULT count_before_kills IS NOT NULL;
   DECLARE polls, killed, is_committing, is_leader_waiting, is_proven INT DEFAULT 0;
-  DECLARE uptime, acking_replicas, current_count, count_after_kills, saved_count BIGINT UNSIGNED;
-  DECLARE checked_at DATETIME;
+  DECLARE current_count, count_after_kills, saved_count BIGINT UNSIGNED;
   SET SESSION sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1;
   WHILE is_pending AND polls < 250 AND ${read-only} <> 1 DO
     SET polls = polls + 1 + SLEEP(0.02);
@@ -129,12 +177,9 @@ BEGIN
   END WHILE;
   SET polls = 0;
   WHILE polls < 20 AND ${read-only} = 1 DO
-    SELECT NOW(), MAX(IF(VARIABLE_NAME = 'UPTIME', VARIABLE_VALUE, NULL)),
-      MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL)),
-      MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX', VARIABLE_VALUE, NULL))
-    INTO checked_at, uptime, acking_replicas, current_count FROM information_schema.GLOBAL_STATUS;
-    SELECT MAX(commits_without_ack) INTO saved_count FROM mpp.fence_record
-    WHERE BINARY gtid_position = @@GLOBAL.gtid_binlog_state;
+    SET saved_count = NULL, current_count = (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS
+      WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX');
+    CALL mpp.merge_fence_record(saved_count);
     SET is_proven = is_proven OR count_after_kills IN (current_count, saved_count);
     IF is_proven OR count_after_kills IS NULL THEN
       SET polls = 20;
@@ -142,16 +187,10 @@ BEGIN
       SET polls = polls + 1 + SLEEP(0.1);
     END IF;
   END WHILE;
-  IF acking_replicas <= 1 AND EXISTS (SELECT 1 FROM mpp.armed WHERE at >= checked_at - INTERVAL uptime SECOND) THEN
-    IF is_proven THEN
-      REPLACE INTO mpp.fence_record (id, commits_without_ack, gtid_position)
-      VALUES (1, count_before_kills, @@GLOBAL.gtid_binlog_state);
-    ELSEIF current_count = p_count_before_fence OR (p_was_short AND count_before_kills IS NULL) THEN
-      -- Keep what a run that killed commits has saved for this fence.
-      DELETE FROM mpp.fence_record WHERE BINARY gtid_position <> @@GLOBAL.gtid_binlog_state;
-      INSERT IGNORE INTO mpp.fence_record (id, commits_without_ack, gtid_position)
-      VALUES (1, current_count, @@GLOBAL.gtid_binlog_state);
-    END IF;
+  IF is_proven THEN
+    CALL mpp.merge_fence_record(count_before_kills);
+  ELSEIF ${read-only} = 1 AND (current_count = p_count_before_fence OR (p_was_short AND count_before_kills IS NULL)) THEN
+    CALL mpp.merge_fence_record(current_count);
   END IF;
 END */;;
 

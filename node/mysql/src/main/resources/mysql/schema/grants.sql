@@ -26,7 +26,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_exemption TO 'mppfence'@'local
 GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.failsafe TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, DELETE ON mpp.pacing TO 'mppfence'@'localhost';
 GRANT SELECT, INSERT, DELETE ON mpp.binlog_failure TO 'mppfence'@'localhost';
-/*M! GRANT SELECT, INSERT, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
+/*M! GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.fence_record TO 'mppfence'@'localhost'*/;
 /*M! GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.binlog_reset TO 'mppfence'@'localhost'*/;
 /*M! GRANT SELECT, INSERT ON mpp.outside_channels TO 'mppfence'@'localhost'*/;
 -- mpp.switch_events alters events in any schema and preserves their definers.

@@ -6,6 +6,9 @@
 --   3. Leave commits that wait for a semi-sync ACK to the next run, which kills them while this run waits for
 --      read_only (see waiting-commits-mariadb.sql). The pending statement also blocks the scheduler, so that run
 --      starts after the first 1 s timeout. Meanwhile no commit succeeds without an ACK.
+--   4. When an attempt times out, the writes that queued behind it all start to commit. A session could then
+--      become the leader of a group between being listed and being killed. Later rounds therefore leave recent
+--      statements to the next run too, unless their session has already survived a whole attempt with that run.
 -- System threads and MPP sessions that are not writing are never killed. Replication threads are killed only if
 -- they block the fence.
 IF armed = 1 AND is_suspended = 0 AND NOT is_held_by_mpp AND ${read-only} <> 1 THEN
@@ -13,6 +16,8 @@ IF armed = 1 AND is_suspended = 0 AND NOT is_held_by_mpp AND ${read-only} <> 1 T
   IF may_fence THEN
     fence: BEGIN
       DECLARE client_id BIGINT UNSIGNED;
+      -- The newest session at the start of this round, and of each of the two rounds before.
+      DECLARE newest_id, previous_newest_id, overdue_id BIGINT UNSIGNED DEFAULT 0;
       DECLARE has_client, is_sleeping, pauses, rounds INT DEFAULT 0;
       DECLARE clients CURSOR FOR
         SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
@@ -22,6 +27,7 @@ IF armed = 1 AND is_suspended = 0 AND NOT is_held_by_mpp AND ${read-only} <> 1 T
           AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon')
           AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%')
           AND NOT (is_semi_sync AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))
+          AND NOT (is_semi_sync AND rounds > 1 AND TIME_MS < 1500 AND ID > overdue_id)
         ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0);
       -- SQLSTATE 24000: the cursor could not be opened.
       DECLARE CONTINUE HANDLER FOR NOT FOUND, SQLSTATE '24000' SET has_client = 0;
@@ -40,6 +46,10 @@ IF armed = 1 AND is_suspended = 0 AND NOT is_held_by_mpp AND ${read-only} <> 1 T
       SET GLOBAL read_only = 1;
       WHILE ${read-only} <> 1 AND rounds < 30 DO
         SET rounds = rounds + 1;
+        IF is_semi_sync THEN
+          SET overdue_id = previous_newest_id, previous_newest_id = newest_id,
+            newest_id = (SELECT MAX(ID) FROM information_schema.PROCESSLIST);
+        END IF;
         SET has_client = 1;
         OPEN clients;
         FETCH clients INTO client_id, is_sleeping;

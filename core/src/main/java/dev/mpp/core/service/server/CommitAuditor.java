@@ -8,9 +8,12 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,11 +22,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The commits between two observations are verified if semi-sync was in force at both and the
  * server's count of commits without an ACK did not change. A fence raises that count itself, so the
- * last observation is the value that MPP's fence or the dead-man switch read before. The audit is
- * stored with the server's persistent state. Event-loop thread only. See ADR 33.
+ * last observation is the value that MPP's fence or the dead-man switch read before. Polls that saw
+ * a higher value than the server's record of the fence are discarded. The audit is stored with the
+ * server's persistent state. Event-loop thread only. See ADR 33.
  */
 public final class CommitAuditor {
+  /** More than the attempts of one fence whose kills a poll is likely to see separately. */
+  private static final int MAX_EARLIER_AUDITS = 32;
+
   private final ServerAddress server;
+
+  /** The audit before each recent rise of the count, since semi-sync was last not in force. */
+  private final Deque<CommitAudit> earlierAudits = new ArrayDeque<>();
+
   private @Nullable CommitAudit audit;
   private boolean restored;
   private int asyncFallbacks;
@@ -68,6 +79,7 @@ public final class CommitAuditor {
   /** Discards the record of an earlier term as ACTIVE. */
   public void reset() {
     audit = null;
+    earlierAudits.clear();
     restored = true;
   }
 
@@ -75,6 +87,7 @@ public final class CommitAuditor {
   public void onWritablePoll(ServerFacts facts) {
     SemiSyncStatus semiSync = facts.semiSync();
     boolean verified = isUnchanged(semiSync);
+    trackEarlierAudits(semiSync);
     // A poll reads the position before the counters, so only the next position is an upper bound.
     if (audit == null || !verified || audit.lastInterval() != Protection.VERIFIED) {
       Protection interval =
@@ -90,6 +103,20 @@ public final class CommitAuditor {
     missedPoll = false;
     mayHaveRestarted = false;
     seenWritableWithoutSemiSync = false;
+  }
+
+  /** Keeps the audit from before a rise of the count, which may prove to be the work of a fence. */
+  private void trackEarlierAudits(SemiSyncStatus current) {
+    if (audit == null
+        || !isContinuous(audit, current)
+        || current.releasedCommits() < audit.releasedCommits()) {
+      earlierAudits.clear();
+    } else if (current.releasedCommits() > audit.releasedCommits()) {
+      earlierAudits.addLast(audit);
+      if (earlierAudits.size() > MAX_EARLIER_AUDITS) {
+        earlierAudits.removeFirst();
+      }
+    }
   }
 
   /**
@@ -137,14 +164,18 @@ public final class CommitAuditor {
     }
     Protection protection = conclusion.protection();
     OptionalLong recorded = facts.deadMan().releasedBeforeFence();
-    if (recorded.isPresent()
-        && protection != Protection.VERIFIED
-        && !seenWritableWithoutSemiSync
-        && conclusion.position().contains(facts.executed())) {
-      protection =
-          recorded.getAsLong() == audit.releasedCommits()
-              ? audit.lastInterval()
-              : Protection.BROKEN;
+    if (recorded.isPresent() && !seenWritableWithoutSemiSync) {
+      Optional<CommitAudit> beforeKills =
+          Stream.concat(earlierAudits.stream(), Stream.of(audit))
+              .filter(candidate -> candidate.releasedCommits() == recorded.getAsLong())
+              .findFirst();
+      if (beforeKills.isPresent()) {
+        audit = beforeKills.get();
+        protection = audit.lastInterval();
+      } else if (protection != Protection.VERIFIED
+          && conclusion.position().contains(facts.executed())) {
+        protection = Protection.BROKEN;
+      }
     }
     audit = audit.conclude(conclusion.position(), protection);
   }
@@ -159,6 +190,7 @@ public final class CommitAuditor {
             && audit.conclusion().filter(end -> end.protection() == Protection.BROKEN).isPresent();
     // The position of a replica keeps changing, and each change is written to disk.
     if (!recorded || !facts.isReplicating()) {
+      earlierAudits.clear();
       audit =
           new CommitAudit(server, facts.executed(), 0, Protection.BROKEN, Optional.empty())
               .conclude(facts.executed(), Protection.BROKEN);
@@ -189,10 +221,15 @@ public final class CommitAuditor {
    */
   private boolean isUnchanged(SemiSyncStatus current) {
     return audit != null
-        && audit.conclusion().isEmpty()
-        && audit.lastInterval() != Protection.BROKEN
+        && isContinuous(audit, current)
+        && current.releasedCommits() == audit.releasedCommits();
+  }
+
+  /** Returns whether semi-sync was in force at both polls of one term, and in between. */
+  private boolean isContinuous(CommitAudit previous, SemiSyncStatus current) {
+    return previous.conclusion().isEmpty()
+        && previous.lastInterval() != Protection.BROKEN
         && current.isInForce()
-        && current.releasedCommits() == audit.releasedCommits()
         && current.asyncFallbacks() == asyncFallbacks;
   }
 }

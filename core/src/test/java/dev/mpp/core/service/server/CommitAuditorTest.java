@@ -2,6 +2,7 @@ package dev.mpp.core.service.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitAudit.Protection;
 import dev.mpp.core.model.DeadManStatus;
 import dev.mpp.core.model.GtidSet;
@@ -31,7 +32,12 @@ final class CommitAuditorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"4, 0-1-9, VERIFIED", "5, 0-1-9, BROKEN", "4, 0-1-10, UNVERIFIED"})
+  @CsvSource({
+    "4, 0-1-9, VERIFIED",
+    "5, 0-1-9, BROKEN",
+    "4, 0-1-10, VERIFIED",
+    "5, 0-1-10, UNVERIFIED"
+  })
   void usesLateRecordOfDeadManSwitchAfterRestart(
       long recorded, String position, Protection expected) {
     restartNode();
@@ -41,6 +47,33 @@ final class CommitAuditorTest {
         facts(true, position, counters(7))
             .withDeadMan(new DeadManStatus(true, OptionalLong.of(recorded))));
     assertEquals(expected, conclusion());
+  }
+
+  /** The dead-man switch kills commits in two attempts while the node still polls. */
+  @ParameterizedTest
+  @CsvSource({"4, 0-1-3, VERIFIED", "6, 0-1-7, VERIFIED", "5, 0-1-9, BROKEN"})
+  void discardsPollsOfCounterThatTheFenceHadRaised(
+      long recorded, String unprotected, Protection expected) {
+    auditor.onWritablePoll(facts(false, "0-1-6", counters(6)));
+    auditor.onWritablePoll(facts(false, "0-1-7", counters(6)));
+    auditor.onWritablePoll(facts(false, "0-1-9", counters(8)));
+    auditor.onFencedPoll(fencedWithRecord(recorded));
+    assertEquals(expected, conclusion());
+    assertEquals(GtidSet.parse(unprotected), audit().unprotected());
+  }
+
+  @Test
+  void recordDoesNotExcuseCommitsWhileSemiSyncWasOff() {
+    auditor.onWritablePoll(facts(false, "0-1-5", counters(6)));
+    auditor.onWritablePoll(facts(false, "0-1-6", SemiSyncStatus.OFF));
+    auditor.onWritablePoll(facts(false, "0-1-9", counters(8)));
+    auditor.onFencedPoll(fencedWithRecord(4));
+    assertEquals(Protection.BROKEN, conclusion());
+  }
+
+  private static ServerFacts fencedWithRecord(long recorded) {
+    return facts(true, "0-1-9", counters(8))
+        .withDeadMan(new DeadManStatus(true, OptionalLong.of(recorded)));
   }
 
   @Test
@@ -74,13 +107,11 @@ final class CommitAuditorTest {
   }
 
   private Protection conclusion() {
-    return auditor
-        .update(LossEvidence.NONE)
-        .audits()
-        .getFirst()
-        .conclusion()
-        .orElseThrow()
-        .protection();
+    return audit().conclusion().orElseThrow().protection();
+  }
+
+  private CommitAudit audit() {
+    return auditor.update(LossEvidence.NONE).audits().getFirst();
   }
 
   private static SemiSyncStatus counters(long released) {

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -158,25 +159,13 @@ class MariaDbFenceIT extends FenceContract {
     try {
       ManagedServerFixture observer = manage(db).awaitReachable();
       OptionalLong expected = OptionalLong.of(observer.facts().semiSync().releasedCommits());
-      // The dead-man switch spares MPP's own sessions.
-      Connection pause = closeLater(db.connectAs(MANAGER));
-      Connection blocker = closeLater(db.connectAs(MANAGER));
-      Rows.query(pause, "DO GET_LOCK('pause', 0)");
-      String write = "USE mpp;UPDATE canary SET site = site WHERE GET_LOCK('pause', 60) = 2";
-      Thread.startVirtualThread(new FutureTask<>(() -> Rows.query(blocker, write)));
-      await("the write runs", () -> db.countSessions("STATE = 'User lock'") == 1);
+      Connection pause = startWriteThatOutlastsKills();
       List<CompletableFuture<Boolean>> commits =
           commitsWait ? List.of(startBlockedCommit(client("app"))) : List.of();
       db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
       String waitingQuery = "SELECT 1 FROM information_schema.PROCESSLIST WHERE " + WAITING_FOR_ACK;
       await("no commit waits", () -> !Rows.exists(pause, waitingQuery));
-      String attemptQuery =
-          "SELECT COALESCE(MAX(QUERY_ID), 0) FROM information_schema.PROCESSLIST"
-              + " WHERE INFO LIKE 'SET GLOBAL read_only%' AND TIME_MS > 100";
-      Set<String> attempts = new HashSet<>(Set.of("0"));
-      await(
-          "another attempt begins",
-          () -> attempts.add(Rows.queryValue(pause, attemptQuery)) && attempts.size() > 2);
+      awaitAttempts(pause, 2);
       Rows.query(pause, "DO RELEASE_LOCK('pause')");
 
       await("the dead-man fences", db::isFenced);
@@ -187,6 +176,164 @@ class MariaDbFenceIT extends FenceContract {
     } finally {
       db.execute(DISABLE_SEMI_SYNC);
     }
+  }
+
+  /**
+   * Starts a write that blocks {@code read_only} like a long rollback, because fences spare MPP's
+   * own sessions. The write ends when the returned session releases the lock {@code pause}.
+   */
+  private Connection startWriteThatOutlastsKills() throws Exception {
+    Connection pause = closeLater(db.connectAs(MANAGER));
+    Connection blocker = closeLater(db.connectAs(MANAGER));
+    Rows.query(pause, "DO GET_LOCK('pause', 0)");
+    String write = "USE mpp;UPDATE canary SET site = site WHERE GET_LOCK('pause', 60) = 2";
+    Thread.startVirtualThread(new FutureTask<>(() -> Rows.query(blocker, write)));
+    await("the write runs", () -> db.countSessions("STATE = 'User lock'") == 1);
+    return pause;
+  }
+
+  /** Waits until that many attempts to set {@code read_only} have been seen waiting. */
+  private void awaitAttempts(Connection observer, int count) throws Exception {
+    String attemptQuery =
+        "SELECT COALESCE(MAX(QUERY_ID), 0) FROM information_schema.PROCESSLIST"
+            + " WHERE INFO LIKE 'SET GLOBAL read_only%' AND TIME_MS > 100";
+    Set<String> attempts = new HashSet<>(Set.of("0"));
+    for (int i = 0; i < count; i++) {
+      await("another attempt begins", () -> attempts.add(Rows.queryValue(observer, attemptQuery)));
+    }
+  }
+
+  /**
+   * Clients reconnect during each attempt, and all start to commit when it times out. A kill at
+   * that moment can hit the leader of a group whose other members are still connected.
+   */
+  @Test
+  @Tag("nightly")
+  void deadManAcknowledgesNothingToClientsThatReconnectBetweenAttempts() throws Exception {
+    promote();
+    db.executeUnlogged("DELETE FROM mpp.armed");
+    server.close();
+    Connection pause = startWriteThatOutlastsKills();
+    try (WriteLoad writers = new WriteLoad(db, 40)) {
+      ManagedServerFixture observer = manage(db).awaitReachable();
+      observer.setSemiSyncSource(true);
+      await("all writers wait", () -> db.countSessions("STATE REGEXP 'Commit|ACK'") == 40);
+      String countQuery = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_no_tx'";
+      long before = Rows.number(Rows.queryRow(pause, countQuery), "Value");
+      int acknowledged = writers.acknowledgedCount();
+      db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
+      awaitAttempts(pause, 12);
+      Rows.query(pause, "DO RELEASE_LOCK('pause')");
+
+      await("the dead-man fences", db::isFenced);
+      assertEquals(acknowledged, writers.acknowledgedCount());
+      awaitRecord(observer, before);
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
+    }
+  }
+
+  /** The node kills a later commit, and so reads a count that the dead-man switch has raised. */
+  @Test
+  @Tag("nightly")
+  void recordsCounterFromBeforeDeadManKillsWhenNodeCompletesFence() throws Exception {
+    promoteAndDisarm();
+    try {
+      ManagedServerFixture fencer = manage(db).awaitReachable();
+      long before = fencer.facts().semiSync().releasedCommits();
+      Connection pause = startWriteThatOutlastsKills();
+      var first = List.of(startBlockedCommit(client("app")));
+      db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
+      assertNoneAcknowledged(first);
+      awaitAttempts(pause, 1);
+      // Ending the fencing run lets a client commit again.
+      Rows.query(
+          pause,
+          "CALL mpp.kill_sessions((SELECT GROUP_CONCAT(ID) FROM information_schema.PROCESSLIST"
+              + " WHERE INFO LIKE 'SET GLOBAL read_only%'))");
+      fencer.holdDeadManLock();
+      closeLater(new DeadManLockRenewer(fencer));
+      var second = List.of(startBlockedCommit(client("app")));
+      Rows.query(pause, "DO RELEASE_LOCK('pause')");
+
+      assertEquals(OptionalLong.of(before + 1), fencer.fence(seconds(30)).releasedBeforeFence());
+      assertNoneAcknowledged(second);
+      awaitRecord(fencer, before);
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
+    }
+  }
+
+  /** The second attempt finds nothing to kill, and the first has raised the counter. */
+  @Test
+  void fenceKeepsCounterOfEarlierAttemptAndRecordsIt() throws Exception {
+    promote();
+    closeLater(new DeadManLockRenewer(server));
+    server.setSemiSyncSource(true);
+    try {
+      long before = server.facts().semiSync().releasedCommits();
+      Connection pause = startWriteThatOutlastsKills();
+      var commits = List.of(startBlockedCommit(client("app")));
+      await(
+          "an attempt kills the commit",
+          () ->
+              server
+                  .perform(ManagedServerFixture.FENCE, millis(600))
+                  .releasedBeforeFence()
+                  .isPresent());
+      Rows.query(pause, "DO RELEASE_LOCK('pause')");
+
+      assertEquals(OptionalLong.of(before), server.fence(seconds(30)).releasedBeforeFence());
+      assertNoneAcknowledged(commits);
+      awaitRecord(server, before);
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
+    }
+  }
+
+  /** The leader is still collecting its group, so no session waits for an ACK yet. */
+  @Test
+  void fenceReadsCounterBeforeKillingLeaderThatDoesNotWaitYet() throws Exception {
+    promote();
+    closeLater(new DeadManLockRenewer(server));
+    server.setSemiSyncSource(true);
+    try {
+      long before = server.facts().semiSync().releasedCommits();
+      Connection client = client("app");
+      db.execute("SET GLOBAL binlog_commit_wait_count = 9, binlog_commit_wait_usec = 1500000");
+      var commits = List.of(startBlockedCommit(client));
+      assertEquals(OptionalLong.of(before), server.fence(seconds(30)).releasedBeforeFence());
+      assertNoneAcknowledged(commits);
+    } finally {
+      db.execute("SET GLOBAL binlog_commit_wait_count = 0, binlog_commit_wait_usec = DEFAULT");
+      db.execute(DISABLE_SEMI_SYNC);
+    }
+  }
+
+  /** An outside channel or a heartbeat can commit between the records of two runs. */
+  @Test
+  void keepsLowestRecordUntilServerCommitsTransactionOfItsOwn() throws Exception {
+    promote();
+    server.fence(seconds(30));
+    String record = "SET @mpp_commits_without_ack = %d;CALL mpp.record_fence(NULL, 0)";
+    String commit = "SET server_id = %d, gtid_domain_id = %d;INSERT INTO app.t (v) VALUES (1)";
+    db.execute(record.formatted(3));
+    db.execute(commit.formatted(210, 9));
+    db.execute(commit.formatted(21, 1_900_000_021));
+    String position = db.binlogGtids();
+    db.execute(record.formatted(5));
+    assertEquals("3", db.queryValue("SELECT commits_without_ack FROM mpp.fence_record"));
+    assertEquals(position, db.binlogGtids());
+
+    db.execute(commit.formatted(21, 0));
+    db.execute(record.formatted(5));
+    awaitRecord(server, 5);
+  }
+
+  private void awaitRecord(ManagedServerFixture observer, long count) throws Exception {
+    await(
+        "polls report the count " + count,
+        () -> observer.facts().deadMan().releasedBeforeFence().equals(OptionalLong.of(count)));
   }
 
   /** MPP kills its hanging heartbeat when the lease ends, at the same time as the fence begins. */

@@ -71,6 +71,8 @@ final class ServerFencer {
 
   private static final long STOP_CHANNELS_TIMEOUT_NANOS = Duration.ofMillis(500).toNanos();
 
+  private static final long RECORD_TIMEOUT_NANOS = Duration.ofMillis(300).toNanos();
+
   private static final int MAX_CHANNEL_NAMES_LENGTH = 300;
 
   private final ManagedServerContext context;
@@ -78,6 +80,13 @@ final class ServerFencer {
   private final Runnable onBlocked;
   private Future<?> pendingSet = CompletableFuture.completedFuture(true);
   private volatile boolean channelStopPending;
+
+  /**
+   * The server's count of commits without an ACK before the first waiting commit was ended for
+   * {@link #pendingSet}. It is valid for as long as that statement keeps clients from writing, so a
+   * fence that joins the statement keeps the count, which its predecessor has since raised.
+   */
+  private volatile OptionalLong releasedBeforeFence = OptionalLong.empty();
 
   /** Whether the server was writable and no fence has killed its clients since. */
   private volatile boolean wasWritable;
@@ -128,6 +137,7 @@ final class ServerFencer {
   /** Records that this process promoted the server or adopted it while writable. */
   void markWritable() {
     wasWritable = true;
+    releasedBeforeFence = OptionalLong.empty();
   }
 
   /** Returns whether the SET of an earlier fence is still running. */
@@ -146,9 +156,26 @@ final class ServerFencer {
     wasWritable |= polledWritable;
     polledWritable = false;
     retryUntilNanos = startNanos + Duration.ofMinutes(1).toNanos();
-    Attempt attempt = new Attempt(startNanos, deadlineNanos, leaseReleased);
-    CommandResult result = attempt.run();
-    return result.withReleasedBeforeFence(attempt.releasedBeforeFence);
+    CommandResult result = new Attempt(startNanos, deadlineNanos, leaseReleased).run();
+    OptionalLong count = releasedBeforeFence;
+    boolean fenced = result.outcome() == Outcome.FENCED;
+    if (fenced || pendingSet.isDone()) {
+      releasedBeforeFence = OptionalLong.empty();
+    }
+    if (fenced && count.isPresent()) {
+      recordReleasedCommits(count.getAsLong(), deadlineNanos);
+    }
+    return result.withReleasedBeforeFence(count);
+  }
+
+  private void recordReleasedCommits(long count, long deadlineNanos) {
+    try {
+      context.fenceVerifySession.run(
+          Math.min(deadlineNanos, context.clock.getAsLong() + RECORD_TIMEOUT_NANOS),
+          connection -> context.fencing().recordReleasedCommits(connection, count));
+    } catch (ServerCallException e) {
+      // Schemas before 33 lack the procedure. The result of the fence still carries the count.
+    }
   }
 
   /** Reads the flags first, so that no client can have committed after the returned position. */
@@ -179,6 +206,9 @@ final class ServerFencer {
 
   /** Returns the pending task that sets the read-only flag, starting one if there is none. */
   private Future<?> startOrJoinSet(long reconnectUntilNanos) {
+    if (pendingSet.state() == Future.State.FAILED) {
+      releasedBeforeFence = OptionalLong.empty(); // Clients may have written since.
+    }
     if (pendingSet.isDone()) {
       long untilNanos = context.clock.getAsLong() + MAX_PENDING_TIME.toNanos();
       FutureTask<?> task =
@@ -264,7 +294,6 @@ final class ServerFencer {
     private long killedCount;
     private int missingSetCount;
     private boolean releasedWaitingCommits;
-    private OptionalLong releasedBeforeFence = OptionalLong.empty();
 
     /** Sessions with higher IDs connected while the SET was pending and have written nothing. */
     private long lastPreFenceSessionId = Long.MAX_VALUE;
@@ -345,7 +374,9 @@ final class ServerFencer {
             && status.liveClients() == 0
             && !releasedWaitingCommits) {
           releasedWaitingCommits = true;
-          releasedBeforeFence = readReleasedCommits(deadlineNanos - MIN_ROUND_TRIP_NANOS);
+          if (releasedBeforeFence.isEmpty()) {
+            releasedBeforeFence = readReleasedCommits(deadlineNanos - MIN_ROUND_TRIP_NANOS);
+          }
           setSemiSyncWaiting(false, deadlineNanos - MIN_ROUND_TRIP_NANOS);
         }
         if (context.clock.getAsLong() >= deadlineNanos - MIN_ROUND_TRIP_NANOS) {

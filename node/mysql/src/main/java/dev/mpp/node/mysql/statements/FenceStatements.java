@@ -92,6 +92,17 @@ public record FenceStatements(Dialect dialect) {
         Rows.queryRow(connection, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_no_tx'"), "Value");
   }
 
+  /**
+   * On MariaDB, saves the count of commits without an ACK that preceded the kills of a verified
+   * fence. The dead-man switch may have killed commits for the same fence, and only the server can
+   * combine the counts. The record also outlasts this process.
+   */
+  public void recordReleasedCommits(Connection connection, long count) throws SQLException {
+    if (dialect.mariaDb()) {
+      StoredProcedures.call(connection, "CALL mpp.record_node_fence(?)", count);
+    }
+  }
+
   private static OptionalLong optionalNumber(Map<String, String> row, String column) {
     return Rows.text(row, column).isEmpty()
         ? OptionalLong.empty()

@@ -92,14 +92,16 @@ def check_server(module, unit, option_dir):
             yield f"mpp_server_unit: The host has no systemd unit '{unit}'. {hint}"
         elif read(f"/proc/{pid}/comm").strip() not in ("mysqld", "mariadbd"):
             yield f"mpp_server_unit: The unit '{unit}' is not running a database server. {hint}"
-        elif read(f"/proc/{pid}/comm").strip() == "mysqld" and not has_mysql_client():
-            yield "The host has no mysql client, which MPP's stop hook needs. Install the client's package."
+        elif not has_client(read(f"/proc/{pid}/comm").strip()):
+            yield "The host has no mysql or mariadb client, which MPP's stop hook needs. Install the client's package."
     if option_dir:
         yield from check_option_dir(option_dir, read(f"/proc/{pid}/cmdline"))
 
 
-def has_mysql_client():
-    return shutil.which("mysql", path="/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin:/usr/local/mysql/bin")
+def has_client(server_program):
+    path = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin:/usr/local/mysql/bin"
+    names = ("mariadb", "mysql") if server_program == "mariadbd" else ("mysql",)
+    return any(shutil.which(name, path=path) for name in names)
 
 
 def check_option_dir(option_dir, command_line):

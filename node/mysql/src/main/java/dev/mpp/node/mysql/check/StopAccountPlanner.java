@@ -12,11 +12,11 @@ import java.util.List;
  * Plans the account with which the stop hook disconnects MySQL's clients (ADR 72). It has no
  * password: the server admits only root, and only through its Unix socket.
  */
-final class StopAccountPlanner {
+public final class StopAccountPlanner {
   private StopAccountPlanner() {}
 
   /** Returns the missing statements. Needs an administrator's connection to MySQL. */
-  static List<String> plan(Connection connection) throws SQLException {
+  public static List<String> plan(Connection connection) throws SQLException {
     List<String> statements = new ArrayList<>();
     String account = SqlQuoting.account(StopHookCheck.ACCOUNT, "localhost");
     if (!Rows.exists(
@@ -31,7 +31,9 @@ final class StopAccountPlanner {
     if (!existing.contains("1")) {
       statements.add((existing.isEmpty() ? "CREATE USER " : "ALTER USER ") + login);
     }
-    String grant = "GRANT SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN ON *.* TO " + account;
+    // PROCESS and SYSTEM_USER let the hook find and kill administrators, whom offline_mode spares.
+    String grant =
+        "GRANT PROCESS, SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN, SYSTEM_USER ON *.* TO " + account;
     if (!Privileges.isGranted(connection, grant)) {
       statements.add(grant);
     }

@@ -59,15 +59,15 @@ final class StopHookCheck implements Check {
       context.add(
           Finding.warning(
               STOP_HOOK,
-              "%s lacks MPP's drop-in, so a reboot is handled as a crash%s"
-                  .formatted(unit, context.isMariaDb() ? "" : " and can lose acknowledged commits"),
+              "%s lacks MPP's drop-in, so a reboot is handled as a crash and can lose acknowledged commits"
+                  .formatted(unit),
               "run mpp config install on the server's host"));
     }
     if (!context.isMariaDb() && !hasUsableAccount(context)) {
       context.add(
           Finding.warning(
               STOP_HOOK,
-              "the account %s@localhost is missing or locked, so a shutdown while the node is down can lose acknowledged commits"
+              "the account %s@localhost is missing or locked, so the stop hook has to kill the server if the node is down"
                   .formatted(ACCOUNT),
               CheckContext.PREPARE_REMEDY));
     }

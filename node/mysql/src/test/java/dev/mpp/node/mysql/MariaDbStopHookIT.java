@@ -1,0 +1,52 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs {@link StopHookContract} against MariaDB, which the hook fences as the node would. */
+class MariaDbStopHookIT extends StopHookContract {
+  @Override
+  ServerProcess startServer() throws Exception {
+    return startPrepared(41);
+  }
+
+  /** The test's own sessions use TCP, and do not match this account. */
+  @Override
+  void lockHookAccount() throws Exception {
+    db.executeUnlogged("CREATE OR REPLACE USER root@localhost ACCOUNT LOCK");
+  }
+
+  @Test
+  void stopAcknowledgesNoWaitingCommit() throws Exception {
+    startWaitingCommits("app", "app");
+    assertCleanShutdown(stopServer());
+  }
+
+  /** The record proves after the restart that no client saw the errant transactions succeed. */
+  @Test
+  @Tag("nightly")
+  void savesEvidenceForLossReport() throws Exception {
+    long before = managed.semiSync().releasedCommits();
+    startWaitingCommits("app", "app");
+    closeLater(new DeadManLockRenewer(managed));
+    managed.holdDeadManLock();
+    db.executeUnlogged("INSERT INTO mpp.armed (id) VALUES (1)");
+    assertCleanShutdown(stopServer());
+    db.restart();
+    assertEquals(
+        OptionalLong.of(before),
+        manage(db).awaitReachable().facts().deadMan().releasedBeforeFence());
+  }
+
+  @Test
+  @Tag("nightly")
+  void leavesServerAloneThatMppHasNotPrepared() throws Exception {
+    db.executeUnlogged("DROP DATABASE mpp");
+    lockHookAccount();
+    assertCleanShutdown(stopServer());
+  }
+}

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.util.OptionalLong;
@@ -21,9 +22,12 @@ class MariaDbStopHookIT extends StopHookContract {
   }
 
   @Test
-  void stopAcknowledgesNoWaitingCommit() throws Exception {
+  void fencesServerWithWaitingCommitsBeforeSignal() throws Exception {
     startWaitingCommits("app", "app");
-    assertCleanShutdown(stopServer());
+    String output = runHook();
+    assertTrue(db.isReadOnly(), output);
+    terminateServer();
+    assertCleanShutdown(output);
   }
 
   /** The record proves after the restart that no client saw the errant transactions succeed. */

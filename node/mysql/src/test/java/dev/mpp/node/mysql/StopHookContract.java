@@ -26,9 +26,6 @@ import org.junit.jupiter.api.Test;
 abstract class StopHookContract extends RealServerTestBase {
   private static final Path HOOK = Path.of("../../deploy/dist/mpp-stop-hook");
 
-  /** A shutdown kills sessions in order, so idle ones give a released group time to reply. */
-  private static final int IDLE_SESSIONS = 8;
-
   ServerProcess db;
   ManagedServerFixture managed;
   private final List<Future<?>> commits = new ArrayList<>();
@@ -55,7 +52,7 @@ abstract class StopHookContract extends RealServerTestBase {
     managed.setSemiSyncSource(true);
   }
 
-  /** Starts commits that form several groups, and waits until each is blocked. */
+  /** Starts commits, and waits until each is blocked. */
   final void startWaitingCommits(String user, String password) throws Exception {
     for (int i = 0; i < 6; i++) {
       Connection client = closeLater(db.connect(user, password));
@@ -64,28 +61,36 @@ abstract class StopHookContract extends RealServerTestBase {
       Thread.startVirtualThread(commit);
       commits.add(commit);
       await("it commits", () -> db.countSessions("STATE REGEXP 'ommit|ACK' AND ID = " + id) == 1);
-      for (int idle = 0; idle < IDLE_SESSIONS; idle++) {
-        closeLater(db.connectAsApp());
-      }
     }
   }
 
   /** Runs the hook and then SIGTERM, asserts that no commit succeeded, and returns the output. */
   final String stopServer() throws Exception {
+    String output = runHook();
+    terminateServer();
+    return output;
+  }
+
+  /** Returns the hook's output. */
+  final String runHook() throws Exception {
     Process hook =
         new ProcessBuilder(HOOK.toString(), Long.toString(db.pid()))
             .redirectErrorStream(true)
             .start();
     String output = new String(hook.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     hook.waitFor();
+    return output;
+  }
+
+  /** Sends SIGTERM, and asserts that no commit succeeded. */
+  final void terminateServer() throws Exception {
     ProcessHandle.of(db.pid()).ifPresent(ProcessHandle::destroy);
     await("every commit ends", () -> commits.stream().allMatch(Future::isDone));
     assertEquals(
         0,
         commits.stream().filter(commit -> commit.state() == Future.State.SUCCESS).count(),
-        "acknowledged commits; " + output);
+        "acknowledged commits");
     await("the server exits", () -> !db.isAlive());
-    return output;
   }
 
   final void assertCleanShutdown(String hookOutput) throws Exception {

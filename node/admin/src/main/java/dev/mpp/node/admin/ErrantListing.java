@@ -49,6 +49,7 @@ final class ErrantListing {
   private Optional<String> pendingStatement = Optional.empty();
   private Optional<TableName> lastTable = Optional.empty();
   private boolean annotated;
+  private boolean hasWrittenBegin;
 
   /**
    * @param server supplies the current column names
@@ -93,15 +94,25 @@ final class ErrantListing {
         }
       }
       case Statement statement -> writeStatement(statement.schema(), statement.sql());
-      case Savepoint(String name) -> writeStatement("", "SAVEPOINT " + name);
-      case Rollback(Optional<String> name) ->
-          writeStatement("", "ROLLBACK" + name.map(" TO "::concat).orElse(""));
+      case Savepoint(String name) -> {
+        writeBegin();
+        writeStatement("", "SAVEPOINT " + name);
+      }
+      case Rollback(Optional<String> name) -> {
+        writeStatement("", "ROLLBACK" + name.map(" TO "::concat).orElse(""));
+        hasWrittenBegin &= name.isPresent();
+      }
       case RowEvent rows -> writeRows(reader, rows);
       case Opaque opaque -> {
         hasCompressedTransactions |= opaque.type() == EventType.COMPRESSED_TRANSACTION;
         noteMissingRows(opaque.refusal().reason());
       }
-      case Commit _ -> {}
+      case Commit _ -> {
+        if (hasWrittenBegin) {
+          output.write("COMMIT;\n");
+          hasWrittenBegin = false;
+        }
+      }
     }
   }
 
@@ -129,7 +140,23 @@ final class ErrantListing {
     comment(transaction.gtid() + "  " + transaction.file() + " " + transaction.position());
   }
 
-  private void end(Transaction transaction) {
+  /**
+   * With autocommit, a client would keep the changes that the transaction rolled back. Written with
+   * the first statement that needs it, because DDL has no commit in the binary log.
+   */
+  private void writeBegin() throws IOException {
+    if (!hasWrittenBegin) {
+      output.write("BEGIN;\n");
+      hasWrittenBegin = true;
+    }
+  }
+
+  private void end(Transaction transaction) throws IOException {
+    if (hasWrittenBegin) {
+      comment("MPP found no commit for this transaction. It may be a prepared XA transaction.");
+      output.write("ROLLBACK;\n");
+      hasWrittenBegin = false;
+    }
     transactionCount++;
     summary.printf(
         "  %-24s %s:%d, %d statement%s%n",
@@ -143,6 +170,7 @@ final class ErrantListing {
   /** An annotation has no default schema, so it waits for the table that it changes first. */
   private void writePendingStatement(String tableSchema) throws IOException {
     if (pendingStatement.isPresent()) {
+      writeBegin();
       writeStatement(tableSchema, pendingStatement.get());
       pendingStatement = Optional.empty();
     }

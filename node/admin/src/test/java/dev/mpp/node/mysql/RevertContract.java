@@ -362,15 +362,43 @@ abstract class RevertContract extends RevertTestBase {
     String text = Files.readString(export());
     assertEquals(
         List.of(
+            "BEGIN;",
             "USE `r`;",
             "INSERT INTO t VALUES (1) -- by hand",
             ";",
+            "COMMIT;",
+            "BEGIN;",
             "USE `app`;",
             "INSERT INTO t (v) VALUES (2) # again",
-            ";"),
+            ";",
+            "COMMIT;"),
         text.lines().filter(line -> !line.isEmpty() && !line.startsWith("-- ")).toList());
     assertContains(text, "`r`.`a\\nDROP TABLE x` (b\\rDROP TABLE y='c\\nDROP TABLE z')");
     assertFalse(text.contains("missing"), text);
+  }
+
+  @Test
+  void applyingExportOmitsChangesRolledBackToSavepoint() throws Exception {
+    reset(List.of("CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 1)"));
+    strand(
+        "BEGIN",
+        "INSERT INTO t VALUES (2, 2)",
+        "SAVEPOINT s",
+        "UPDATE t SET v = 9",
+        "CREATE TEMPORARY TABLE scratch (v INT)",
+        "ROLLBACK TO s",
+        "INSERT INTO t VALUES (3, 3)",
+        "COMMIT");
+    List<String> statements =
+        Files.readAllLines(export()).stream()
+            .filter(line -> !line.isEmpty() && !line.startsWith("-- "))
+            .toList();
+    // MySQL removes the rolled-back rows from its binary log.
+    assertTrue(
+        statements.contains(byFlavor("UPDATE t SET v = 9;", "SAVEPOINT `s`;")),
+        statements::toString);
+    write(second, statements, false);
+    assertEquals("1,2,3", second.queryValue("SELECT GROUP_CONCAT(v ORDER BY id) FROM r.t"));
   }
 
   private void assertReverted() throws Exception {

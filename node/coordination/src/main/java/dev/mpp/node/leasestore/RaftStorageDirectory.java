@@ -171,8 +171,8 @@ public final class RaftStorageDirectory {
     return ("move %s away if it exists, start this node once with"
             + " --join (packaged installation: echo MPP_ONCE=--join > /run/mpp.once;"
             + " systemctl restart mpp), and run at the ACTIVE site: mpp node replace %s"
-            + " --reason \"%s\". If a majority lost their data, see"
-            + " docs/runbooks/permanent-quorum-loss.md.")
+            + " --reason \"%s\". Without a quorum of intact nodes, bootstrap a new lease store on all"
+            + " nodes instead: docs/runbooks/permanent-quorum-loss.md.")
         .formatted(config.storageDirectory(), config.localMemberName(), reason);
   }
 

@@ -106,7 +106,7 @@ public final class EagerCommitRpcType implements RpcType {
   private static RequestVoteReplyProto requestVote(
       GrpcServices transport, RollbackDetector detector, RequestVoteRequestProto request)
       throws IOException {
-    if (detector.canParticipate()) {
+    if (detector.mayVoteFor(request)) {
       detector.recordProgress(request.getCandidateTerm(), -1);
       RequestVoteReplyProto reply = transport.requestVote(detector.attachMarks(request));
       detector.checkMarks(RaftPeerId.valueOf(request.getServerRequest().getReplyId()), reply);

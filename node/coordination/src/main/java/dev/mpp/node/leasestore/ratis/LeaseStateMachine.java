@@ -48,7 +48,7 @@ final class LeaseStateMachine extends BaseStateMachine {
 
   /** See {@link RaftStorageDirectory#verifyAndMarkInUse} and {@link RollbackDetector}. */
   interface StorageOpenedCallback {
-    void onOpened(RaftStorage storage, long lastLogIndex) throws IOException;
+    void onOpened(RaftStorage storage, StoredLog log) throws IOException;
   }
 
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
@@ -83,7 +83,7 @@ final class LeaseStateMachine extends BaseStateMachine {
     storage.init(raftStorage);
     loadSnapshot();
     StoredLog log = StoredLog.read(raftStorage, getLastAppliedTermIndex());
-    storageOpened.onOpened(raftStorage, log.lastIndex());
+    storageOpened.onOpened(raftStorage, log);
     log.deleteObsoleteSegments();
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);

@@ -133,9 +133,10 @@ public final class RatisLeaseStore implements LeaseStore {
         RatisSettings.parameters(
             config, storage.memberId(), serverSocket, policy, rollbackDetector);
     LeaseStateMachine.StorageOpenedCallback onStorageOpened =
-        (raftStorage, lastLogIndex) -> {
-          storage.verifyAndMarkInUse(lastLogIndex);
-          rollbackDetector.onStorageOpened(raftStorage, lastLogIndex);
+        (raftStorage, log) -> {
+          storage.verifyAndMarkInUse(log.lastIndex());
+          log.discardTornEntry(raftStorage);
+          rollbackDetector.onStorageOpened(raftStorage, log.lastIndex());
         };
     LeaseStateMachine replica =
         new LeaseStateMachine(listener, policy, onStorageOpened, this::fatal);
@@ -350,6 +351,7 @@ public final class RatisLeaseStore implements LeaseStore {
           }
           voters = currentVoters;
         }
+        raft.rollbackDetector.endRestrictionIfRefilled();
         raft.rollbackDetector.probeMembersIfDue();
         raft.sampleDiskProgress();
         if (info.isLeader() && (raft.hasLostMajority() || raft.isUnableToCommit())) {

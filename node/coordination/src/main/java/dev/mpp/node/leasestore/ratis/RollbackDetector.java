@@ -20,13 +20,18 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
@@ -41,13 +46,16 @@ import org.slf4j.LoggerFactory;
  * <p>Every vote, append and probe, and every reply, carries all progress marks that its sender
  * knows. The receiver checks the marks that it issued itself ({@link StorageHistory}) before it
  * acts on the message, and keeps the others ({@link PeerMarks}). {@link RollbackInterceptor} and
- * {@link EagerCommitRpcType} connect this class to the transport.
+ * {@link EagerCommitRpcType} connect this class to the transport. The replies to probes also carry
+ * the end of the sender's log, for the {@link VoteRestriction}.
  */
 final class RollbackDetector {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
 
   /** The field that carries the marks in Ratis's messages. Ratis ignores unknown fields. */
   private static final int MARKS_FIELD = 7401;
+
+  private static final int LOG_END_FIELD = 7402;
 
   private enum State {
     /** The member waits for the other voters' marks, and neither votes nor acknowledges. */
@@ -58,7 +66,8 @@ final class RollbackDetector {
     ROLLED_BACK
   }
 
-  private record OpenStorage(RaftStorage raft, StorageHistory history, PeerMarks peerMarks) {}
+  private record OpenStorage(
+      RaftStorage raft, StorageHistory history, PeerMarks peerMarks, VoteRestriction restriction) {}
 
   private final String memberId;
   private final LeaseStoreConfig config;
@@ -98,7 +107,9 @@ final class RollbackDetector {
     StorageHistory history =
         StorageHistory.startRun(
             directory, memberId, toPosition(metadata, lastLogIndex), new SecureRandom());
-    storage = new OpenStorage(raft, history, PeerMarks.load(directory));
+    storage =
+        new OpenStorage(
+            raft, history, PeerMarks.load(directory), new VoteRestriction(directory, lastLogIndex));
     Optional<String> recorded = history.recordedRollback();
     if (recorded.isPresent()) {
       state.set(State.ROLLED_BACK);
@@ -122,6 +133,40 @@ final class RollbackDetector {
   /** Returns whether this member may now vote, stand for election and acknowledge entries. */
   boolean canParticipate() {
     return state.get() == State.TRUSTED;
+  }
+
+  /** Returns whether this member may vote for the candidate, which may be this member. */
+  boolean mayVoteFor(RequestVoteRequestProto request) {
+    RaftServer.Division running = division;
+    VoteRestriction restriction = storage().restriction();
+    return canParticipate()
+        && (running == null
+            ? !restriction.isActive()
+            : restriction.permitsVote(
+                TermIndex.valueOf(request.getCandidateLastEntry()), listOtherVoters(running)));
+  }
+
+  /** Notes an append that this member has admitted. */
+  void onAppend(AppendEntriesRequestProto request) {
+    storage().restriction().recordLeaderCommit(request.getLeaderTerm(), request.getLeaderCommit());
+  }
+
+  /** Call regularly, after {@link #attach}. Blocks for a disk write when the restriction ends. */
+  void endRestrictionIfRefilled() throws IOException {
+    RaftServer.Division running = Objects.requireNonNull(division);
+    VoteRestriction restriction = storage().restriction();
+    long term = running.getInfo().getCurrentTerm();
+    if (running.getInfo().isLeader()) {
+      restriction.recordLeaderCommit(term, running.getRaftLog().getLastCommittedIndex());
+    }
+    restriction.endIfRefilled(term, running.getStateMachine().getLastAppliedTermIndex());
+  }
+
+  private List<RaftPeerId> listOtherVoters(RaftServer.Division running) {
+    return running.getRaftConf().getAllPeers().stream()
+        .map(RaftPeer::getId)
+        .filter(id -> !id.toString().equals(memberId))
+        .toList();
   }
 
   boolean isRolledBack() {
@@ -148,7 +193,8 @@ final class RollbackDetector {
           !id.toString().equals(memberId)
               && !isRolledBack()
               && ((!answeredMembers.contains(id) && !storage().history().isFirstRun())
-                  || storage().peerMarks().hasUncheckedRuns(id.toString()));
+                  || storage().peerMarks().hasUncheckedRuns(id.toString())
+                  || storage().restriction().isActive());
       if (due && probedMembers.add(id)) {
         var unused = probe(id).whenComplete((_, _) -> probedMembers.remove(id));
       }
@@ -162,10 +208,7 @@ final class RollbackDetector {
       return;
     }
     List<RaftPeerId> silentVoters =
-        running.getRaftConf().getAllPeers().stream()
-            .map(RaftPeer::getId)
-            .filter(id -> !id.toString().equals(memberId) && !answeredMembers.contains(id))
-            .toList();
+        listOtherVoters(running).stream().filter(id -> !answeredMembers.contains(id)).toList();
     if (silentVoters.isEmpty()) {
       state.compareAndSet(State.CHECKING, State.TRUSTED);
     } else if (System.nanoTime() - checkStartNanos > checkTimeout.toNanos()
@@ -203,6 +246,35 @@ final class RollbackDetector {
     checkMarks(member, reply);
     findOwnMark(member, reply)
         .ifPresent(current -> storage().peerMarks().dropCheckedRuns(readMarks(request), current));
+    readLogEnd(reply).ifPresent(end -> storage().restriction().recordLogEnd(member, end));
+  }
+
+  /** Returns the reply to a probe. Its log end is what this member would state as a candidate. */
+  ReadIndexReplyProto createProbeReply() {
+    ReadIndexReplyProto reply = attachMarks(ReadIndexReplyProto.getDefaultInstance());
+    RaftServer.Division running = division;
+    if (running == null) {
+      return reply;
+    }
+    TermIndex logEnd =
+        Optional.ofNullable(running.getRaftLog().getLastEntryTermIndex())
+            .or(
+                () ->
+                    Optional.ofNullable(running.getStateMachine().getLatestSnapshot())
+                        .map(SnapshotInfo::getTermIndex))
+            .orElse(TermIndex.INITIAL_VALUE);
+    var field =
+        UnknownFieldSet.Field.newBuilder().addVarint(logEnd.getTerm()).addVarint(logEnd.getIndex());
+    return reply.toBuilder()
+        .mergeUnknownFields(
+            UnknownFieldSet.newBuilder().addField(LOG_END_FIELD, field.build()).build())
+        .build();
+  }
+
+  private static Optional<TermIndex> readLogEnd(Message reply) {
+    return Optional.of(reply.getUnknownFields().getField(LOG_END_FIELD).getVarintList())
+        .filter(values -> values.size() == 2)
+        .map(values -> TermIndex.valueOf(values.getFirst(), values.getLast()));
   }
 
   /**

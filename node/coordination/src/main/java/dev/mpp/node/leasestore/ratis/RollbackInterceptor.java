@@ -4,9 +4,9 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -85,10 +85,15 @@ final class RollbackInterceptor implements ServerInterceptor {
         answerProbe();
       } else if (!detector.canParticipate()) {
         close(Status.UNAVAILABLE.withDescription("the node is checking that its data is current"));
+      } else if (request instanceof RequestVoteRequestProto vote && !detector.mayVoteFor(vote)) {
+        close(Status.UNAVAILABLE.withDescription("another voter may have a later entry"));
       } else if (request instanceof AppendEntriesRequestProto append
           && !admitEntries(sender, append)) {
         close(Status.ABORTED.withDescription("the leader has already sent a later state"));
       } else {
+        if (request instanceof AppendEntriesRequestProto append) {
+          detector.onAppend(append);
+        }
         super.onMessage(request);
       }
     }
@@ -110,7 +115,7 @@ final class RollbackInterceptor implements ServerInterceptor {
     @SuppressWarnings("unchecked") // R is the reply type of ReadIndex.
     private void answerProbe() {
       call.sendHeaders(new Metadata());
-      call.sendMessage((R) detector.attachMarks(ReadIndexReplyProto.getDefaultInstance()));
+      call.sendMessage((R) detector.createProbeReply());
       close(Status.OK);
     }
 

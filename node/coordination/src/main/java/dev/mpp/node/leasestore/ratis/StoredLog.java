@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.ratis.io.CorruptedFileException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -21,8 +22,10 @@ import org.apache.ratis.util.SizeInBytes;
  *
  * @param lastIndex the highest index in the log or the snapshot; -1 if both are empty
  * @param obsoleteSegments the segments that end before the snapshot's last entry, oldest first
+ * @param tornEntry the half-written entry that follows {@code lastIndex}, if there is one
  */
-record StoredLog(long lastIndex, List<Path> obsoleteSegments) {
+record StoredLog(long lastIndex, List<Path> obsoleteSegments, Optional<TornEntry> tornEntry) {
+  private static final String OPEN_SEGMENT_PREFIX = "log_inprogress_";
 
   /**
    * Reads all segments without changing them.
@@ -40,8 +43,11 @@ record StoredLog(long lastIndex, List<Path> obsoleteSegments) {
       throws IOException {
     long lastIndex = snapshot.getIndex();
     List<Path> obsolete = new ArrayList<>();
-    for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
-      List<LogEntryProto> entries = readEntries(segment);
+    Optional<TornEntry> tornEntry = Optional.empty();
+    List<LogSegmentPath> segments = LogSegmentPath.getLogSegmentPaths(storage);
+    for (LogSegmentPath segment : segments) {
+      List<LogEntryProto> entries = new ArrayList<>();
+      tornEntry = readEntries(segment, segment.equals(segments.getLast()), entries);
       for (LogEntryProto entry : entries) {
         if (entry.getIndex() > lastIndex + 1) {
           throw damaged(
@@ -63,7 +69,15 @@ record StoredLog(long lastIndex, List<Path> obsoleteSegments) {
         obsolete.add(segment.getPath());
       }
     }
-    return new StoredLog(lastIndex, List.copyOf(obsolete));
+    return new StoredLog(lastIndex, List.copyOf(obsolete), tornEntry);
+  }
+
+  /** Discards the torn entry, if there is one, and restricts the votes of the storage's member. */
+  void discardTornEntry(RaftStorage storage) throws IOException {
+    if (tornEntry.isPresent()) {
+      VoteRestriction.store(storage.getStorageDir().getRoot().toPath());
+      tornEntry.get().discard();
+    }
   }
 
   /**
@@ -76,8 +90,9 @@ record StoredLog(long lastIndex, List<Path> obsoleteSegments) {
     }
   }
 
-  private static List<LogEntryProto> readEntries(LogSegmentPath segment) throws IOException {
-    List<LogEntryProto> entries = new ArrayList<>();
+  /** Adds the segment's entries to the list, and returns the torn entry that follows them. */
+  private static Optional<TornEntry> readEntries(
+      LogSegmentPath segment, boolean isLast, List<LogEntryProto> entries) throws IOException {
     try {
       LogSegment.readSegmentFile(
           segment.getPath().toFile(),
@@ -86,12 +101,18 @@ record StoredLog(long lastIndex, List<Path> obsoleteSegments) {
           CorruptionPolicy.EXCEPTION,
           null,
           entries::add);
+      return Optional.empty();
     } catch (IOException e) {
+      if (isLast && segment.getPath().getFileName().toString().startsWith(OPEN_SEGMENT_PREFIX)) {
+        Optional<TornEntry> torn = TornEntry.find(segment.getPath(), entries);
+        if (torn.isPresent()) {
+          return torn;
+        }
+      }
       IOException failure = damaged(segment, "the segment is unreadable");
       failure.initCause(e);
       throw failure;
     }
-    return entries;
   }
 
   private static IOException damaged(LogSegmentPath segment, String reason) {

@@ -127,9 +127,9 @@ class RatisStorageIT {
     assertRefused(true, "mpp node replace");
   }
 
-  /** A torn write looks the same as an acknowledged entry whose last sector was lost (ADR 67). */
+  /** A power failure loses whole sectors, and this log is shorter than one. */
   @Test
-  void rejectsHalfWrittenLastEntry() throws IOException {
+  void rejectsLastEntryThatIsZeroFromWithinSector() throws IOException {
     cluster.start(SITE, true);
     cluster.commitNoOp(SITE);
     cluster.stopWithoutSnapshot(SITE);

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -529,6 +530,22 @@ public abstract class FenceContract extends RealServerTestBase {
     }
     assertFalse(server.facts().isReadOnly());
     server.fence();
+    assertFalse(server.vitals().activity().xaCommittedWhileReadOnly());
+  }
+
+  @Test
+  void doesNotReportFirstXaCommitThatWaitedForAckBeforeFence() throws Exception {
+    promote();
+    server.setSemiSyncSource(true);
+    assertFalse(server.facts().isReadOnly());
+    Connection app = client("app");
+    Rows.query(app, "XA START 'x'; INSERT INTO app.t (v) VALUES (1); XA END 'x'");
+    var commit = new FutureTask<>(() -> Rows.query(app, "XA COMMIT 'x' ONE PHASE"));
+    Thread.startVirtualThread(commit);
+    var _ = server.awaitFacts("the commit waits", f -> f.semiSync().waitingSessions() > 0);
+    server.fence();
+    server.setSemiSyncSource(false);
+    assertThrows(ExecutionException.class, commit::get);
     assertFalse(server.vitals().activity().xaCommittedWhileReadOnly());
   }
 

@@ -76,7 +76,7 @@ final class XaMonitor {
     replicating = facts.isReadOnly() && facts.isIoThreadStarted();
     if (context.dialect().mariaDb() || !facts.isReadOnly()) {
       if (!context.dialect().mariaDb()) {
-        countOrdinaryCommits(connection);
+        countOrdinaryCommits(connection, facts.semiSync().waitingSessions() > 0);
       }
       ownGtids = null;
       prepared = "";
@@ -108,10 +108,16 @@ final class XaMonitor {
   /**
    * Keeps the commits of a writable server from counting after its fence. The counter is read
    * rarely until a client has used XA, because the query is not cheap.
+   *
+   * @param commitsWait whether commits wait for an ACK, and so may become errant
    */
-  private void countOrdinaryCommits(Connection connection) throws SQLException {
+  private void countOrdinaryCommits(Connection connection, boolean commitsWait)
+      throws SQLException {
     long nowNanos = context.clock.getAsLong();
-    if (ownGtids == null && commitCount == 0 && nowNanos - countedAtNanos < UNUSED_INTERVAL_NANOS) {
+    if (!commitsWait
+        && ownGtids == null
+        && commitCount == 0
+        && nowNanos - countedAtNanos < UNUSED_INTERVAL_NANOS) {
       return;
     }
     List<List<Map<String, String>>> results =

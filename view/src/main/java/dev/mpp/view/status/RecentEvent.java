@@ -24,7 +24,7 @@ public record RecentEvent(String kind, List<String> facts) {
       List<RecentRevert> caused = remaining.stream().filter(outage::isCauseOf).toList();
       remaining.removeAll(caused);
       List<String> facts = new ArrayList<>(outage.facts());
-      caused.forEach(revert -> facts.add("automatic rejoin: " + revert.describe()));
+      caused.forEach(revert -> facts.add("automatic rejoin: " + outage.describeRevert(revert)));
       events.add(new RecentEvent(outage.kind(), facts));
     }
     remaining.removeIf(revert -> !revert.isShownByItself());

@@ -63,6 +63,13 @@ public record RecentOutage(Outage outage, long ageNanos) {
         && (outage.durationNanos().isEmpty() || revert.ageMillis() * 1_000_000 <= ageNanos);
   }
 
+  /** Adds the age of a revert that may have preceded this failover. */
+  String describeRevert(RecentRevert revert) {
+    return revert.ageMillis() * 1_000_000 <= ageNanos
+        ? revert.describe()
+        : revert.describeWithAge();
+  }
+
   /** Returns when and where the outage ended, its duration if known, and its data loss. */
   public List<String> facts() {
     List<String> facts = new ArrayList<>();

@@ -117,7 +117,7 @@ public final class StatusSummary {
   private static List<String> indentFacts(List<String> facts, int width) {
     List<String> lines = new ArrayList<>();
     for (String fact : facts) {
-      CliText.wrapWithHangingIndent(
+      CliText.wrapKeepingCommand(
               CliText.sanitize(fact), Math.max(MIN_FACT_WIDTH, width - LABEL_WIDTH))
           .forEach(line -> lines.add(" ".repeat(LABEL_WIDTH) + line));
     }

@@ -105,7 +105,10 @@ final class WatchScreen {
           showDetails
               ? StatusSummary.verdictBlocks(reply, width)
               : StatusSummary.footerLines(reply, width);
-      verdicts.forEach(line -> lines.add(formatVerdict(line)));
+      // A long command is not wrapped, but the screen counts its rows.
+      verdicts.stream()
+          .flatMap(line -> CliText.wrapWithHangingIndent(line, width).stream())
+          .forEach(line -> lines.add(formatVerdict(line)));
       lines.add("");
       appendSites(reply, size.columns(), lines);
       lines.add("");

@@ -10,9 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Text formatting helpers for terminal output. */
 public final class CliText {
+  private static final Pattern FINAL_COMMAND =
+      Pattern.compile(
+          "(?<!\\S)mpp(?: [a-z]+){1,2}(?: [^-\\s]\\S*)?(?: --[a-z-]+(?: [^-\\s][^\\s,;]*)?)+$");
+
   private CliText() {}
 
   /** Converts untrusted text to a single line without control characters. */
@@ -52,6 +58,23 @@ public final class CliText {
     if (!rest.isEmpty()) {
       wrap(rest, width - 2).forEach(line -> lines.add("  " + line));
     }
+    return lines;
+  }
+
+  /**
+   * Like {@link #wrapWithHangingIndent}, but keeps an {@code mpp} command with options at the end
+   * of the text on one line, however long, so that it can be copied.
+   */
+  public static List<String> wrapKeepingCommand(String text, int width) {
+    Matcher command = FINAL_COMMAND.matcher(text);
+    if (text.length() <= width || !command.find()) {
+      return wrapWithHangingIndent(text, width);
+    }
+    if (command.start() == 0) {
+      return List.of(text);
+    }
+    var lines = new ArrayList<>(wrapWithHangingIndent(text.substring(0, command.start()), width));
+    lines.add("  " + command.group());
     return lines;
   }
 

@@ -32,6 +32,9 @@ final class CachedReseedForecast {
   private CompletableFuture<Result> newest;
   private List<Finding> notes = List.of();
 
+  /** Whether the last forecast failed. Only one forecast runs at a time. */
+  private boolean hasFailed;
+
   CachedReseedForecast(ServerAddress server, LongSupplier nanos) {
     this.server = server;
     this.nanos = nanos;
@@ -61,6 +64,7 @@ final class CachedReseedForecast {
     try (ServerSession session = ServerSession.open(server, account, CONNECT_TIMEOUT)) {
       long startNanos = nanos.getAsLong();
       List<Finding> found = ReseedForecast.check(session);
+      hasFailed = false;
       long endNanos = nanos.getAsLong();
       long intervalNanos = (endNanos - startNanos) * INTERVAL_TO_COST_RATIO;
       return new Result(
@@ -71,9 +75,12 @@ final class CachedReseedForecast {
   }
 
   private Result retryLater(IOException failure) {
-    long delayNanos =
-        ServerSession.isRejectedByServer(failure) ? RETRY_DELAY_NANOS : MIN_INTERVAL_NANOS;
+    boolean isRejected = ServerSession.isRejectedByServer(failure);
+    // A fence or a restart ends one forecast, and leaves the previous one valid.
+    boolean keepsNotes = !isRejected && !hasFailed;
+    hasFailed = true;
     return new Result(
-        List.of(ReseedForecast.describeFailure(failure)), nanos.getAsLong() + delayNanos);
+        keepsNotes ? notes : List.of(ReseedForecast.describeFailure(failure)),
+        nanos.getAsLong() + (isRejected ? RETRY_DELAY_NANOS : MIN_INTERVAL_NANOS));
   }
 }

@@ -227,9 +227,12 @@ public final class ServerDiagnosis {
         if (view.isActiveWithoutDeadMan()) {
           yield Optional.of(faults.lacksDeadManSwitch());
         }
-        yield lockQueue.isEmpty()
-            ? Optional.empty()
-            : Optional.of(faults.of(FaultCode.SESSIONS_BLOCKED, lockQueue));
+        if (!lockQueue.isEmpty()) {
+          yield Optional.of(faults.of(FaultCode.SESSIONS_BLOCKED, lockQueue));
+        }
+        yield probe.isPreventedByLock()
+            ? Optional.of(faults.of(FaultCode.COMMITS_UNTESTED, probe.detail()))
+            : Optional.empty();
       }
     };
   }

@@ -27,6 +27,11 @@ public record CommitProbe(
     return outcome == Outcome.STALLED && delay != CommitDelay.LOCK;
   }
 
+  /** Returns whether a lock on MPP's own table keeps the heartbeat from testing commits. */
+  public boolean isPreventedByLock() {
+    return outcome == Outcome.UNKNOWN && delay == CommitDelay.LOCK;
+  }
+
   public boolean isStalledOrFailed() {
     return outcome == Outcome.STALLED || outcome == Outcome.FAILED;
   }

@@ -304,6 +304,13 @@ public enum FaultCode {
       "commits",
       new Condition("commits slowly", "has been committing slowly"),
       "check the disk and load of HOST:PORT, and the link to its semi-sync replica"),
+  COMMITS_UNTESTED(
+      "commits-untested",
+      ERROR,
+      IMPAIRMENT,
+      "commits",
+      new Condition("blocks MPP's test commits", "has been blocking MPP's test commits"),
+      "end the session that locks mpp.canary on HOST:PORT, with KILL"),
   WAITING_FOR_ACK(
       "waiting-for-ack",
       ERROR,

@@ -809,6 +809,21 @@ public class ServiceVerdictTest {
   }
 
   @Test
+  void isDegradedWhileLockPreventsHeartbeats() {
+    var locked = new CommitProbe(CommitProbe.Outcome.UNKNOWN, 0, "locked", false, CommitDelay.LOCK);
+    assertVerdict(
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 blocks MPP's test commits (locked);"
+            + " writable at site1 (10.1.0.1); site2 ready to take over -> end the session that"
+            + " locks mpp.canary on 10.1.0.1:3306, with KILL [commits-untested]",
+        healthySnapshot(
+            with(
+                ACTIVE,
+                "facts",
+                ACTIVE.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(locked)))),
+            STANDBY));
+  }
+
+  @Test
   void reportsSlowCommits() {
     var slow =
         new CommitProbe(CommitProbe.Outcome.DONE, 1400, "up to 1.4 s", false, CommitDelay.SLOW);

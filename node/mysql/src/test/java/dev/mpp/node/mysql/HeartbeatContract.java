@@ -268,9 +268,22 @@ abstract class HeartbeatContract extends RealServerTestBase {
 
   @Test
   void reportsLockedTableWithoutBlockingPolls() throws Exception {
-    assertStallsUnderLock(
-        "LOCK TABLES mpp.canary WRITE",
-        "Waiting for table metadata lock (blocked by LOCK TABLES or DDL on mpp.canary)");
+    assertPreventsHeartbeats("LOCK TABLES mpp.canary WRITE", "LOCK TABLES or DDL");
+  }
+
+  /** The lock stops no client, so the result must be neither a success nor a stall. */
+  private void assertPreventsHeartbeats(String lockSql, String detail) throws Exception {
+    try (Connection holder = db.connectAsRoot()) {
+      Rows.query(holder, lockSql);
+      CommitProbe probe =
+          Awaitility.await("the lock is reported")
+              .until(
+                  () -> server.vitals().commitProbe(), result -> result.detail().contains(detail));
+      assertTrue(probe.isPreventedByLock(), probe::toString);
+      server.awaitFacts("polls report it", facts -> facts.commitProbe().isPreventedByLock());
+      db.execute("CREATE OR REPLACE VIEW app.still_writable AS SELECT 1");
+    }
+    server.awaitCommits(Outcome.DONE);
   }
 
   /** The scan of application events, which runs every ten seconds, also reads the canary table. */
@@ -433,12 +446,8 @@ abstract class HeartbeatContract extends RealServerTestBase {
 
   @Test
   void doesNotReportFailingCommitsWhileReaderLocksRowsOfCanary() throws Exception {
-    try (Connection reader = db.connectAsRoot()) {
-      Rows.query(reader, "BEGIN; SELECT * FROM mpp.canary LOCK IN SHARE MODE");
-
-      assertContains(server.awaitCommits(Outcome.UNKNOWN).detail(), "locked rows of mpp.canary");
-    }
-    server.awaitCommits(Outcome.DONE);
+    assertPreventsHeartbeats(
+        "BEGIN; SELECT * FROM mpp.canary LOCK IN SHARE MODE", "locked rows of mpp.canary");
   }
 
   /**

@@ -46,7 +46,7 @@ class MariaDbPollFailureIT extends PollFailureContract {
     server.promote(1);
     closeLater(new DeadManLockRenewer(server));
     server.awaitCommits(CommitProbe.Outcome.DONE);
-    Rows.query(closeLater(db.connectAsRoot()), "LOCK TABLES mpp.canary WRITE");
+    Rows.query(closeLater(db.connectAsRoot()), "FLUSH TABLES WITH READ LOCK");
     server.awaitCommits(CommitProbe.Outcome.STALLED);
     slowDownPolls(db, "30");
     server.awaitPollFailure(PollFailure.OVERLOADED);

@@ -51,17 +51,6 @@ import org.jspecify.annotations.Nullable;
 final class CommitHeartbeat {
   private static final long STALL_THRESHOLD_MILLIS = 1500;
 
-  /** Longer than a row lock timeout of one second, which MySQL checks only once a second. */
-  private static final long ROW_LOCK_WAIT_MILLIS = 3000;
-
-  /** Any account that may read the table can lock its rows, which blocks no application's write. */
-  private static final CommitProbe ROWS_LOCKED =
-      new CommitProbe(
-          Outcome.UNKNOWN,
-          0,
-          "another transaction has locked rows of mpp.canary, so MPP cannot test commits: find it in"
-              + " information_schema.INNODB_TRX, and KILL its session");
-
   private static final long NEVER = Long.MIN_VALUE;
   private static final int READ_TIMEOUT_MILLIS =
       (int) LoginProgress.FROZEN_SERVER_TIMEOUT.toMillis();
@@ -264,8 +253,8 @@ final class CommitHeartbeat {
       }
     } catch (ServerCallException e) {
       if (ServerError.LOCK_WAIT_TIMEOUT.matches(e.errorCode())) {
-        // An earlier heartbeat that is still stalled also locks the row.
-        lastResult = unresolvedStall.equals(CommitProbe.NONE) ? ROWS_LOCKED : CommitProbe.NONE;
+        // The session's lock_wait_timeout may also end a wait for the whole table.
+        recordResult(lastResult.isPreventedByLock() ? lastResult : StallInspector.ROWS_LOCKED);
       } else if (e.kind() == ServerCallException.Kind.SQL) {
         recordResult(resultOfError(e));
       } else {
@@ -323,8 +312,7 @@ final class CommitHeartbeat {
           return;
         }
         long elapsedMillis = (context.clock.getAsLong() - startNanos) / 1_000_000;
-        if (elapsedMillis
-            >= (lastResult.equals(ROWS_LOCKED) ? ROW_LOCK_WAIT_MILLIS : STALL_THRESHOLD_MILLIS)) {
+        if (elapsedMillis >= STALL_THRESHOLD_MILLIS) {
           CommitProbe stall = inspector.inspect(elapsedMillis, polledProgress);
           if (!commit.isDone() && !latency.isUsual(elapsedMillis)) {
             recordResult(stall);
@@ -378,6 +366,10 @@ final class CommitHeartbeat {
   }
 
   private void recordResult(CommitProbe result) {
+    if (result.isPreventedByLock() && !unresolvedStall.equals(CommitProbe.NONE)) {
+      lastResult = CommitProbe.NONE; // An earlier heartbeat that is still stalled holds the lock.
+      return;
+    }
     diskFull = result.diskFull() || (diskFull && result.outcome() != Outcome.DONE);
     lastResult = result;
     unresolvedStall = CommitProbe.NONE;
@@ -406,7 +398,8 @@ final class CommitHeartbeat {
     // Whatever stalls the heartbeat would block this query too.
     if (!context.reachable
         || !context.adminSession.isIdle()
-        || lastResult().outcome() == Outcome.STALLED) {
+        || lastResult().outcome() == Outcome.STALLED
+        || lastResult().equals(StallInspector.TABLE_LOCKED)) {
       return;
     }
     long nowNanos = context.clock.getAsLong();

@@ -22,6 +22,16 @@ import java.util.OptionalLong;
  * which needs a temporary table on disk. Not thread-safe.
  */
 final class StallInspector {
+  /** Any account that may read the table can lock its rows, which blocks no application's write. */
+  static final CommitProbe ROWS_LOCKED =
+      preventedByLock(
+          "another transaction has locked rows of mpp.canary: find it in"
+              + " information_schema.INNODB_TRX");
+
+  /** A heartbeat uses no application table, so this lock says nothing about clients' writes. */
+  static final CommitProbe TABLE_LOCKED =
+      preventedByLock("another session has locked mpp.canary with LOCK TABLES or DDL");
+
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
   private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMillis(400).toNanos();
 
@@ -38,8 +48,9 @@ final class StallInspector {
       SHOW GLOBAL STATUS WHERE Variable_name IN ('Innodb_lsn_current', 'Innodb_lsn_flushed', \
       'Innodb_redo_log_current_lsn', 'Innodb_redo_log_flushed_to_disk_lsn');\
       SELECT @@global.innodb_flush_log_at_timeout AS seconds;\
-      SELECT trx_mysql_thread_id AS id FROM information_schema.INNODB_TRX \
-      WHERE trx_rows_modified >= 10000\
+      SELECT trx_mysql_thread_id AS id, trx_rows_modified >= 10000 AS is_large, \
+      trx_state = 'LOCK WAIT' AS is_waiting FROM information_schema.INNODB_TRX \
+      WHERE trx_rows_modified >= 10000 OR trx_state = 'LOCK WAIT'\
       """;
 
   private final ManagedServerContext context;
@@ -52,6 +63,7 @@ final class StallInspector {
   // Written on the thread that runs the queries.
   private volatile String state = "";
   private volatile boolean diskFull;
+  private volatile boolean waitsForRowLock;
 
   private CommitDelay delay = CommitDelay.UNKNOWN;
 
@@ -67,6 +79,10 @@ final class StallInspector {
     this.sessionId = sessionId;
     this.binlogBytesBefore = binlogBytesBefore;
     this.nextSampleAtNanos = context.clock.getAsLong();
+  }
+
+  private static CommitProbe preventedByLock(String detail) {
+    return new CommitProbe(Outcome.UNKNOWN, 0, detail, false, CommitDelay.LOCK);
   }
 
   /** Returns the bytes that MySQL has written to its binary log, or 0 if the server cannot tell. */
@@ -122,6 +138,7 @@ final class StallInspector {
         intervalNanos = SAMPLE_INTERVAL_NANOS;
       } catch (ServerCallException e) {
         // The same cause may block the queries, so the last known state is kept.
+        waitsForRowLock = false; // A wait for a row ends within two seconds.
         delay = CommitDiagnostics.isWaitingForLock(state) ? CommitDelay.LOCK : CommitDelay.UNKNOWN;
         if (CommitDiagnostics.isDiskFull(e)) {
           diskFull = true;
@@ -139,6 +156,12 @@ final class StallInspector {
           elapsedMillis,
           CommitDiagnostics.explainState(state),
           diskFull);
+    }
+    if (CommitDiagnostics.isWaitingForTableLock(state)) {
+      return TABLE_LOCKED;
+    }
+    if (waitsForRowLock) {
+      return ROWS_LOCKED;
     }
     String detail =
         switch (delay) {
@@ -165,6 +188,7 @@ final class StallInspector {
   private StallSample readSample(Connection connection, long elapsedMillis, long transactions)
       throws SQLException {
     long atNanos = context.clock.getAsLong();
+    waitsForRowLock = false;
     List<Map<String, String>> sessions = readSessions(connection);
     recordState(connection, sessions, elapsedMillis);
     if (diskFull
@@ -178,7 +202,13 @@ final class StallInspector {
             ? Rows.toVariableMap(results.getFirst())
             : Map.of();
     List<Long> largeWriters =
-        results.getLast().stream().map(row -> Rows.number(row, "id")).toList();
+        results.getLast().stream()
+            .filter(row -> Rows.isOn(row, "is_large"))
+            .map(row -> Rows.number(row, "id"))
+            .toList();
+    waitsForRowLock =
+        results.getLast().stream()
+            .anyMatch(row -> Rows.number(row, "id") == sessionId && Rows.isOn(row, "is_waiting"));
     boolean large =
         sessions.stream()
             .anyMatch(

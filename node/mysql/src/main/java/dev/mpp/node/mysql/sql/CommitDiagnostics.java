@@ -42,6 +42,12 @@ public final class CommitDiagnostics {
         && (state.endsWith("lock") || state.endsWith("table flush"));
   }
 
+  /** Returns whether the state is a wait for one table, as caused by LOCK TABLES or DDL. */
+  public static boolean isWaitingForTableLock(String state) {
+    return state.equals("Waiting for table metadata lock")
+        || state.equals("Waiting for table level lock");
+  }
+
   /** Returns whether the state is that of a commit, in MariaDB's or MySQL's wording. */
   public static boolean isCommitting(String state) {
     return state.equals("Commit") || state.equals("waiting for handler commit");
@@ -55,8 +61,6 @@ public final class CommitDiagnostics {
           case "Waiting for backup lock" -> "blocked by FLUSH TABLES WITH READ LOCK or a backup";
           case "Waiting for global read lock", "Waiting for commit lock" ->
               "blocked by FLUSH TABLES WITH READ LOCK";
-          case "Waiting for table metadata lock", "Waiting for table level lock" ->
-              "blocked by LOCK TABLES or DDL on mpp.canary";
           case String other when DISK_FULL_STATES.contains(other) -> DISK_FULL_MESSAGE;
           case "waiting for handler commit" ->
               "the server is not writing its binary log or data; check the error log for"

@@ -86,7 +86,7 @@ CREATE TABLE IF NOT EXISTS mpp.pacing (
 CREATE TABLE IF NOT EXISTS mpp.revert_check (
   server_id INT UNSIGNED NOT NULL PRIMARY KEY,
   promotion DECIMAL(20, 6) NOT NULL,
-  rows_differ TINYINT NOT NULL DEFAULT 0
+  rows_differ TINYINT NOT NULL
 ) ENGINE = InnoDB;
 
 -- The MEMORY tables that a restart has emptied here, but not on the ACTIVE server. Not replicated.

@@ -121,8 +121,8 @@ public final class RevertedRowComparison {
               "DELETE FROM mpp.revert_check WHERE NOT (" + RejoinStateReader.VALID_CHECK + ")");
           updateCheck(
               connection,
-              "INSERT IGNORE INTO mpp.revert_check (server_id, promotion)"
-                  + " SELECT @@global.server_id, COALESCE(UNIX_TIMESTAMP(MAX(at)), 0) FROM mpp.armed");
+              "INSERT IGNORE INTO mpp.revert_check (server_id, promotion, rows_differ)"
+                  + " SELECT @@global.server_id, COALESCE(UNIX_TIMESTAMP(MAX(at)), 0), 0 FROM mpp.armed");
         });
   }
 

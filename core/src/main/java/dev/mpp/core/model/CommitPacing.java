@@ -7,7 +7,8 @@ import java.util.Locale;
  * only displayed; no decision about fencing or promotion depends on it. See ADR 80.
  *
  * @param delayMicros 0 if commits are not delayed
- * @param insufficient whether the budget has been exceeded for 10 s although commits are delayed
+ * @param insufficient whether the budget has been exceeded for 10 s although commits are delayed;
+ *     without a delay, MPP has ended the delay because it did not reduce the backlog
  * @param error why the delay could not be set, for operators; empty if there is no problem
  */
 public record CommitPacing(long delayMicros, boolean insufficient, String error) {

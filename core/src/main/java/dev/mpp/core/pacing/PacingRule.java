@@ -17,6 +17,8 @@ import java.util.OptionalDouble;
  *   <li>The delay quickly follows the ratio of the measured commit rate to the allowed rate. This
  *       needs no knowledge of the number of clients or of their latency.
  * </ol>
+ *
+ * <p>{@link PacingTrial} suspends a delay that does not reduce the backlog.
  */
 public final class PacingRule {
   public static final Duration INTERVAL = Duration.ofMillis(250);
@@ -63,6 +65,7 @@ public final class PacingRule {
    * @param polls the measurements since the successor fell behind, counted up to two
    * @param blindSteps the consecutive calls without a usable measurement
    * @param overBudgetSteps the consecutive calls with a catch-up time that exceeds the budget
+   * @param trial whether the delay has reduced the backlog
    */
   public record State(
       CommitPacing pacing,
@@ -70,13 +73,33 @@ public final class PacingRule {
       double applyRate,
       int polls,
       int blindSteps,
-      int overBudgetSteps) {
+      int overBudgetSteps,
+      PacingTrial trial) {
     /** The successor keeps up, or a delay would not help it. */
-    public static final State IDLE = new State(CommitPacing.NONE, ApplyBacklog.EMPTY, 0, 0, 0, 0);
+    public static final State IDLE =
+        new State(CommitPacing.NONE, ApplyBacklog.EMPTY, 0, 0, 0, 0, PacingTrial.NONE);
 
-    /** Returns whether the next call needs no commit rate. */
+    /** Returns whether there is nothing to remember. */
     public boolean isIdle() {
-      return polls == 0;
+      return !needsCommitRate() && trial.equals(PacingTrial.NONE);
+    }
+
+    /** Returns whether the next call uses the commit rate. */
+    public boolean needsCommitRate() {
+      return polls > 0;
+    }
+
+    /** The warning of a failed trial lasts until the successor is within the budget. */
+    private State withTrial(PacingTrial next) {
+      boolean insufficient = next.failures() > 0 || pacing.insufficient();
+      return new State(
+          new CommitPacing(pacing.delayMicros(), insufficient, ""),
+          backlog,
+          applyRate,
+          polls,
+          blindSteps,
+          overBudgetSteps,
+          next);
     }
   }
 
@@ -88,6 +111,14 @@ public final class PacingRule {
    *     not measured
    */
   public static State next(
+      State state, FailoverBudget budget, ApplyBacklog backlog, OptionalDouble commitRate) {
+    State paced =
+        state.trial().isSuspended() ? State.IDLE : pace(state, budget, backlog, commitRate);
+    PacingTrial trial = state.trial().next(budget, backlog, paced.pacing().isDelaying());
+    return (trial.isSuspended() ? State.IDLE : paced).withTrial(trial);
+  }
+
+  private static State pace(
       State state, FailoverBudget budget, ApplyBacklog backlog, OptionalDouble commitRate) {
     return switch (backlog.state()) {
       case STOPPED, STALLED -> State.IDLE;
@@ -107,7 +138,8 @@ public final class PacingRule {
             state.applyRate(),
             state.polls(),
             state.blindSteps() + 1,
-            state.overBudgetSteps())
+            state.overBudgetSteps(),
+            state.trial())
         : State.IDLE;
   }
 
@@ -140,7 +172,8 @@ public final class PacingRule {
         applyRate,
         polls,
         0,
-        overBudgetSteps);
+        overBudgetSteps,
+        state.trial());
   }
 
   /** Discards the first measurement, during which the applier may still have been idle. */

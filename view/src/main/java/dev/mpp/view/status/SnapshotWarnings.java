@@ -159,14 +159,22 @@ public final class SnapshotWarnings {
     if (pacing.insufficient() || !pacing.error().isEmpty()) {
       String problem =
           pacing.insufficient()
-              ? "a failover would exceed failover-budget although commits are delayed by "
-                  + pacing.formatDelay()
-                  + "; reduce the write load, or speed up the standby's applier"
+              ? describeExceededBudget(pacing)
               : "failover-budget is not enforced, because the ACTIVE server's commits cannot be delayed: "
                   + pacing.error();
       warnings.add(
           new NodeWarning(FaultCode.FAILOVER_BUDGET, service.name(), service + ": " + problem));
     }
+  }
+
+  private static String describeExceededBudget(CommitPacing pacing) {
+    return pacing.isDelaying()
+        ? "a failover would exceed failover-budget although commits are delayed by "
+            + pacing.formatDelay()
+            + "; reduce the write load, or speed up the standby's applier"
+        : "a failover would exceed failover-budget, and MPP has stopped delaying commits because that"
+            + " did not reduce the standby's backlog; throttle batch jobs, give their tables a"
+            + " primary key, or speed up the standby's applier";
   }
 
   /** Reports ACTIVE servers that would stay writable if this process died. */

@@ -223,15 +223,80 @@ final class PacingModelTest {
   }
 
   @Test
-  void reportsThatMaximumDelayIsInsufficient() {
+  void endsDelayAndWarnsWhileBacklogKeepsGrowing() {
     clients = 300;
     run(8);
     assertFalse(state.pacing().insufficient());
-    assertEquals(50, run(10).delayMillis().getMax());
+    assertEquals(50, run(3).delayMillis().getMin());
+    run(3);
+    assertEquals(0, run(50).delayMillis().getMax());
     assertTrue(state.pacing().insufficient());
+    applied = committed;
     clients = 4;
     run(3);
+    assertTrue(state.isIdle());
+  }
+
+  /** A job's transactions are few, so the delay hardly slows it, but they fill the applier. */
+  @ParameterizedTest
+  @CsvSource({"0, 20", "1, 40", "2, 60", "3, 60", "4, 60"})
+  void leavesClientsAloneBesideBatchJob(int blockedSeconds, double rateBetweenBlocks) {
+    clients = 4;
+    latencyMillis = 15;
+    double delayedSeconds = 0;
+    while (nowMillis < 60_000) {
+      applierRate = 0;
+      delayedSeconds += run(blockedSeconds).delayMillis().getSum() / 1_000;
+      applierRate = rateBetweenBlocks;
+      delayedSeconds += run(4).delayMillis().getSum() / 1_000;
+    }
+    assertTrue(delayedSeconds > 1 && delayedSeconds <= 10, delayedSeconds + " s at 50 ms");
+    assertTrue(state.pacing().insufficient());
+  }
+
+  @Test
+  void triesDelayAgainAtGrowingIntervals() {
+    clients = 300;
+    run(70);
+    assertEquals(50, run(20).delayMillis().getMax());
+    assertEquals(0, run(110).delayMillis().getMax());
+    assertEquals(50, run(25).delayMillis().getMax());
+    assertEquals(0, run(220).delayMillis().getMax());
+  }
+
+  @Test
+  void reducesBacklogOnceDelayWorksAgain() {
+    clients = 130;
+    latencyMillis = 8;
+    run(14);
+    assertFalse(state.pacing().isDelaying());
+    clients = 20;
+    run(300);
+    assertTrue(run(30).catchUpSeconds().getMax() <= 2);
     assertFalse(state.pacing().insufficient());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"250, 2", "1000, 3", "5000, 10"})
+  void keepsDelayWhileLargeBacklogShrinks(int poll, int budgetSeconds) {
+    pollMillis = poll;
+    budget = Duration.ofSeconds(budgetSeconds);
+    latencyMillis = 4;
+    noise = 0.3;
+    committed += 100 * applierRate;
+    run(25);
+    assertTrue(run(200).delayMillis().getMin() > 0);
+  }
+
+  @Test
+  void endsWarningWithoutSuccessor() {
+    clients = 300;
+    run(20);
+    hasSuccessor = false;
+    run(2);
+    assertTrue(state.pacing().insufficient());
+    run(10);
+    assertTrue(state.isIdle());
   }
 
   /** The rule leaves applications most of the apply rate, so a large backlog shrinks slowly. */
@@ -307,8 +372,8 @@ final class PacingModelTest {
   private void pace() {
     double rate = (committed - committedAtLastStep) * 1_000 / PacingRule.INTERVAL.toMillis();
     OptionalDouble measured =
-        isMeasuring && !state.isIdle() ? OptionalDouble.of(rate) : OptionalDouble.empty();
-    isMeasuring = !state.isIdle();
+        isMeasuring && state.needsCommitRate() ? OptionalDouble.of(rate) : OptionalDouble.empty();
+    isMeasuring = state.needsCommitRate();
     committedAtLastStep = committed;
     state =
         PacingRule.next(

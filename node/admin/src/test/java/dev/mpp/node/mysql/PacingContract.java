@@ -73,6 +73,15 @@ abstract class PacingContract extends RealServerTestBase {
   }
 
   @Test
+  void reportsWarningAfterEndingDelay() throws Exception {
+    var ended = new CommitPacing(0, true, "");
+    await(
+        "polls report the warning",
+        () -> server.delegate.paceCommits(ended) && server.vitals().pacing().equals(ended));
+    assertEquals(OWN_SETTINGS, settings());
+  }
+
+  @Test
   void delaysCommitsAndRestoresOperatorSettings() throws Exception {
     await(
         "a heartbeat is delayed, but counts as a normal commit",

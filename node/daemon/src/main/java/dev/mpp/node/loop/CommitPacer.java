@@ -139,7 +139,7 @@ public final class CommitPacer extends PeriodicWorker {
     private PacingRule.State state = PacingRule.State.IDLE;
     private OptionalLong commitCount = OptionalLong.empty();
     private long countedAtNanos;
-    private boolean mayBeDelaying;
+    private boolean mustClearPacing;
     private long lastDelayAtNanos;
 
     /** The longest delay since the journal reported the start; empty outside such a period. */
@@ -171,30 +171,34 @@ public final class CommitPacer extends PeriodicWorker {
     }
 
     private void step(@Nullable Demand demand) {
-      if (demand == null || state.isIdle()) {
+      if (demand == null || !state.needsCommitRate()) {
         commitCount = OptionalLong.empty();
       }
       state =
           demand == null
               ? PacingRule.State.IDLE
-              : advance(state, demand, state.isIdle() ? OptionalDouble.empty() : measureRate());
+              : advance(
+                  state, demand, state.needsCommitRate() ? measureRate() : OptionalDouble.empty());
       CommitPacing pacing = state.pacing();
-      if (pacing.isDelaying()) {
-        mayBeDelaying = true;
-        if (server.paceCommits(pacing) && demand != null) {
+      if (!pacing.equals(CommitPacing.NONE)) {
+        mustClearPacing = true;
+        if (server.paceCommits(pacing) && pacing.isDelaying() && demand != null) {
           recordDelay(pacing, demand);
         }
-      } else if (mayBeDelaying) {
+      } else if (mustClearPacing) {
         // After a failure, the dead-man event or the server's maintenance removes the delay.
         var _ = server.paceCommits(pacing);
-        mayBeDelaying = false;
+        mustClearPacing = false;
       }
+      boolean suspended = state.trial().isSuspended();
       if (longestDelay.isPresent()
-          && (demand == null || clock.getAsLong() - lastDelayAtNanos >= QUIET_NANOS)) {
+          && (demand == null || suspended || clock.getAsLong() - lastDelayAtNanos >= QUIET_NANOS)) {
         append(
             demand == null ? firstDemand : demand,
             "OFF",
-            "commits are no longer delayed; the longest delay was "
+            "commits are no longer delayed"
+                + (suspended ? ", because the delay did not reduce the standby's backlog" : "")
+                + "; the longest delay was "
                 + longestDelay.get().formatDelay());
         longestDelay = Optional.empty();
       }

@@ -50,6 +50,7 @@ class CommitPacerTest {
   private NodeSnapshot snapshot;
   private long elapsedNanos;
   private long backlogMillis = 3_000;
+  private long growthMillis = 1_000;
   private final List<CommitPacing> requests = new ArrayList<>();
   private final List<String> journal = new ArrayList<>();
 
@@ -84,15 +85,15 @@ class CommitPacerTest {
     return SnapshotFixtures.NOW_NANOS + elapsedNanos;
   }
 
-  /** Runs for 15 s, with the pool that the function builds around a standby that falls behind. */
+  /** Runs for 9 s, with the pool that the function builds around a standby that falls behind. */
   private void run(Function<ServerView, List<ServerView>> pool) {
     runWithSnapshots(
         standby -> BacklogFixtures.snapshot(pool.apply(standby).toArray(ServerView[]::new)));
   }
 
   private void runWithSnapshots(Function<ServerView, NodeSnapshot> snapshots) {
-    for (int step = 0; step < 60; step++) {
-      backlogMillis += step % 4 == 0 ? 1_000 : 0;
+    for (int step = 0; step < 36; step++) {
+      backlogMillis += step % 4 == 0 ? growthMillis : 0;
       snapshot =
           SnapshotFixtures.withServiceChanges(
               snapshots.apply(standby(backlog(backlogMillis))),
@@ -134,12 +135,29 @@ class CommitPacerTest {
   }
 
   @Test
-  void warnsWhenMaximumDelayIsInsufficient() {
+  void warnsWhileDelayReducesExcessiveBacklog() {
+    backlogMillis = 40_000;
+    growthMillis = -300;
     run(standby -> List.of(ACTIVE, standby));
     assertEquals(List.of(), warnings(requests.getFirst()));
+    run(standby -> List.of(ACTIVE, standby));
     assertEquals(new CommitPacing(PacingRule.MAX_DELAY_MICROS, true, ""), requests.getLast());
     assertTrue(warnings(requests.getLast()).getFirst().contains("delayed by 50.0 ms"));
     assertEquals(List.of("ON"), journal);
+  }
+
+  @Test
+  void endsUselessDelayAndWarnsUntilStandbyHasCaughtUp() {
+    run(standby -> List.of(ACTIVE, standby));
+    run(standby -> List.of(ACTIVE, standby));
+    assertEquals(List.of("ON", "OFF"), journal);
+    requests.clear();
+    run(standby -> List.of(ACTIVE, standby));
+    assertFalse(requests.stream().anyMatch(CommitPacing::isDelaying));
+    assertTrue(warnings(requests.getLast()).getFirst().contains("has stopped delaying commits"));
+    run(_ -> List.of(ACTIVE, standby(ApplyBacklog.EMPTY)));
+    assertEquals(CommitPacing.NONE, requests.getLast());
+    assertEquals(List.of("ON", "OFF"), journal);
   }
 
   @Test

@@ -62,10 +62,12 @@ final class GroupCommitDelay {
     mayBeSet |= pacing.isDelaying();
     try {
       boolean delaying =
-          context.pacingSession.callWithPollTimeout(
-              connection -> call(connection, pacing.delayMicros()));
-      report = new Report(delaying ? pacing : CommitPacing.NONE, 0, context.clock.getAsLong());
-      return delaying == pacing.isDelaying();
+          mayBeSet
+              && context.pacingSession.callWithPollTimeout(
+                  connection -> call(connection, pacing.delayMicros()));
+      boolean done = delaying == pacing.isDelaying();
+      report = new Report(done ? pacing : CommitPacing.NONE, 0, context.clock.getAsLong());
+      return done;
     } catch (ServerCallException e) {
       previousMicros = OptionalLong.empty();
       int failures = report.failures() + 1;

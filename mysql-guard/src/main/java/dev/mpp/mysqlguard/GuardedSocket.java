@@ -131,7 +131,18 @@ final class GuardedSocket extends Socket {
   @Override
   public void close() throws IOException {
     validatedInput.close();
-    rawSocket.close();
+    try {
+      rawSocket.close();
+    } finally {
+      // Any inherited method that reads or sets an option opens a second, unconnected socket.
+      super.close();
+    }
+  }
+
+  /** The TLS layer reads this option whenever a connection ends. */
+  @Override
+  public int getSoLinger() throws SocketException {
+    return rawSocket.getSoLinger();
   }
 
   @Override

@@ -51,7 +51,7 @@ public sealed interface SiteCommand {
       String reason)
       implements SiteCommand {}
 
-  /** Reads whether another site's server is writable, and changes nothing. */
+  /** Reads whether another site's server is writable or has unlogged writes. Changes nothing. */
   record CheckRemoteServer(
       ServiceName service, ServerAddress server, long commandId, long budgetNanos)
       implements SiteCommand {}

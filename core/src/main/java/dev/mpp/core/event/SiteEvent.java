@@ -176,13 +176,16 @@ public sealed interface SiteEvent {
    *
    * @param writable whether the server answered and is not read-only
    * @param finalPosition the server's executed GTIDs, if it answered and is read-only
+   * @param hasUnloggedWrites whether the read-only server may hold commits that it accepted without
+   *     its binary log (R37)
    */
   record RemoteServerChecked(
       ServiceName service,
       ServerAddress server,
       long commandId,
       boolean writable,
-      Optional<GtidSet> finalPosition)
+      Optional<GtidSet> finalPosition,
+      boolean hasUnloggedWrites)
       implements ServiceEvent {}
 
   /**

@@ -18,6 +18,8 @@ public record LeaseTiming(
     double drift,
     long claimStaggerNanos,
     long deadManWorstCaseNanos) {
+  /** How long a promotion waits for the direct fences of the former ACTIVE site's servers. */
+  public static final long DIRECT_FENCE_BUDGET_NANOS = 500_000_000L;
 
   /** A failsafe permit lasts this much longer than the dead-man lock's timeout: one heartbeat. */
   public static final long PERMIT_MARGIN_NANOS = 1_000_000_000L;

@@ -15,6 +15,7 @@ import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.LossReporter;
 import dev.mpp.core.service.consistency.OlderCopyDetector;
 import dev.mpp.core.service.consistency.UnknownAckDetector;
+import dev.mpp.core.service.consistency.UnloggedWriteInspector;
 import dev.mpp.core.service.consistency.UnsentWriteDetector;
 import dev.mpp.core.service.consistency.WritablePeriodTracker;
 import dev.mpp.core.service.continuity.WriterContinuity;
@@ -106,6 +107,7 @@ final class ServiceComponents {
   final WritePermissionController writePermission;
   final FencingCoordinator fencing;
   final FormerWriterFencer formerWriterFencer;
+  final UnloggedWriteInspector unloggedWrites;
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
   final CrashDetector crashDetector;
@@ -213,6 +215,7 @@ final class ServiceComponents {
     poolDriver = new PoolDriver(context, initialElection, strictMode, candidates, promotionQueue);
     var riskRecorder =
         new PromotionRiskRecorder(context, unsentWrites, lossEstimator, lossReporter);
+    unloggedWrites = new UnloggedWriteInspector(context, unsentWrites);
     promotionCoordinator =
         new PromotionCoordinator(
             context,
@@ -225,6 +228,7 @@ final class ServiceComponents {
             singleSite,
             discovery,
             permitExpiry,
+            unloggedWrites,
             promotionQueue,
             poolDriver,
             riskRecorder);

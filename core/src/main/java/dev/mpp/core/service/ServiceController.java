@@ -308,9 +308,12 @@ public final class ServiceController implements RunningService {
       case SiteEvent.FenceDone e -> {
         components.fencing.onFenceDone(e, step);
         components.formerWriterFencer.onFenceDone(e, step);
+        components.unloggedWrites.onFenceDone(e, step);
       }
-      case SiteEvent.RemoteServerChecked e ->
-          components.formerWriterFencer.onServerChecked(e, step);
+      case SiteEvent.RemoteServerChecked e -> {
+        components.formerWriterFencer.onServerChecked(e, step);
+        components.unloggedWrites.onServerChecked(e, step);
+      }
       case SiteEvent.HookDone e -> components.fencing.onHookDone(e, step);
       case SiteEvent.PrepareDone e -> components.promotionCoordinator.onPrepareDone(e, step);
       case SiteEvent.MakeWritableDone e ->
@@ -457,6 +460,7 @@ public final class ServiceController implements RunningService {
     components.unknownAcks.update(step);
     components.writeEvidence.update(step);
     components.positionTracker.update(step);
+    components.unloggedWrites.update(step);
     components.riskTracker.exchangeRiskNotifications(step);
     components.lossReporter.update(step);
   }

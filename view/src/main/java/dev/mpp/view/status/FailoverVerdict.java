@@ -4,6 +4,7 @@ import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.diagnosis.SiteDiagnosis;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.CommitProbe;
+import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.PromotionBlocker;
@@ -181,6 +182,12 @@ record FailoverVerdict(
             .filter(server -> writer.isEmpty() || writer.get().equals(server.address()))
             .anyMatch(
                 server -> server.facts().filter(f -> !f.integrity().risks().isEmpty()).isPresent());
+    Optional<PromotionBlocker> unsentWrites = lastSite.flatMap(this::findUnsentWritesBlocker);
+    if (unsentWrites.isPresent()) {
+      return outage
+          .down(code, text, Clauses.split(unsentWrites.get().remedy()))
+          .withDataRisks(List.of("only " + lastSite.get() + " has all the data"));
+    }
     List<String> listBlockers = List.of("mpp ready --blockers " + evidence.name());
     if (hasConsistencyRisk
         || lastSite
@@ -199,6 +206,31 @@ record FailoverVerdict(
     return outage
         .down(code, text, writerFault.map(problems::remedyFor).orElse(listBlockers))
         .withDataRisks(completeCopy);
+  }
+
+  /**
+   * Returns the blocker of a site that lacks writes which the last ACTIVE site never sent. The
+   * operator then chooses between those writes and a takeover (R37). Any other fault that the last
+   * ACTIVE site reports comes first.
+   */
+  private Optional<PromotionBlocker> findUnsentWritesBlocker(SiteId lastSite) {
+    if (evidence.pool(lastSite).isPresent()
+        && !hasServerWith(ConsistencyRisk.UNLOGGED_WRITES, lastSite)) {
+      return Optional.empty();
+    }
+    return evidence
+        .sites()
+        .filter(site -> !site.equals(lastSite) && hasServerWith(ConsistencyRisk.GTID_REUSE, site))
+        .sorted(Comparator.comparing(site -> !evidence.entry().inSyncSites().contains(site)))
+        .flatMap(site -> evidence.findBlocker(site, PromotionBlocker.Kind.INCOMPLETE_DATA).stream())
+        .findFirst();
+  }
+
+  private boolean hasServerWith(ConsistencyRisk risk, SiteId site) {
+    return evidence
+        .servers(site)
+        .flatMap(server -> server.facts().stream())
+        .anyMatch(facts -> facts.integrity().risks().containsKey(risk));
   }
 
   /**

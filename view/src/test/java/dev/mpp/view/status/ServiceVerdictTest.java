@@ -655,6 +655,41 @@ public class ServiceVerdictTest {
             Long.MIN_VALUE));
   }
 
+  @Test
+  void namesBothWaysOutWhenOnlyUnreachableSiteHasUnloggedWrites() {
+    var blocker =
+        new PromotionBlocker(
+            PromotionBlocker.Kind.INCOMPLETE_DATA, "why", "keep the writes; or give them up");
+    NodeSnapshot snapshot =
+        SnapshotFixtures.withUnreachableSite2(
+            healthySnapshot(withRisk(STANDBY, ConsistencyRisk.GTID_REUSE)));
+    var pool =
+        with(
+            snapshot.localView().pools().getFirst(),
+            "eligible",
+            false,
+            "blockers",
+            List.of(blocker));
+    assertVerdict(
+        "DOWN mysql.eraser.com not writable: site2 is unreachable; site1's database is missing rows"
+            + " (why); only site2 has all the data -> keep the writes; or give them up"
+            + " [no-active-site]",
+        withLease(
+            with(snapshot, "localView", with(snapshot.localView(), "pools", List.of(pool))),
+            "holder",
+            Optional.empty(),
+            "serving",
+            false,
+            "lastActiveSite",
+            Optional.of(new SiteId("site2"))));
+  }
+
+  private static ServerView withRisk(ServerView server, ConsistencyRisk risk) {
+    ServerFacts facts = server.facts().orElseThrow();
+    return with(
+        server, "facts", Optional.of(facts.withIntegrity(facts.integrity().withRisk(risk, "why"))));
+  }
+
   /** The first server of the pool lacks commits that the last writer acknowledged. */
   @Test
   void suggestsStartingLastWriterWhenFailoverIsImpossible() {

@@ -45,6 +45,7 @@ final class BugScript {
           case RELEASE_IS_FENCE -> BugScript::failServerBehindFirewall;
           case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
           case STOP_BEFORE_FENCE -> BugScript::loseActiveNode;
+          case UNLOGGED_UNSEEN -> BugScript::loseBinlogWithoutNode;
           case LAN_TAKEOVER -> BugScript::isolateSiteWhoseLanIsCut;
           case HOOK_UNVERIFIED, HOOK_LIES -> BugScript::runHookBehindFirewall;
           case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
@@ -70,6 +71,12 @@ final class BugScript {
     var _ =
         new SimNodeOutages(world, active)
             .run(SimNodeOutages.Outage.ACTIVE_NODE_LOST, SimNodeOutages.Complication.NONE);
+  }
+
+  private void loseBinlogWithoutNode() {
+    activeSite.kill(true);
+    world.advance(3_000 * MS);
+    active.loseBinlogUnattended();
   }
 
   private void killAndIsolateActiveNode() {

@@ -476,7 +476,10 @@ final class SimCommandExecutor {
                   c.server(),
                   c.commandId(),
                   answers && !server.readOnly,
-                  answers && server.readOnly ? Optional.of(server.executed()) : Optional.empty());
+                  answers && server.readOnly ? Optional.of(server.executed()) : Optional.empty(),
+                  answers
+                      && server.hasRecordedUnloggedWrites()
+                      && !world.bugs.isEnabled(InjectedBug.UNLOGGED_UNSEEN));
           site.after(
               answers ? world.net.drawDelayNanos(server.site, site.index) : c.budgetNanos(),
               () -> site.dispatch(result));

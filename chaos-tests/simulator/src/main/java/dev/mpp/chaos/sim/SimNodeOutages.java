@@ -37,7 +37,9 @@ final class SimNodeOutages {
     /** A partition while the clients are idle, so that only a heartbeat is unacknowledged. */
     IDLE_PARTITION,
     /** A crash while the clients are idle and the replica's ACK of a heartbeat is under way. */
-    IDLE_CRASH
+    IDLE_CRASH,
+    /** The ACTIVE server loses its binary log while only its own node is down (R37). */
+    BINLOG_FAILURE
   }
 
   private final SimWorld world;
@@ -86,7 +88,8 @@ final class SimNodeOutages {
     if (complication != Complication.NONE) {
       long delayNanos = (long) (random.nextDouble() * durationNanos);
       world.advance(delayNanos);
-      Runnable repair = inject(complication);
+      Runnable repair =
+          complication == Complication.BINLOG_FAILURE ? failBinlog(stopped) : inject(complication);
       world.advance(Math.max(durationNanos - delayNanos, 30 * SECOND_NANOS));
       repair.run();
       restore(stopped);
@@ -189,6 +192,27 @@ final class SimNodeOutages {
             new SiteEvent.OperatorActivate(service.name, Optional.of(server.address), "ann", ""));
       }
     }
+  }
+
+  /**
+   * Disables the binary log, and returns the operator's way out that keeps the unlogged writes: a
+   * restart of the server, and a reseed of all others once it is ACTIVE.
+   */
+  private Runnable failBinlog(List<SimSite> stopped) {
+    if (!active.isWritable() || !stopped.equals(world.nodesAt(activeSite))) {
+      return () -> {};
+    }
+    world.log("FAULT " + Complication.BINLOG_FAILURE);
+    active.loseBinlogUnattended();
+    return () -> {
+      world.faults.crash(active);
+      world.advance(10 * SECOND_NANOS);
+      world.faults.boot(active);
+      SimServerFaults operator = new SimServerFaults(world);
+      for (int seconds = 20; seconds <= 80; seconds += 20) {
+        world.time.after(seconds * SECOND_NANOS, () -> operator.repair(service));
+      }
+    };
   }
 
   /** Injects the fault and returns the action that ends it. */

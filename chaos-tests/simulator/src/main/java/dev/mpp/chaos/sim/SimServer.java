@@ -245,6 +245,9 @@ final class SimServer {
 
   private boolean binlogDisabled;
 
+  /** Whether clients have written without the binary log since the last promotion. */
+  private boolean wroteUnlogged;
+
   /**
    * Whether a transaction was skipped manually. This stays visible, whereas a filter is visible
    * only while set.
@@ -649,6 +652,24 @@ final class SimServer {
   }
 
   /**
+   * Disables the binary log of a writable server whose node is down. Clients keep writing until the
+   * next run of the dead-man event has fenced the server.
+   */
+  void loseBinlogUnattended() {
+    if (isWritable()) {
+      resetBinlog(true);
+      wroteUnlogged = true;
+      long boot = bootCount;
+      world.time.at(nextEventRunNanos(world.time.now()), () -> selfFence(boot));
+    }
+  }
+
+  /** Returns whether {@code mpp.binlog_failure} has a valid row, which the fence writes. */
+  boolean hasRecordedUnloggedWrites() {
+    return wroteUnlogged && readOnly;
+  }
+
+  /**
    * Marks local replicas as lacking this server's skipped rows, now that the site has detected them
    * (assumption A13).
    */
@@ -681,6 +702,7 @@ final class SimServer {
     skipped = false;
     filterEnabled = false;
     damage = null;
+    wroteUnlogged = false;
     hasAmbiguousGtids = false;
     logBeforeRestore = null;
     falselyReportedGtids = null;
@@ -911,6 +933,7 @@ final class SimServer {
     continuityReplicas = null;
     readOnly = false;
     writableByAdministrators = false;
+    wroteUnlogged = false;
     hasAmbiguousGtids = false; // This server's data is now authoritative.
     ioThreadStarted = false;
     ioThreadConnected = false;
@@ -1536,7 +1559,8 @@ final class SimServer {
                 : Optional.empty(),
             "")
         .withRisk(
-            damage == null ? ConsistencyRisk.OTHER : damage, visible ? "an injected fault" : "");
+            damage == null ? ConsistencyRisk.OTHER : damage, visible ? "an injected fault" : "")
+        .withRisk(ConsistencyRisk.UNLOGGED_WRITES, hasRecordedUnloggedWrites() ? "its fence" : "");
   }
 
   /**

@@ -102,7 +102,8 @@ public final class UnsentWriteDetector {
     }
   }
 
-  private void markUnloggedWrites(ServerObservation writer, StepContext step) {
+  /** Marks all other servers as lacking the rows that the writer did not log. */
+  void markUnloggedWrites(ServerObservation writer, StepContext step) {
     riskTracker.markReplicasInconsistent(
         writer,
         "the binary log of ACTIVE %s omitted writes (%s)"

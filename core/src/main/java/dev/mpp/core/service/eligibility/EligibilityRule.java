@@ -10,6 +10,7 @@ import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
@@ -315,7 +316,7 @@ public final class EligibilityRule {
       @Nullable LocalServerState candidate, long nowNanos, BlockerCollector blockers) {
     LeaseEntry entry = lease.entry();
     if (candidate != null && lossPolicy.isSubjectToRpoBound(candidate)) {
-      checkConsistencyRisks(candidate, blockers);
+      checkConsistencyRisks(candidate, nowNanos, blockers);
       String missingComponent =
           pairPeer.mayHaveServedAlone()
               ? "MPP at the other site"
@@ -334,7 +335,7 @@ public final class EligibilityRule {
       return;
     }
     if (candidate != null) {
-      checkConsistencyRisks(candidate, blockers);
+      checkConsistencyRisks(candidate, nowNanos, blockers);
       // The promotion waits for that evidence.
       boolean awaitingEvidence =
           lease.holdsLease(nowNanos) && writeEvidence.isAwaitingEvidence(nowNanos);
@@ -402,9 +403,8 @@ public final class EligibilityRule {
   }
 
   /** Adds a blocker for each consistency risk that prevents the candidate's promotion. */
-  private void checkConsistencyRisks(LocalServerState candidate, BlockerCollector blockers) {
-    String remedyFormat =
-        "if another server is ACTIVE: %s; otherwise bring back the former ACTIVE server";
+  private void checkConsistencyRisks(
+      LocalServerState candidate, long nowNanos, BlockerCollector blockers) {
     lossPolicy
         .blockingRisks(candidate)
         .forEach(
@@ -412,10 +412,32 @@ public final class EligibilityRule {
                 blockers.addLazy(
                     PromotionBlocker.Kind.INCOMPLETE_DATA,
                     () -> candidate.address + " " + risk.describe(reason),
-                    (risk == ConsistencyRisk.OLDER_COPY
-                            ? risk.remedy()
-                            : remedyFormat.formatted(risk.remedy()))
-                        + forcedTakeoverHint()));
+                    remedyFor(risk, candidate.address, nowNanos)));
+  }
+
+  private String remedyFor(ConsistencyRisk risk, ServerAddress candidate, long nowNanos) {
+    LeaseEntry entry = lease.entry();
+    SiteId writerSite = entry.lastWriterSite().orElse(topology.localSite());
+    if (risk == ConsistencyRisk.GTID_REUSE
+        && !writerSite.equals(topology.localSite())
+        && (!entry.serving() || lease.isClaimable(nowNanos))) {
+      return ("to keep the writes that only %1$s has, repair its binary log, restart that server,"
+              + " and make sure that MPP runs at %2$s; once %2$s is ACTIVE, run at %3$s: mpp rejoin"
+              + " %4$s --reseed --admin root; or, to give those writes up, run at %3$s: mpp"
+              + " takeover %5$s --force")
+          .formatted(
+              entry.writer().map(Object::toString).orElse("the former ACTIVE server"),
+              writerSite,
+              topology.localSite(),
+              candidate,
+              topology.name());
+    }
+    String remedyFormat =
+        "if another server is ACTIVE: %s; otherwise bring back the former ACTIVE server";
+    return (risk == ConsistencyRisk.OLDER_COPY
+            ? risk.remedy()
+            : remedyFormat.formatted(risk.remedy()))
+        + forcedTakeoverHint();
   }
 
   /** Returns the last-resort remedy: a forced takeover, run at this site. */

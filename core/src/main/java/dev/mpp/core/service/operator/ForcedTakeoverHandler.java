@@ -207,6 +207,11 @@ public final class ForcedTakeoverHandler {
         && !lease.entry().lastActiveSite().equals(Optional.of(topology.localSite()))) {
       risk += "; compared with a server promoted here since then, it " + missingWrites;
     }
+    String missingRows =
+        candidate == null ? "" : candidate.polls.requireFacts().integrity().missingRowCauses();
+    if (!missingRows.isEmpty()) {
+      risk = "rows that GTID positions do not show (" + missingRows + "); transactions: " + risk;
+    }
     // The unreachable peer cannot agree to a resume, so the takeover ends the pause.
     Optional<String> pause =
         lease

@@ -9,6 +9,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GtidSet;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *       a timeout, and skipped after a handover, which records the fenced position). At the same
  *       time, stop the I/O thread and apply the relay log. This waits as long as the applier is
  *       working, because a new epoch would face the same transaction. Also wait until the former
- *       writer can no longer accept writes (R29).
+ *       writer can no longer accept writes (R29), and has been checked for unlogged writes (R37).
  *   <li>JOIN: after a handover, enable semi-sync and wait briefly for the former ACTIVE site (the
  *       <i>partner</i>) to replicate. Otherwise continue alone.
  *   <li>STATE: commit this site and any partner as the in-sync set. The commit also proves that
@@ -81,9 +82,6 @@ public final class Promotion {
 
   /** A command stops retrying this shortly before its deadline. */
   private static final long DEADLINE_MARGIN_NANOS = 50_000_000L;
-
-  /** How long the promotion waits for the direct fences of the former ACTIVE site's servers. */
-  private static final long REMOTE_FENCE_BUDGET_NANOS = 500_000_000L;
 
   private static final long IN_SYNC_RETRY_NANOS = 700_000_000L;
 
@@ -388,7 +386,13 @@ public final class Promotion {
       String message = "epoch " + epoch + " belongs to " + localSite;
       step.emit(
           new SiteCommand.FenceRemoteServer(
-              service, former, remoteServer, id, REMOTE_FENCE_BUDGET_NANOS, released, message));
+              service,
+              former,
+              remoteServer,
+              id,
+              LeaseTiming.DIRECT_FENCE_BUDGET_NANOS,
+              released,
+              message));
     }
   }
 
@@ -550,7 +554,7 @@ public final class Promotion {
     }
   }
 
-  /** Records that the former writer can no longer accept writes. */
+  /** Records that the former writer can no longer accept writes, and may be replaced. */
   void onFormerWriterFenced() {
     formerWriterFenced = true;
   }
@@ -591,7 +595,8 @@ public final class Promotion {
       firstInSyncSequence = firstInSyncSequence == 0 ? lastInSyncSequence : firstInSyncSequence;
     }
     if (stage == Stage.FRESH
-        && (remoteFences.isEmpty() || nowNanos >= startedAtNanos + REMOTE_FENCE_BUDGET_NANOS)
+        && (remoteFences.isEmpty()
+            || nowNanos >= startedAtNanos + LeaseTiming.DIRECT_FENCE_BUDGET_NANOS)
         && lease.isRecentlyRenewed(nowNanos)
         && (adoption || hasLeaseHeadroom(nowNanos))) {
       stage = Stage.SEMISYNC;

@@ -19,6 +19,8 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.consistency.InitialActiveElection;
+import dev.mpp.core.service.consistency.UnloggedWriteInspector;
+import dev.mpp.core.service.consistency.UnloggedWriteRule;
 import dev.mpp.core.service.continuity.FormerWriterMonitor;
 import dev.mpp.core.service.continuity.WriterDiscovery;
 import dev.mpp.core.service.fencing.FenceListener;
@@ -73,6 +75,7 @@ public final class PromotionCoordinator implements FenceListener {
   private final SingleSiteContinuity singleSite;
   private final WriterDiscovery discovery;
   private final FormerWriterMonitor formerWriter;
+  private final UnloggedWriteInspector unloggedWrites;
   private final PromotionQueue promotionQueue;
   private final PoolDriver poolDriver;
   private final PromotionRiskRecorder riskRecorder;
@@ -97,6 +100,7 @@ public final class PromotionCoordinator implements FenceListener {
       SingleSiteContinuity singleSite,
       WriterDiscovery discovery,
       FormerWriterMonitor formerWriter,
+      UnloggedWriteInspector unloggedWrites,
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
       PromotionRiskRecorder riskRecorder) {
@@ -119,6 +123,7 @@ public final class PromotionCoordinator implements FenceListener {
     this.singleSite = singleSite;
     this.discovery = discovery;
     this.formerWriter = formerWriter;
+    this.unloggedWrites = unloggedWrites;
     this.promotionQueue = promotionQueue;
     this.poolDriver = poolDriver;
     this.riskRecorder = riskRecorder;
@@ -202,7 +207,8 @@ public final class PromotionCoordinator implements FenceListener {
 
   /**
    * Lets the promotion record its server as the writer once the former writer can no longer accept
-   * writes (R29). Fails the promotion if no end of those writes comes into sight.
+   * writes (R29). Fails the promotion if no end of those writes comes into sight, or if that writer
+   * has unlogged writes (R37).
    */
   private void awaitFormerWriter(Promotion current, StepContext step) {
     if (current.stage() != Promotion.Stage.OTHERS) {
@@ -210,8 +216,18 @@ public final class PromotionCoordinator implements FenceListener {
     }
     Writability writability = formerWriter.assess(step);
     replicaMustStop = writability.reason() == Writability.Reason.PERMIT_RENEWED;
+    UnloggedWriteRule.Verdict verdict =
+        unloggedWrites.assess(current.startedAtNanos, step.nowNanos());
+    if (verdict == UnloggedWriteRule.Verdict.REFUSE) {
+      current.abort("the former ACTIVE server accepted writes without its binary log");
+      return;
+    }
     switch (writability) {
-      case Writability.Fenced _ -> current.onFormerWriterFenced();
+      case Writability.Fenced _ -> {
+        if (verdict == UnloggedWriteRule.Verdict.PROCEED) {
+          current.onFormerWriterFenced();
+        }
+      }
       case Writability.WritableUntil _ -> {}
       case Writability.WritableIndefinitely _ -> {
         long limitNanos =

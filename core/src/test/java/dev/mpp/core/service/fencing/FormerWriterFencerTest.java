@@ -163,7 +163,7 @@ final class FormerWriterFencerTest extends ServiceContextFixture {
         writable ? Optional.empty() : Optional.of(GtidSet.parse(position));
     fencer.onServerChecked(
         new SiteEvent.RemoteServerChecked(
-            SERVICE, REMOTE_SERVER, check.commandId(), writable, finalPosition),
+            SERVICE, REMOTE_SERVER, check.commandId(), writable, finalPosition, false),
         step());
   }
 }

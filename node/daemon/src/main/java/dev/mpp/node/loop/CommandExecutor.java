@@ -118,7 +118,8 @@ public final class CommandExecutor implements AutoCloseable {
                       request.server(),
                       request.commandId(),
                       result.isOk() && result.executed().isEmpty(),
-                      result.executed()));
+                      result.executed(),
+                      result.hasUnloggedWrites()));
       case SiteCommand.RunFenceHooks request ->
           runAsync(
               () -> runHooks(request),

@@ -75,6 +75,7 @@ public interface MySqlServer extends AutoCloseable {
    *     succeed; otherwise empty
    * @param releasedBeforeFence for a fence, the count of commits without an ACK before the fence
    *     ended the waiting commits; empty if it ended none
+   * @param hasUnloggedWrites see {@link ServerCommand.ReadFinalPosition}
    */
   @Buildable
   record CommandResult(
@@ -85,7 +86,8 @@ public interface MySqlServer extends AutoCloseable {
       Optional<GtidSet> executed,
       String unapplied,
       String applierActivity,
-      @Initializer(source = OptionalLong.class, value = "empty") OptionalLong releasedBeforeFence)
+      @Initializer(source = OptionalLong.class, value = "empty") OptionalLong releasedBeforeFence,
+      @Initializer(source = Buildable.class, value = "FALSE") boolean hasUnloggedWrites)
       implements CommandResultBuilder.With {
 
     /** Translates the outcome of a fence command for the controller. */

@@ -24,7 +24,8 @@ public sealed interface ServerCommand {
 
   /**
    * Reads whether the server is read-only. The command succeeds if the server answers, and its
-   * result has the executed GTIDs only if the server is read-only.
+   * result has the executed GTIDs only if the server is read-only. The result then also says
+   * whether the server may have accepted writes without its binary log (R37).
    */
   record ReadFinalPosition() implements ServerCommand {}
 

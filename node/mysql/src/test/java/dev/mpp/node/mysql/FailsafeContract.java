@@ -201,6 +201,9 @@ abstract class FailsafeContract extends RealServerTestBase {
       await(
           "the permit is void",
           () -> source.evaluatesTrue("COUNT(permit_from) = 0 FROM mpp.failsafe"));
+      server = manageReplication(source);
+      assertTrue(showsUnloggedWritesToSuccessor());
+      stopManager();
     } finally {
       Files.deleteIfExists(obstacle);
       source.restart();
@@ -208,9 +211,16 @@ abstract class FailsafeContract extends RealServerTestBase {
 
     server = manageReplication(source);
     server.awaitFacts("the record is seen", facts -> facts.integrity().hasUnloggedWrites());
+    assertTrue(showsUnloggedWritesToSuccessor(), "the record survives the restart");
     server.setSemiSyncSource(false);
     server.promote(++epoch);
     server.awaitFacts("the record is void", facts -> !facts.integrity().hasUnloggedWrites());
+    server.fence();
+    assertFalse(showsUnloggedWritesToSuccessor(), "a void record blocks no takeover");
+  }
+
+  private boolean showsUnloggedWritesToSuccessor() {
+    return server.assertSucceeds(new ServerCommand.ReadFinalPosition()).hasUnloggedWrites();
   }
 
   @Test

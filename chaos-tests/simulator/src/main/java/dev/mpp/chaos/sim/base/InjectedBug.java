@@ -102,6 +102,7 @@ public enum InjectedBug {
   HOOK_LIES("A16", "a hook with unreachable-is-fenced exits with 0 but leaves the server running"),
   STOP_BEFORE_FENCE("R34", "a takeover stops the I/O thread before it has fenced a running writer"),
   FENCE_WITHOUT_LEASE("R34", "a site keeps fencing a former writer after it has lost the lease"),
+  UNLOGGED_UNSEEN("R37", "a takeover does not read the old server's record of unlogged writes"),
   EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
@@ -205,6 +206,7 @@ public enum InjectedBug {
       case HOOK_LIES -> "hook-lies";
       case STOP_BEFORE_FENCE -> "stop-before-fence";
       case FENCE_WITHOUT_LEASE -> "fence-without-lease";
+      case UNLOGGED_UNSEEN -> "unlogged-unseen";
       case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
       case LONG_TTL -> "long-ttl";
@@ -238,6 +240,7 @@ public enum InjectedBug {
           PERMIT_IGNORED,
           RELEASE_IS_FENCE,
           STOP_BEFORE_FENCE,
+          UNLOGGED_UNSEEN,
           LAN_TAKEOVER,
           STALE_WRITE_CHECK,
           STALE_READ_CHECK,
@@ -320,6 +323,7 @@ public enum InjectedBug {
           PERMIT_IGNORED,
           RELEASE_IS_FENCE,
           STOP_BEFORE_FENCE,
+          UNLOGGED_UNSEEN,
           UNVERIFIED_FORCED_TAKEOVER ->
           Set.of(Feature.FAILSAFE);
       case STALE_READ_CHECK -> Set.of(Feature.LOCAL_REPLICAS, Feature.FORCED_TAKEOVER);

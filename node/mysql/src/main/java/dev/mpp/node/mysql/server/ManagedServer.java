@@ -9,7 +9,6 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.Vitals;
-import dev.mpp.node.mysql.CommandResultBuilder;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
@@ -660,15 +659,7 @@ final class ManagedServer implements MySqlServer {
                   : e.getMessage());
     }
     long elapsedMicros = (context.clock.getAsLong() - startNanos) / 1000;
-    return CommandResultBuilder.builder()
-        .outcome(result.outcome())
-        .detail(result.detail())
-        .elapsedMicros(elapsedMicros)
-        .killedBlockers(result.killedBlockers())
-        .unapplied(result.unapplied())
-        .applierActivity(result.applierActivity())
-        .executed(result.executed())
-        .build();
+    return result.withElapsedMicros(elapsedMicros);
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.StoredProcedures;
+import dev.mpp.node.mysql.statements.BinlogFailureReader;
 import dev.mpp.node.mysql.statements.FenceStatements.FenceStatus;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
 import java.sql.Connection;
@@ -193,7 +194,9 @@ final class ServerFencer {
         .unapplied("")
         .applierActivity("")
         .executed(position)
-        .build();
+        .build()
+        .withHasUnloggedWrites(
+            BinlogFailureReader.mayHaveUnloggedWrites(connection, context.dialect()));
   }
 
   /**

@@ -51,6 +51,32 @@ public final class BinlogFailureReader {
   }
 
   /**
+   * Returns whether a fenced writer may hold commits that no binary log contains (R37). A disabled
+   * binary log counts even without a record, because the record follows the fence, and the fault
+   * that disabled the log can prevent it.
+   *
+   * @throws SQLException if the connection fails
+   */
+  public static boolean mayHaveUnloggedWrites(Connection connection, Dialect dialect)
+      throws SQLException {
+    return !read(connection, dialect.mariaDb()).orElse("").isEmpty()
+        || isBinlogDisabledAfterError(connection, dialect);
+  }
+
+  private static boolean isBinlogDisabledAfterError(Connection connection, Dialect dialect)
+      throws SQLException {
+    try {
+      return dialect.readBinlogStatus(connection, true).isEmpty()
+          && Rows.isOn(Rows.queryRow(connection, "SELECT @@global.log_bin AS log_bin"), "log_bin");
+    } catch (SQLException e) {
+      if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
+        throw e;
+      }
+      return false; // MPP's procedure is missing or not accessible.
+    }
+  }
+
+  /**
    * Returns the time of the failure, or an empty string.
    *
    * @param mayHaveChanged whether to query a server that was last seen without a record

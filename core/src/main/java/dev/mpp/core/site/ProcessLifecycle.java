@@ -467,8 +467,8 @@ final class ProcessLifecycle {
    */
   private boolean yieldLeadershipBeforeExit(StepContext step) {
     readyToExitSinceNanos = LeaseClock.trackTrueSince(true, readyToExitSinceNanos, step.nowNanos());
-    Optional<SiteId> next = leaseStore.anyConnectedMember();
-    if (!leaseStore.isLeader
+    Optional<SiteId> next = leaseStore.leaderPlacement.anyConnectedMember();
+    if (!leaseStore.leaderPlacement.isLeader
         || next.isEmpty()
         || step.nowNanos() - readyToExitSinceNanos > YIELD_TIMEOUT_NANOS) {
       return false;

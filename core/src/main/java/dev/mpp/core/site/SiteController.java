@@ -554,7 +554,8 @@ public final class SiteController {
    * holder asks to lead, and a leader that cannot reach the holder yields to a member that can.
    */
   public Optional<SiteCommand> adjustLeadership(Optional<SiteId> leader, long nowNanos) {
-    return leaseStore.adjustLeadership(leader, process.isRestartPending(), nowNanos);
+    return leaseStore.leaderPlacement.adjustLeadership(
+        leader, process.isRestartPending(), nowNanos);
   }
 
   /**

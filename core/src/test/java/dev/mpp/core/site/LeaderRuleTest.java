@@ -36,7 +36,7 @@ final class LeaderRuleTest {
   }
 
   private Optional<SiteId> transferTargetAt(long millis) {
-    return LeaseStoreClient.findMemberReaching(B, peers, _ -> true, 0, millis * MS);
+    return RaftLeaderPlacement.findMemberReaching(B, peers, _ -> true, 0, millis * MS);
   }
 
   @Test

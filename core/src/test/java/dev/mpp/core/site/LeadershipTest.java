@@ -53,7 +53,24 @@ final class LeadershipTest extends ControllerFixture {
     advanceWithRenewals(6_000);
     receiveViewOfWitness(linkTo(B));
     assertEquals(NOTHING, commandWhenLedBy(W));
+    assertEquals(NOTHING, commandWhenLedBy(A), "the messages may only be late");
+    advanceWithRenewals(3_000);
+    receiveViewOfWitness(linkTo(B));
     assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), commandWhenLedBy(A));
+  }
+
+  @Test
+  void requestsLeadershipOnlyAfterCommitsHaveBeenFast() {
+    becomeActive();
+    dispatch(new SiteEvent.PeerLinkChanged(W, true, 1000));
+    assertEquals(NOTHING, commandWhenLedBy(W));
+    tick(500);
+    tick(600);
+    commit();
+    advanceWithRenewals(14_000);
+    assertEquals(NOTHING, commandWhenLedBy(W));
+    advanceWithRenewals(2_000);
+    assertEquals(REQUESTS_LEADERSHIP, commandWhenLedBy(W));
   }
 
   /** With two links cut, leadership would oscillate and the third site could lose its lease. */
@@ -62,8 +79,20 @@ final class LeadershipTest extends ControllerFixture {
     SiteId third = addReachableThirdSite();
     receiveViewOfWitness(linkTo(B));
     assertEquals(NOTHING, commandWhenLedBy(A));
-    receiveViewOfWitness(linkTo(B), linkTo(third));
-    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), commandWhenLedBy(A));
+    assertEquals(NOTHING, commandAfterThreeSeconds(third, linkTo(B)));
+    assertEquals(NOTHING, commandAfterThreeSeconds(third, linkTo(B), linkTo(third)));
+    assertEquals(
+        Optional.of(new SiteCommand.YieldLeadership(W)),
+        commandAfterThreeSeconds(third, linkTo(B), linkTo(third)));
+  }
+
+  private Optional<SiteCommand> commandAfterThreeSeconds(
+      SiteId third, SiteView.LinkView... witnessLinks) {
+    nowNanos += 3_000 * MS;
+    SiteView view = SiteFixtures.view(third, nowNanos / MS, List.of(), List.of());
+    dispatch(new SiteEvent.PeerViewReceived(view));
+    receiveViewOfWitness(witnessLinks);
+    return commandWhenLedBy(A);
   }
 
   @Test

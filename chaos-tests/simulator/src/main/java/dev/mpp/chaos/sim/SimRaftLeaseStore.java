@@ -70,6 +70,12 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   private int term;
   private boolean electing;
 
+  /** The longest time that one durable write takes on any member. Zero for fast disks. */
+  long slowestWriteMillis;
+
+  /** How many leadership transfers the nodes have started. */
+  int transferCount;
+
   SimRaftLeaseStore(SimWorld world) {
     this.world = world;
     this.random = world.randomStream("lease store");
@@ -162,7 +168,15 @@ final class SimRaftLeaseStore implements SimLeaseStore {
 
   private long delayToLeaderNanos(int from) {
     return world.net.drawDelayNanos(from, leader == NO_LEADER ? from : leader)
-        + random.nanosBetweenMillis(1, 12);
+        + random.nanosBetweenMillis(1, 12)
+        + drawWriteDelayNanos(1);
+  }
+
+  /** Returns how long the given number of consecutive durable writes take. */
+  private long drawWriteDelayNanos(int writes) {
+    return slowestWriteMillis == 0
+        ? 0
+        : random.nanosBetweenMillis(writes * slowestWriteMillis / 2, writes * slowestWriteMillis);
   }
 
   private void arriveAfter(long delayNanos, Proposal proposal) {
@@ -336,8 +350,10 @@ final class SimRaftLeaseStore implements SimLeaseStore {
       int from = leader;
       leader = NO_LEADER;
       electing = true;
+      transferCount++;
+      // The candidate stores its term, a voter its vote, and the new leader its first entry.
       world.time.after(
-          random.nanosBetweenMillis(5, 300),
+          random.nanosBetweenMillis(5, 300) + drawWriteDelayNanos(3),
           () -> {
             electing = false;
             installLeader(hasQuorum(site.index) ? site.index : from);

@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -445,9 +446,17 @@ final class LocalRaftMember {
     return pendingDiskWriteTime.compareTo(timings.electionMin()) > 0;
   }
 
-  /** On a leader, returns the voters that responded within the minimum election timeout. */
-  Stream<SiteId> responsiveVoters() {
-    return info().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+  /**
+   * On a leader, returns the voters that responded within the minimum election timeout, and have
+   * written an entry that this leader's disk has not. A transfer to any other voter would stall.
+   */
+  Stream<SiteId> votersAheadOfDisk() {
+    var followers = info().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+    long[] written = info().getFollowerMatchIndices(); // In the same order; null unless leading.
+    long flushed = division.getRaftLog().getFlushIndex();
+    return IntStream.range(0, written == null ? 0 : Math.min(written.length, followers.size()))
+        .filter(position -> written[position] > flushed)
+        .mapToObj(followers::get)
         .filter(follower -> follower.getLastRpcElapsedTimeMs() < timings.electionMin().toMillis())
         .map(follower -> follower.getId().getId().toStringUtf8())
         .filter(RaftMemberIds::isVoter)

@@ -364,7 +364,7 @@ public final class RatisLeaseStore implements LeaseStore {
           // leader that just steps down is the first to campaign again.
           boolean anyVoterWillDo =
               raft.pendingDiskWriteTime().compareTo(config.timings().electionMax()) > 0;
-          raft.responsiveVoters()
+          raft.votersAheadOfDisk()
               .filter(site -> anyVoterWillDo || policy.holdsAnyLease(site))
               .findFirst()
               .ifPresent(this::yieldLeadership);

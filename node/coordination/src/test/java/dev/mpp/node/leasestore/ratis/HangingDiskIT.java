@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.lease.CommandOrigin;
+import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.leasestore.LeaseStoreCodec;
 import java.time.Duration;
@@ -136,6 +138,24 @@ class HangingDiskIT extends ScriptedPeersTestBase {
     assertEquals(holder, cluster.leader());
     Duration waited = cluster.member(leader).leaseStore.pendingDiskWriteTime();
     assertTrue(waited.isPositive() && waited.toSeconds() < 4, "it gave up instead: " + waited);
+  }
+
+  /** An election would need the same disks. */
+  @Test
+  void keepsLeaderWhileAllDisksHangBriefly() {
+    cluster.startAll(true);
+    SiteId leader = cluster.leader();
+    SiteId holder = cluster.follower();
+    cluster.claim(holder);
+    cluster.awaitConvergence();
+    var store = cluster.member(leader).leaseStore;
+    long term = store.health().term();
+    disk.blockedMember = "";
+    var unused = store.propose(new LeaseCommand.NoOp(new CommandOrigin(leader, "stalled", 1)));
+    Awaitility.await().atMost(TIMEOUT).until(() -> store.pendingDiskWriteTime().toMillis() > 1_600);
+    disk.released.complete(null);
+    cluster.commitNoOp(holder);
+    assertEquals(term, store.health().term());
   }
 
   @Test

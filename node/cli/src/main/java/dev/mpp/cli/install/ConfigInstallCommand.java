@@ -398,7 +398,19 @@ public final class ConfigInstallCommand extends Subcommand {
     Optional<ServerProcess> process = ServerProcess.find(server);
     Optional<String> unit = findUnit(server, process);
     List<String> arguments = process.map(ServerProcess::arguments).orElse(List.of("--no-defaults"));
-    OptionFiles options = OptionFiles.read(arguments, Map.of());
+    Optional<ServerProgram> program = Optional.empty();
+    OptionFiles.Sources sources = OptionFiles.Sources.assume(arguments);
+    try {
+      if (process.isPresent()) {
+        ServerProgram found = ServerProgram.of(process.get());
+        sources = found.findSources();
+        program = Optional.of(found);
+      }
+    } catch (IOException e) {
+      plan.warnings.add(
+          PrecedenceVerifier.describeNotVerified(server, String.valueOf(e.getMessage())));
+    }
+    OptionFiles options = OptionFiles.read(arguments, sources, Map.of());
     Optional<Path> optionDirectory = findOptionDirectory(server, process, options);
     if (optionDirectory.isEmpty()) {
       return;
@@ -417,7 +429,7 @@ public final class ConfigInstallCommand extends Subcommand {
           "%s and %s both read %s: give each server an !includedir of its own, or a --defaults-group-suffix"
               .formatted(other, server, optionDirectory.get()));
     }
-    installer.verifyPrecedence(arguments);
+    installer.verifyPrecedence(arguments, sources, program);
     boolean afterAdoption =
         monitoringOnly
             ? Files.exists(installer.fileOf(OptionFileFragment.AFTER_ADOPTION))
@@ -496,7 +508,7 @@ public final class ConfigInstallCommand extends Subcommand {
       } else {
         if (process.isEmpty()) {
           plan.warnings.add(
-              "%s is not running on this host itself, so make sure that it reads %s last"
+              "%s is not running on this host itself, so its options are not verified: make sure that it reads %s last"
                   .formatted(server, given));
         }
         return Optional.of(given.toRealPath());

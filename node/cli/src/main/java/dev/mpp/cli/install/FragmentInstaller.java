@@ -1,5 +1,6 @@
 package dev.mpp.cli.install;
 
+import java.util.LinkedHashMap;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.cli.install.OptionFiles.Option;
 import dev.mpp.core.model.ServerAddress;
@@ -127,39 +128,26 @@ final class FragmentInstaller {
    * so that a conflict shows before MPP takes control.
    *
    * @param arguments the server's command line, without the program
+   * @param program empty if the server's program cannot be asked
    */
-  void verifyPrecedence(List<String> arguments) throws IOException {
-    Map<Path, String> planned = new HashMap<>();
-    Map<String, Option> wanted = new HashMap<>();
+  void verifyPrecedence(
+      List<String> arguments, OptionFiles.Sources sources, Optional<ServerProgram> program)
+      throws IOException {
+    Map<Path, String> plannedFiles = new HashMap<>();
+    Map<String, Option> wanted = new LinkedHashMap<>();
+    // The server reads zz-mpp-after-adoption.cnf before zz-mpp.cnf.
+    List<Option> planned = new ArrayList<>();
     for (OptionFileFragment fragment : OptionFileFragment.values()) {
-      planned.put(fileOf(fragment), render(fragment));
-      fragments
-          .getOrDefault(fragment, "")
-          .lines()
-          .filter(line -> isOption(line) && !isObsolete(line))
-          .map(line -> Option.parse(line, line))
+      String text = render(fragment);
+      plannedFiles.put(fileOf(fragment), text);
+      planned.addAll(0, listOptions(text));
+      listOptions(fragments.getOrDefault(fragment, "")).stream()
+          .filter(option -> !isObsolete(option.origin()))
           .forEach(option -> wanted.put(option.name(), option));
     }
-    OptionFiles options = OptionFiles.read(arguments, planned);
-    for (Option option : wanted.values()) {
-      Optional<Option> other =
-          options
-              .findEffective(option.name())
-              .filter(effective -> !effective.value().equalsIgnoreCase(option.value()));
-      if (other.isEmpty()) {
-        continue;
-      }
-      String origin = other.get().origin();
-      if (planned.keySet().stream().anyMatch(file -> file.toString().equals(origin))) {
-        plan.warnings.add(
-            "%s keeps its value %s, although the bundle has %s"
-                .formatted(origin, other.get().value(), option.origin()));
-      } else {
-        plan.problems.add(
-            "%s: %s would override %s in %s: remove the option there, or name a directory that is read later with --option-dir"
-                .formatted(server, origin, option.origin(), directory));
-      }
-    }
+    new PrecedenceVerifier(
+            plan, server, OptionFiles.read(arguments, sources, plannedFiles), plannedFiles.keySet())
+        .verify(List.copyOf(wanted.values()), planned, program);
   }
 
   private static boolean isOption(String line) {
@@ -167,7 +155,7 @@ final class FragmentInstaller {
   }
 
   private static List<Option> listOptions(String text) {
-    return text.lines().filter(FragmentInstaller::isOption).map(l -> Option.parse(l, "")).toList();
+    return text.lines().filter(FragmentInstaller::isOption).map(l -> Option.parse(l, l)).toList();
   }
 
   private static Optional<String> findLastSection(String text) {

@@ -1,5 +1,6 @@
 package dev.mpp.cli.install;
 
+import java.util.List;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,11 @@ record HostCommand(boolean succeeded, String output) {
 
   /** Runs a program without a shell, and kills it after 90 s. */
   static HostCommand run(String... command) throws IOException {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    return run(new ProcessBuilder(command).redirectErrorStream(true));
+  }
+
+  private static HostCommand run(ProcessBuilder builder) throws IOException {
+    Process process = builder.start();
     process.getOutputStream().close();
     var _ =
         process
@@ -28,7 +33,12 @@ record HostCommand(boolean succeeded, String output) {
     }
   }
 
-  /** Like {@link #run}, but throws with the program's output if the program fails. */
+  /** Like {@link #run(String...)}, but discards stderr, which could split a line of stdout. */
+  static HostCommand runForOutput(List<String> command) throws IOException {
+    return run(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD));
+  }
+
+  /** Like {@link #run(String...)}, but throws with the program's output if the program fails. */
   static void runOrThrow(String... command) throws IOException {
     HostCommand result = run(command);
     if (!result.succeeded()) {

@@ -1,5 +1,7 @@
 package dev.mpp.cli.install;
 
+import java.util.regex.Pattern;
+import java.util.function.Predicate;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,16 +17,19 @@ import java.util.stream.Stream;
 
 /**
  * The options of a server in the order in which it reads them; the last value wins. See "Using
- * Option Files" in the MySQL manual. Not thread-safe.
+ * Option Files" in the MySQL manual. This class locates options; only {@link ServerProgram} knows
+ * their values for certain. Not thread-safe.
  */
 final class OptionFiles {
   /** The servers' own limit for nested includes. */
   private static final int MAX_DEPTH = 10;
 
   private static final String SERVER_GROUPS =
-      "(mysqld|server|mariadb|mariadbd|client-server)(-[0-9.]+)?";
+      "(mysqld|server|mariadb|mariadbd|client-server|galera)(-[0-9.]+)?";
 
   private final String groupSuffix;
+  private final Predicate<String> isServerGroup;
+  private final List<Part> parts = new ArrayList<>();
   private final Map<Path, String> plannedFiles;
   private final List<Option> options = new ArrayList<>();
   private final List<Path> includedDirectories = new ArrayList<>();
@@ -47,10 +52,40 @@ final class OptionFiles {
           value.replaceFirst("(?i)^(on|true)$", "1").replaceFirst("(?i)^(off|false)$", "0"),
           origin);
     }
+
+    /** Returns the command-line argument with the same effect as a line of an option file. */
+    static String toArgument(String line) {
+      return "--"
+          + line.replaceFirst("\\s*#.*", "").strip().replaceFirst("\\s*=\\s*(['\"]?)(.*)\\1$", "=$2");
+    }
   }
 
-  private OptionFiles(String groupSuffix, Map<Path, String> plannedFiles) {
+  /**
+   * The files that a server reads first, in order, and the groups that it reads in all files.
+   *
+   * @param isServerGroup tests a group's name in lower case
+   */
+  record Sources(List<Path> files, Predicate<String> isServerGroup) {
+    /** Returns the usual sources of both flavors, for a server whose program cannot be asked. */
+    static Sources assume(List<String> arguments) {
+      String suffix = findGroupSuffix(arguments).toLowerCase(Locale.ROOT);
+      return new Sources(
+          listTopLevelFiles(arguments),
+          Pattern.compile(SERVER_GROUPS + "(" + Pattern.quote(suffix) + ")?").asMatchPredicate());
+    }
+  }
+
+  /**
+   * The lines of a file between two include directives, starting with the group that is in effect.
+   *
+   * @param text has one character for each byte, because an option file has no encoding
+   */
+  record Part(Path file, String text) {}
+
+  private OptionFiles(
+      String groupSuffix, Predicate<String> isServerGroup, Map<Path, String> plannedFiles) {
     this.groupSuffix = groupSuffix;
+    this.isServerGroup = isServerGroup;
     this.plannedFiles = plannedFiles;
   }
 
@@ -60,12 +95,11 @@ final class OptionFiles {
    * @param arguments the server's command line, without the program
    * @param plannedFiles texts to use instead of what is on disk, keyed by real path
    */
-  static OptionFiles read(List<String> arguments, Map<Path, String> plannedFiles)
+  static OptionFiles read(List<String> arguments, Sources sources, Map<Path, String> plannedFiles)
       throws IOException {
     OptionFiles files =
-        new OptionFiles(
-            findArgument(arguments, "--defaults-group-suffix").orElse(""), plannedFiles);
-    for (Path file : listTopLevelFiles(arguments)) {
+        new OptionFiles(findGroupSuffix(arguments), sources.isServerGroup(), plannedFiles);
+    for (Path file : sources.files()) {
       files.readFile(file, 0);
     }
     arguments.stream()
@@ -92,6 +126,10 @@ final class OptionFiles {
         .toList();
   }
 
+  private static String findGroupSuffix(List<String> arguments) {
+    return findArgument(arguments, "--defaults-group-suffix").orElse("");
+  }
+
   private static Optional<String> findArgument(List<String> arguments, String name) {
     return arguments.stream()
         .filter(argument -> argument.startsWith(name + "="))
@@ -100,31 +138,40 @@ final class OptionFiles {
   }
 
   private void readFile(Path file, int depth) throws IOException {
-    String text = plannedFiles.get(file);
-    if (depth > MAX_DEPTH || (text == null && !Files.isRegularFile(file))) {
+    // A planned file can also be included by name, through a symbolic link.
+    String planned = plannedFiles.get(Files.exists(file) ? file.toRealPath() : file);
+    if (depth > MAX_DEPTH || (planned == null && !Files.isRegularFile(file))) {
       return;
     }
-    boolean isServerGroup = false;
-    for (String line :
-        (text != null ? text : Files.readString(file, StandardCharsets.ISO_8859_1))
-            .lines()
-            .map(String::strip)
-            .toList()) {
-      if (line.startsWith("!includedir")) {
-        readDirectory(Path.of(line.substring("!includedir".length()).strip()), depth + 1);
-      } else if (line.startsWith("!include")) {
-        readFile(Path.of(line.substring("!include".length()).strip()), depth + 1);
-      } else if (line.startsWith("[")) {
-        String group = line.replaceAll("^\\[\\s*|\\s*].*", "").toLowerCase(Locale.ROOT);
-        isServerGroup =
-            group.matches(SERVER_GROUPS)
-                || (group.endsWith(groupSuffix.toLowerCase(Locale.ROOT))
-                    && group
-                        .substring(0, group.length() - groupSuffix.length())
-                        .matches(SERVER_GROUPS));
-      } else if (isServerGroup && line.matches("[A-Za-z].*")) {
+    byte[] bytes =
+        planned != null ? planned.getBytes(StandardCharsets.UTF_8) : Files.readAllBytes(file);
+    String groupLine = "";
+    StringBuilder part = new StringBuilder();
+    for (String rawLine : new String(bytes, StandardCharsets.ISO_8859_1).split("\n", -1)) {
+      String line = rawLine.strip();
+      if (line.startsWith("!") || line.startsWith("?includedir")) {
+        parts.add(new Part(file, part.toString()));
+        part = new StringBuilder(groupLine + "\n");
+        followDirective(line.substring(1).strip(), depth + 1);
+        continue;
+      }
+      part.append(rawLine).append('\n');
+      if (line.startsWith("[")) {
+        groupLine = line;
+      } else if (line.matches("[A-Za-z].*")
+          && isServerGroup.test(
+              groupLine.replaceAll("^\\[\\s*|\\s*].*", "").toLowerCase(Locale.ROOT))) {
         options.add(Option.parse(line, file.toString()));
       }
+    }
+    parts.add(new Part(file, part.toString()));
+  }
+
+  private void followDirective(String directive, int depth) throws IOException {
+    if (directive.matches("includedir\\s.*")) {
+      readDirectory(Path.of(directive.substring("includedir".length()).strip()), depth);
+    } else if (directive.matches("include\\s.*")) {
+      readFile(Path.of(directive.substring("include".length()).strip()), depth);
     }
   }
 
@@ -155,8 +202,30 @@ final class OptionFiles {
     return groupSuffix;
   }
 
-  /** Returns the occurrence of an option that takes effect. */
+  /** Returns the texts of all files in reading order, without their include directives. */
+  List<Part> parts() {
+    return parts.stream().filter(part -> !part.text().isBlank()).toList();
+  }
+
+  /** Returns the occurrence of an option that takes effect, unless an abbreviation follows it. */
   Optional<Option> findEffective(String name) {
-    return options.reversed().stream().filter(option -> option.name().equals(name)).findFirst();
+    return options.reversed().stream()
+        .filter(option -> option.name().matches("(skip_|disable_|enable_)?" + Pattern.quote(name)))
+        .map(
+            option ->
+                option.name().equals(name) || option.name().startsWith("enable_")
+                    ? option
+                    : new Option(name, option.value().equals("0") ? "1" : "0", option.origin()))
+        .findFirst();
+  }
+
+  /** Returns the last occurrence of an option or of something that may be its abbreviation. */
+  Optional<Option> findLastMention(String name) {
+    return options.reversed().stream()
+        .filter(
+            option ->
+                name.startsWith(option.name())
+                    || name.startsWith(option.name().replaceFirst("^(skip|disable|enable)_", "")))
+        .findFirst();
   }
 }

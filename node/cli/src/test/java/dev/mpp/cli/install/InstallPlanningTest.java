@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Optional;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.cli.install.FragmentInstaller.Mode;
 import dev.mpp.cli.install.InstallPlan.Ownership;
@@ -65,8 +66,9 @@ class InstallPlanningTest {
     var installer =
         new FragmentInstaller(
             plan, new ServerAddress("db1", 3306), FRAGMENTS, directory, suffix, hasThreeServers);
-    installer.verifyPrecedence(
-        List.of("--defaults-file=" + dir.resolve("my.cnf"), "--defaults-group-suffix=" + suffix));
+    List<String> arguments =
+        List.of("--defaults-file=" + dir.resolve("my.cnf"), "--defaults-group-suffix=" + suffix);
+    installer.verifyPrecedence(arguments, OptionFiles.Sources.assume(arguments), Optional.empty());
     var _ = installer.planFiles(mode);
     if (plan.problems.isEmpty()) {
       plan.apply();

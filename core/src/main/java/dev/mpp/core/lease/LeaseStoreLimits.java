@@ -23,7 +23,7 @@ public final class LeaseStoreLimits {
   /** Enough for a MySQL GTID set with 10,000 gaps. */
   static final int MAX_POSITION_LENGTH = 250_000;
 
-  static final int MAX_SERVICES = 4_096;
+  public static final int MAX_SERVICES = 4_096;
 
   /** Generous: the largest Raft groups in practical use have ten members. */
   static final int MAX_SITES = 64;

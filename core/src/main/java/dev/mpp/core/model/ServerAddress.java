@@ -1,11 +1,14 @@
 package dev.mpp.core.model;
 
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
 
 /**
  * The address of a MySQL or MariaDB server. The host is a name or an IP literal (IPv6 without
  * brackets). IPv6 literals are normalized with {@link HostName#canonical}, so all spellings are
- * equal.
+ * equal. A name keeps its spelling, but is compared without case and without a trailing dot, so
+ * compare addresses with {@link #equals} or {@link #matches}, never as text.
  *
  * @param port 1 to 65535
  */
@@ -79,18 +82,39 @@ public record ServerAddress(String host, int port) implements Comparable<ServerA
         "\"" + text + "\" is a malformed IPv6 literal; write it as [2001:db8::1]:3306");
   }
 
+  /** Returns whether the host is this address's host, in any spelling of a name. */
+  public boolean hasHost(String otherHost) {
+    return host.equals(otherHost) || comparableHost(host).equals(comparableHost(otherHost));
+  }
+
+  private static String comparableHost(String host) {
+    return (host.endsWith(".") ? host.substring(0, host.length() - 1) : host)
+        .toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ServerAddress address && port == address.port && hasHost(address.host);
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * comparableHost(host).hashCode() + port;
+  }
+
   @Override
   public int compareTo(ServerAddress other) {
-    int byHost = host.compareTo(other.host);
+    int byHost = comparableHost(host).compareTo(comparableHost(other.host));
     return byHost != 0 ? byHost : Integer.compare(port, other.port);
   }
 
-  /**
-   * Returns whether {@link #toString} equals the text. Called several times per event, so it checks
-   * the host before building the string.
-   */
+  /** Returns whether the text is the {@link #toString} of an equal address. */
   public boolean matches(String text) {
-    return text.startsWith(host, text.startsWith("[") ? 1 : 0) && text.equals(toString());
+    int colon = text.lastIndexOf(':');
+    int bracket = text.startsWith("[") ? 1 : 0;
+    return colon > bracket
+        && hasHost(text.substring(bracket, colon - bracket))
+        && text.substring(colon + 1).equals(Integer.toString(port));
   }
 
   /** {@code host:port}, with brackets around an IPv6 literal. */

@@ -46,12 +46,12 @@ public final class ClientSslContexts {
   public static SSLContext presenting(Path certificateFile, Path keyFile, Optional<Path> caFile)
       throws IOException {
     try {
-      List<X509Certificate> chain =
+      List<X509Certificate> certificates =
           Pem.parseCertificates(
               certificateFile, KeyMaterial.FileContents.readFile("certificate", certificateFile));
       PrivateKey key =
           Pem.parsePrivateKey(keyFile, KeyMaterial.FileContents.readFile("key", keyFile));
-      KeyMaterial.requireMatchingKey(certificateFile, chain.getFirst(), keyFile, key);
+      List<X509Certificate> chain = KeyMaterial.orderChain(certificateFile, certificates, keyFile, key);
       char[] noPassword = {};
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);

@@ -62,10 +62,11 @@ public final class HttpsCertificate {
       throws TlsConfigException {
     byte[] certificatePem = KeyMaterial.FileContents.readFile("certificate", certificate);
     byte[] keyPem = KeyMaterial.FileContents.readFile("key", key);
+    PrivateKey privateKey = Pem.parsePrivateKey(key, keyPem);
+    List<X509Certificate> certificates = Pem.parseCertificates(certificate, certificatePem);
     LoadedCertificate loaded =
         new LoadedCertificate(
-            Pem.parsePrivateKey(key, keyPem), Pem.parseCertificates(certificate, certificatePem));
-    KeyMaterial.requireMatchingKey(certificate, loaded.chain().getFirst(), key, loaded.key());
+            privateKey, KeyMaterial.orderChain(certificate, certificates, key, privateKey));
     KeyMaterial.requireValidAt(certificate, loaded.chain().getFirst(), now);
     return loaded;
   }

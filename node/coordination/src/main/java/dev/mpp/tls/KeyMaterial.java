@@ -2,6 +2,10 @@ package dev.mpp.tls;
 
 import static java.util.stream.Collectors.toSet;
 
+import java.security.cert.CertificateException;
+import java.security.cert.PKIXBuilderParameters;
+import javax.net.ssl.CertPathTrustManagerParameters;
+import java.util.ArrayList;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,12 +85,13 @@ public record KeyMaterial(
 
   static KeyMaterial parseAndValidate(TlsFiles files, FileContents bytes, Instant now)
       throws TlsConfigException {
-    List<X509Certificate> chain = Pem.parseCertificates(files.certificate(), bytes.certificate());
+    List<X509Certificate> certificates =
+        Pem.parseCertificates(files.certificate(), bytes.certificate());
     PrivateKey key = Pem.parsePrivateKey(files.key(), bytes.key());
     List<X509Certificate> caCertificates =
         Pem.parseCertificates(files.ca(), bytes.caCertificates());
+    List<X509Certificate> chain = orderChain(files.certificate(), certificates, files.key(), key);
     X509Certificate leaf = chain.getFirst();
-    requireMatchingKey(files.certificate(), leaf, files.key(), key);
     requireValidAt(files.certificate(), leaf, now);
     Optional<CertificateIdentity> identity = CertificateIdentity.of(leaf);
     if (identity.isEmpty()) {
@@ -100,13 +105,59 @@ public record KeyMaterial(
     return material;
   }
 
-  static void requireMatchingKey(
-      Path certificateFile, X509Certificate certificate, Path keyFile, PrivateKey key)
+  /**
+   * Returns the certificates in the order of TLS: the key's certificate, and then each issuer.
+   *
+   * @throws TlsConfigException if no certificate belongs to the key
+   */
+  static List<X509Certificate> orderChain(
+      Path certificateFile, List<X509Certificate> certificates, Path keyFile, PrivateKey key)
       throws TlsConfigException {
-    if (!keysMatch(key, certificate.getPublicKey())) {
+    List<X509Certificate> rest = new ArrayList<>(certificates);
+    List<X509Certificate> chain = new ArrayList<>();
+    Optional<X509Certificate> next =
+        rest.stream().filter(c -> keysMatch(key, c.getPublicKey())).findFirst();
+    if (next.isEmpty()) {
       throw new TlsConfigException(
           "the key %s does not match the certificate %s: replace both"
               .formatted(keyFile, certificateFile));
+    }
+    while (next.isPresent()) {
+      chain.add(next.get());
+      rest.remove(next.get());
+      var issuer = next.get().getIssuerX500Principal();
+      next = rest.stream().filter(c -> c.getSubjectX500Principal().equals(issuer)).findFirst();
+    }
+    chain.addAll(rest);
+    return chain;
+  }
+
+  /**
+   * Tests the certificate as a peer's trust manager would. A site is both a TLS client and a TLS
+   * server; an operator is only a client.
+   *
+   * @param file used only in the message
+   * @return why a handshake would fail, with the remedy
+   */
+  public Optional<String> findUsageProblem(Path file, Instant now) {
+    X509ExtendedTrustManager peer = trustManager(caCertificates, Optional.of(now));
+    X509Certificate[] presented = chain.toArray(X509Certificate[]::new);
+    boolean isSite = identity.role() == CertificateIdentity.Role.SITE;
+    try {
+      // TLS 1.3 has no key exchange types, so a handshake passes this one.
+      peer.checkClientTrusted(presented, "UNKNOWN");
+      if (isSite) {
+        peer.checkServerTrusted(presented, "UNKNOWN");
+      }
+      return Optional.empty();
+    } catch (CertificateException e) {
+      return Optional.of(
+          ("nodes would refuse %s (%s): issue a certificate with the key usage digitalSignature"
+                  + " and the extended key %s")
+              .formatted(
+                  file,
+                  e.getMessage(),
+                  isSite ? "usages serverAuth and clientAuth" : "usage clientAuth"));
     }
   }
 
@@ -154,21 +205,26 @@ public record KeyMaterial(
    * but not names.
    */
   static X509ExtendedTrustManager trustManager(List<X509Certificate> caCertificates) {
+    return trustManager(caCertificates, Optional.empty());
+  }
+
+  /** Validates at a fixed time, or else at the time of each check. */
+  private static X509ExtendedTrustManager trustManager(
+      List<X509Certificate> caCertificates, Optional<Instant> time) {
     try {
-      KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
-      anchors.load(null, null);
-      for (int i = 0; i < caCertificates.size(); i++) {
-        anchors.setCertificateEntry("authority-" + i, caCertificates.get(i));
-      }
+      var anchors = caCertificates.stream().map(a -> new TrustAnchor(a, null)).collect(toSet());
+      PKIXBuilderParameters parameters = new PKIXBuilderParameters(anchors, null);
+      parameters.setRevocationEnabled(false);
+      time.map(Date::from).ifPresent(parameters::setDate);
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(anchors);
+      factory.init(new CertPathTrustManagerParameters(parameters));
       for (TrustManager t : factory.getTrustManagers()) {
         if (t instanceof X509ExtendedTrustManager x) {
           return x;
         }
       }
       throw new IllegalStateException("this Java validates no certificates");
-    } catch (GeneralSecurityException | IOException e) {
+    } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java cannot keep certificates in memory", e);
     }
   }

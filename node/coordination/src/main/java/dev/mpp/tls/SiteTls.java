@@ -85,6 +85,13 @@ public final class SiteTls {
           "%s identifies %s, but this node is %s"
               .formatted(files.certificate(), material.identity(), expected));
     }
+    // A node without peers needs no clientAuth, so only a change for the worse is rejected here.
+    if (lastValid.isPresent()) {
+      Optional<String> problem = material.findUsageProblem(files.certificate(), clock.instant());
+      if (problem.isPresent() && lastValid.get().findUsageProblem(files.certificate(), clock.instant()).isEmpty()) {
+        throw new TlsConfigException(problem.get());
+      }
+    }
     lastValidContents = bytes;
     return material;
   }

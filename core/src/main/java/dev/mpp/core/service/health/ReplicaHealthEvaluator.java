@@ -139,7 +139,7 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
   private PollResult evaluateStopped(
       LocalServerState server, ReplicationStatus status, ServerObservation active, long nowNanos) {
     boolean withinGrace = startOrCheckGrace(server, nowNanos);
-    if (status.hasDiverged() && (!managed || status.source().equals(active.address().toString()))) {
+    if (status.hasDiverged() && (!managed || active.address().matches(status.source()))) {
       // Remember the error, because the next start attempt clears it on the server.
       server.divergence.recordDivergenceError(status.error());
     }

@@ -35,7 +35,11 @@ public final class ReplicationSourceWarnings {
     }
     String activeAddress = active.getFirst().address().toString();
     Map<String, Optional<String>> sources = new HashMap<>();
-    servers.forEach(server -> sources.put(server.address().toString(), connectedSource(server)));
+    for (ServerView server : servers) {
+      sources.put(
+          server.address().toString(),
+          connectedSource(server).map(source -> toConfiguredSpelling(source, servers)));
+    }
     List<NodeWarning> warnings = new ArrayList<>();
     for (ServerView server : servers) {
       if (!server.address().toString().equals(activeAddress)
@@ -102,5 +106,13 @@ public final class ReplicationSourceWarnings {
    */
   private static String describePath(String server, String directSource, String unknownSource) {
     return directSource.equals(unknownSource) ? server : server + " (through " + directSource + ")";
+  }
+
+  private static String toConfiguredSpelling(String source, List<ServerView> servers) {
+    return servers.stream()
+        .filter(server -> server.address().matches(source))
+        .map(server -> server.address().toString())
+        .findFirst()
+        .orElse(source);
   }
 }

@@ -270,7 +270,7 @@ public final class ErrantTransactionReverter {
    */
   private static void stopIfReplicatingFrom(AdminSessionFactory other, ServerAddress source) {
     try (ServerSession session = other.open()) {
-      if (ReplicaSetup.readStatus(session).source().equals(source.toString())) {
+      if (source.matches(ReplicaSetup.readStatus(session).source())) {
         StoredProcedures.controlReplication(session.connection(), "stop receiver");
       }
     } catch (IOException | SQLException e) {

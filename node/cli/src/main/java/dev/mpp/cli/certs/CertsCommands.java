@@ -236,9 +236,9 @@ public abstract class CertsCommands extends Subcommand {
       Path directory = Optional.ofNullable(file.toAbsolutePath().getParent()).orElse(Path.of("/"));
       String name = file.getFileName().toString().replaceFirst("\\.[^.]*$", "");
       TlsFiles siblingFiles = TlsFiles.inDirectory(directory, name);
-      X509Certificate certificate =
-          Pem.parseCertificates(file, Files.readAllBytes(file)).getFirst();
-      if (certificate.getBasicConstraints() >= 0) {
+      List<X509Certificate> certificates = Pem.parseCertificates(file, Files.readAllBytes(file));
+      X509Certificate certificate = certificates.getFirst();
+      if (certificates.stream().allMatch(c -> c.getBasicConstraints() >= 0)) {
         if (Files.exists(siblingFiles.key())) {
           requireOwnerOnlyAccess(siblingFiles.key(), findings);
         }
@@ -247,6 +247,10 @@ public abstract class CertsCommands extends Subcommand {
       }
       Path signer = authority.orElse(siblingFiles.ca());
       KeyMaterial material = KeyMaterial.load(new TlsFiles(file, siblingFiles.key(), signer), now);
+      Optional<String> problem = material.findUsageProblem(file, now);
+      if (problem.isPresent()) {
+        throw new TlsConfigException(problem.get());
+      }
       requireOwnerOnlyAccess(siblingFiles.key(), findings);
       findings.add(checkExpiry(file + ": " + material.identity(), material.expiresAt()));
     }

@@ -1,5 +1,6 @@
 package dev.mpp.cli.dns;
 
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.dns.DnsResponder;
@@ -360,7 +361,7 @@ public final class DnsCommand extends Subcommand {
 
   private static TsigKey readTsigKey(Path file) {
     try {
-      return TsigKey.parse(Files.readString(file));
+      return TsigKey.parse(Utf8Text.read(file));
     } catch (IOException e) {
       throw new IllegalArgumentException("--transfer-key: " + file + " cannot be read", e);
     } catch (IllegalArgumentException e) {

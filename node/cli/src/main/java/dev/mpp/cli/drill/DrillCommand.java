@@ -1,5 +1,6 @@
 package dev.mpp.cli.drill;
 
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
@@ -222,7 +223,7 @@ public final class DrillCommand extends Subcommand.WithAudit {
       return Optional.empty();
     }
     try {
-      String secret = Files.readString(file).lines().findFirst().orElse("");
+      String secret = SecretSource.readPlainPassword("--writer-password-file", file);
       List<ConfiguredServers.Server> all =
           servers.loadAll().values().stream()
               .filter(s -> s.service().name().name().equals(name) && !s.isExternalReplica())

@@ -194,7 +194,7 @@ public final class DeploymentOptions {
   private static void requireHost(String option, String host) {
     rejectIf(
         AddressSyntax.parseIpLiteral(host).isEmpty()
-            && (AddressSyntax.looksLikeIpv4(host) || !host.matches("[A-Za-z0-9][A-Za-z0-9.-]*")),
+            && (AddressSyntax.isMalformedIpv4(host) || !host.matches("[A-Za-z0-9][A-Za-z0-9.-]*")),
         "%s: \"%s\" is not an IP address or a host name; give the address without a port"
             .formatted(option, host));
   }

@@ -76,7 +76,7 @@ record ServerProgram(Path path, List<String> arguments, List<String> environment
             groups::contains);
       }
     }
-    throw new IOException(path + " --verbose --help does not run as the server's user");
+    throw new IOException(path + " --verbose --help fails as the server's user; run it to see why");
   }
 
   private Stream<Path> expandHome(String file) {
@@ -146,7 +146,7 @@ record ServerProgram(Path path, List<String> arguments, List<String> environment
     if ((Ownership.of(file).mode() & 0002) != 0) {
       return false;
     }
-    if (runAsServer(List.of("test", "-r", file.toString())).succeeded()) {
+    if (isCurrentUser() || runAsServer(List.of("test", "-r", file.toString())).succeeded()) {
       return true;
     }
     if (arguments.stream().anyMatch(argument -> argument.matches("--user(=.*)?|-u.*"))) {
@@ -169,9 +169,13 @@ record ServerProgram(Path path, List<String> arguments, List<String> environment
     return runAsServer(command).output().lines().toList();
   }
 
+  private boolean isCurrentUser() throws IOException {
+    return user.uid() == Ownership.ofCurrentUser(0).uid();
+  }
+
   private HostCommand runAsServer(List<String> command) throws IOException {
     List<String> all = new ArrayList<>();
-    if (user.uid() != Ownership.ofCurrentUser(0).uid()) {
+    if (!isCurrentUser()) {
       all.addAll(
           List.of(
               "setpriv",

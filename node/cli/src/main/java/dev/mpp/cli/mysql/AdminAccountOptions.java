@@ -69,16 +69,8 @@ final class AdminAccountOptions {
     return isSpecified() ? credentialsFor(server, terminal) : server.mppCredentials();
   }
 
-  /**
-   * Reads a password file's first line, or an empty string if the file is empty.
-   *
-   * @param option the option that names the file, for the error message
-   */
   static String readFirstLine(String option, Path passwordFile) throws IOException {
-    if (!Files.isReadable(passwordFile) || Files.isDirectory(passwordFile)) {
-      throw new IOException(option + ": " + passwordFile + " is missing or unreadable");
-    }
-    return Files.readString(passwordFile).lines().findFirst().orElse("");
+    return SecretSource.readPlainPassword(option, passwordFile);
   }
 
   /**
@@ -87,7 +79,7 @@ final class AdminAccountOptions {
    */
   private String readPassword(Terminal terminal) throws IOException {
     if (passwordFile.isPresent()) {
-      return readFirstLine("--admin-password-file", passwordFile.get());
+      return SecretSource.readPlainPassword("--admin-password-file", passwordFile.get());
     }
     if (passwordVariable.isPresent()) {
       return SecretSource.readEnvironment(passwordVariable.get());

@@ -1,5 +1,6 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.core.check.Finding;
@@ -385,7 +386,7 @@ public final class MySqlRotatePasswordCommand extends DirectSqlCommand {
    */
   private Optional<String> readSuppliedPassword() throws IOException {
     if (newFile.isPresent()) {
-      String line = AdminAccountOptions.readFirstLine("--new-password-file", newFile.get());
+      String line = SecretSource.readPlainPassword("--new-password-file", newFile.get());
       if (line.isEmpty()) {
         throw new IOException("the first line of " + newFile.get() + " is empty");
       }
@@ -396,7 +397,7 @@ public final class MySqlRotatePasswordCommand extends DirectSqlCommand {
       if (value == null || value.isEmpty()) {
         throw new IOException("environment variable " + newVariable.get() + " is not set");
       }
-      return Optional.of(value);
+      return Optional.of(SecretSource.requirePlain(value, "environment variable " + newVariable.get()));
     }
     return Optional.empty();
   }

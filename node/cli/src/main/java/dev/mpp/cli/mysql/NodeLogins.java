@@ -96,7 +96,7 @@ record NodeLogins(Map<ServerAddress, List<Finding>> findings, Set<String> unansw
         results.stream()
             .filter(
                 result ->
-                    result.getNode().equals(node) && result.getServer().equals(server.toString()))
+                    result.getNode().equals(node) && server.matches(result.getServer()))
             .map(result -> ViewCodec.decode(result.getFinding()))
             .findFirst()
             .orElse(null);

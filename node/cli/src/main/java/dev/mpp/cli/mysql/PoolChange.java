@@ -363,7 +363,7 @@ final class PoolChange {
 
   private static Optional<StoredServer> findRecord(PoolsReply pools, ServerAddress address) {
     return pools.getRemovedServersList().stream()
-        .filter(stored -> stored.getServer().equals(address.toString()))
+        .filter(stored -> address.matches(stored.getServer()))
         .findFirst();
   }
 }

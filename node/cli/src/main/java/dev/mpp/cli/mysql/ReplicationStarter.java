@@ -1,5 +1,6 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.admin.ErrantTransactionReverter;
@@ -189,7 +190,7 @@ final class ReplicationStarter {
         && replicaStatus.running()
         && replicaStatus.byGtid()
         && server.otherServers().stream()
-            .anyMatch(o -> o.toString().equals(replicaStatus.source()));
+            .anyMatch(o -> o.matches(replicaStatus.source()));
   }
 
   /** Returns the password file's first line, or an empty string if no file was given. */
@@ -197,7 +198,7 @@ final class ReplicationStarter {
     try {
       return passwordFile == null
           ? ""
-          : AdminAccountOptions.readFirstLine("--replication-password-file", passwordFile);
+          : SecretSource.readPassword("--replication-password-file", passwordFile);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.jspecify.annotations.Nullable;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.node.mysql.MariaDbProcess;
@@ -30,6 +31,7 @@ class OptionPrecedenceIT {
 
   private ServerProgram program;
   private String semiSyncOption;
+  private OptionFiles.@Nullable Sources sources;
 
   @Test
   void mariaDbDecidesWhichOptionsOverrideFragment() throws Exception {
@@ -103,6 +105,9 @@ class OptionPrecedenceIT {
     arguments.addAll(List.of(extraArguments));
     var configured =
         new ServerProgram(program.path(), arguments, program.environment(), program.user());
+    if (sources == null) {
+      sources = configured.findSources();
+    }
     InstallPlan plan = new InstallPlan();
     Map<OptionFileFragment, String> fragments =
         Map.of(
@@ -111,7 +116,7 @@ class OptionPrecedenceIT {
             OptionFileFragment.AFTER_ADOPTION,
             "[mysqld]\nread_only=1\nskip-slave-start\n");
     new FragmentInstaller(plan, new ServerAddress("db1", 3306), fragments, directory, "", false)
-        .verifyPrecedence(arguments, configured.findSources(), Optional.of(configured));
+        .verifyPrecedence(arguments, sources, Optional.of(configured));
     return plan;
   }
 }

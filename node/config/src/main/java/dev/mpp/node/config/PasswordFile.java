@@ -47,7 +47,7 @@ public final class PasswordFile {
   public void stageNewPassword(String password) throws IOException {
     Path tempFile = pendingPath.resolveSibling(pendingPath.getFileName() + ".part");
     Files.deleteIfExists(tempFile);
-    List<String> rest = Files.readString(path).lines().skip(1).toList();
+    List<String> rest = Utf8Text.read(path).lines().skip(1).toList();
     String text =
         Stream.concat(Stream.of(password), rest.stream())
             .collect(Collectors.joining("\n", "", "\n"));

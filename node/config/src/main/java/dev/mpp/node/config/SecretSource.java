@@ -1,5 +1,7 @@
 package dev.mpp.node.config;
 
+import java.util.Arrays;
+import java.util.Optional;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +25,8 @@ public final class SecretSource {
   }
 
   private static final long COMMAND_TIMEOUT_SECONDS = 5;
+  private static final int MAX_FILE_BYTES = 1 << 20;
+  private static final int BYTE_ORDER_MARK = 0xFEFF;
 
   /** A file whose changes are detected from its attributes. */
   public record FileSource(Path path, Shape shape) implements Secret.Source {
@@ -87,7 +91,72 @@ public final class SecretSource {
    * Returns the file's first line or whole text, according to the shape. Throws if that is empty.
    */
   public static String readFile(Path path, Shape shape) throws IOException {
-    return extractSecret(Files.readAllBytes(path), path.toString(), shape);
+    return extractSecret(readBytes(path), path.toString(), shape);
+  }
+
+  /**
+   * Returns the first line of a file that a command-line option names; empty for an empty file.
+   *
+   * @param option the option's name, for error messages
+   */
+  public static String readPassword(String option, Path file) throws IOException {
+    if (!Files.isReadable(file) || Files.isDirectory(file)) {
+      throw new IOException(option + ": " + file + " is missing or unreadable");
+    }
+    return decodeFirstLine(readBytes(file), option + ": " + file);
+  }
+
+  /**
+   * Like {@link #readPassword}, but refuses a byte order mark or a control character, which would
+   * otherwise become an invisible part of a password.
+   */
+  public static String readPlainPassword(String option, Path file) throws IOException {
+    return requirePlain(readPassword(option, file), option + ": " + file);
+  }
+
+  /**
+   * Returns the secret, or throws if it has a byte order mark or a control character.
+   *
+   * @param origin the source's name, for the error message
+   */
+  public static String requirePlain(String secret, String origin) throws IOException {
+    Optional<String> stray = findStrayCharacter(secret);
+    if (stray.isPresent()) {
+      throw new IOException(
+          "%s has %s; it must be UTF-8 text without such characters".formatted(origin, stray.get()));
+    }
+    return secret;
+  }
+
+  /** Describes a character that an editor or an encoding probably added to a secret. */
+  public static Optional<String> findStrayCharacter(String secret) {
+    if (secret.indexOf(BYTE_ORDER_MARK) >= 0) {
+      return Optional.of("a byte order mark (BOM)");
+    }
+    if (secret.indexOf(0) >= 0) {
+      return Optional.of("a control character (NUL, as in UTF-16)");
+    }
+    return secret.chars().anyMatch(Character::isISOControl)
+        ? Optional.of("a control character")
+        : Optional.empty();
+  }
+
+  private static byte[] readBytes(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+      if (bytes.length > MAX_FILE_BYTES) {
+        throw new IOException(file + " is larger than 1 MiB, the limit for a file with a secret");
+      }
+      return bytes;
+    }
+  }
+
+  private static String decodeFirstLine(byte[] bytes, String origin) throws IOException {
+    int end = 0;
+    while (end < bytes.length && bytes[end] != '\n' && bytes[end] != '\r') {
+      end++;
+    }
+    return Utf8Text.decode(Arrays.copyOf(bytes, end), origin);
   }
 
   /** Returns the environment variable's value, and throws if it is not set. */
@@ -106,14 +175,16 @@ public final class SecretSource {
    * @param origin the source's name, for error messages
    */
   private static String extractSecret(byte[] bytes, String origin, Shape shape) throws IOException {
-    String text = new String(bytes, StandardCharsets.UTF_8);
     return switch (shape) {
-      case FIRST_LINE ->
-          text.lines()
-              .findFirst()
-              .filter(line -> !line.isEmpty())
-              .orElseThrow(() -> new IOException("the first line of " + origin + " is empty"));
+      case FIRST_LINE -> {
+        String line = decodeFirstLine(bytes, origin);
+        if (line.isEmpty()) {
+          throw new IOException("the first line of " + origin + " is empty");
+        }
+        yield line;
+      }
       case WHOLE -> {
+        String text = Utf8Text.decode(bytes, origin);
         if (text.isBlank()) {
           throw new IOException(origin + " is empty");
         }

@@ -94,7 +94,14 @@ record TargetResolver(NodeSnapshot snapshot) {
     refuseIf(
         matches.isEmpty(),
         address + " is not a server of pool " + pool + "; it is in " + poolNames);
-    return matches.stream().map(p -> new LocalServerTarget(p.service(), address)).toList();
+    // Commands store and send the address in its configured spelling.
+    return matches.stream()
+        .flatMap(
+            p ->
+                p.servers().stream()
+                    .filter(server -> server.address().equals(address))
+                    .map(server -> new LocalServerTarget(p.service(), server.address())))
+        .toList();
   }
 
   static ServerAddress parseServer(String text) {

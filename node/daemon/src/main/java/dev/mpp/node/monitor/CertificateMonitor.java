@@ -65,7 +65,16 @@ public final class CertificateMonitor extends PeriodicWorker {
     CertificateIdentity localIdentity =
         CertificateIdentity.site(config.deployment(), config.site().name());
     try {
-      return Optional.of(SiteTls.open(config.tls().get(), localIdentity, InstantSource.system()));
+      SiteTls tls = SiteTls.open(config.tls().get(), localIdentity, InstantSource.system());
+      if (config.sites().size() > 1 || config.peerInstance().isPresent()) {
+        Optional<String> problem =
+            tls.material()
+                .findUsageProblem(config.tls().get().certificate(), InstantSource.system().instant());
+        if (problem.isPresent()) {
+          throw new TlsConfigException(problem.get());
+        }
+      }
+      return Optional.of(tls);
     } catch (TlsConfigException e) {
       throw new IOException("tls: " + e.getMessage(), e);
     }

@@ -93,6 +93,9 @@ final class ConfigBlock {
     }
   }
 
+  private static final Set<SingleValue> ADDRESS_FORMS =
+      Set.of(Format.IP, Format.IP_OR_SERVERS, Format.HOST, Format.HOST_PORT, Format.POOL);
+
   final FileContext context;
 
   /** The block's full name in error messages. */
@@ -411,6 +414,7 @@ final class ConfigBlock {
               position, displayName + " is empty", "set a value or remove the key");
       case Scalar s -> {
         try {
+          checkSpelling(key, displayName, s, form);
           return ValueParsers.parse(form, s.text(), this);
         } catch (InvalidValueException e) {
           String remedy =
@@ -426,6 +430,28 @@ final class ConfigBlock {
       }
     }
     return null;
+  }
+
+  /** Reports text that is valid for its form, but probably not what the author meant. */
+  private void checkSpelling(String key, String displayName, Scalar scalar, SingleValue form) {
+    String text = scalar.text();
+    boolean isFreeText =
+        form == Format.TEXT || form == Format.PATH || form == Format.FILE || form == Format.PEM_FILE;
+    // A command's argument and a query can be scripts of several lines.
+    if (isFreeText && !key.matches(".*command|query") && text.matches("(?s).*[\\p{Cc}\\u00A0]")) {
+      String problem = "ends with a line break or another invisible character";
+      String remedy = "write the value on the key's line, or use |- or >- instead of | or >";
+      if (key.equals("user")) {
+        throw new InvalidValueException(problem, remedy);
+      }
+      context.findings.addWarning(scalar.position(), displayName + " " + problem, remedy);
+    }
+    if (ADDRESS_FORMS.contains(form) && AddressSyntax.hasOctalLookingNumber(text)) {
+      context.findings.addWarning(
+          scalar.position(),
+          displayName + " has a leading zero: MPP reads 010 as 10, but other programs read it as 8",
+          "remove the leading zeros");
+    }
   }
 
   /** Parses a list of scalars or a single scalar. Invalid items are reported and omitted. */

@@ -1,5 +1,6 @@
 package dev.mpp.node.config.read;
 
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.access.RootFileGuard;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
@@ -107,10 +108,9 @@ public final class ConfigFile {
         findings.addError(Position.START, message, "specify an MPP configuration file");
         return Optional.empty();
       }
-      return Optional.of(
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
-    } catch (CharacterCodingException e) {
-      findings.addError(Position.START, "the file is not UTF-8 text", "save it as UTF-8");
+      return Optional.of(Utf8Text.decode(bytes, "the file"));
+    } catch (Utf8Text.NotUtf8Exception e) {
+      findings.addError(Position.START, String.valueOf(e.getMessage()), "save it as UTF-8");
     } catch (IOException e) {
       String message = Files.exists(file) ? "the file cannot be read" : "there is no such file";
       findings.addError(Position.START, message, "check the path and its permissions");

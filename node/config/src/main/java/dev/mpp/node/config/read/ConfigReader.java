@@ -1,5 +1,7 @@
 package dev.mpp.node.config.read;
 
+import dev.mpp.core.lease.LeaseStoreLimits;
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
@@ -81,6 +83,7 @@ final class ConfigReader {
       Optional<String> instance,
       Function<CheckpointSpec, Optional<String>> findProbeProblem)
       throws ConfigException {
+    requireAtMost("services", LeaseStoreLimits.MAX_SERVICES);
     List<SiteConfig> sites = readSites();
     int siteCount = root.listSize("sites");
     root.setDefault(
@@ -127,6 +130,17 @@ final class ConfigReader {
     return config;
   }
 
+  /** Refuses an oversized list before its entries are read. */
+  private void requireAtMost(String key, int limit) throws ConfigException {
+    if (root.listSize(key) > limit) {
+      root.reportError(
+          key,
+          "@ has %d entries, but the limit is %d".formatted(root.listSize(key), limit),
+          "divide them among several deployments");
+      root.context.findings.throwIfErrors();
+    }
+  }
+
   private List<SiteConfig> readSites() {
     SiteConfig.Ports ports = root.block("ports").toRecord(SiteConfig.Ports.class).orElseThrow();
     List<SiteConfig> sites = new ArrayList<>();
@@ -149,12 +163,12 @@ final class ConfigReader {
       return root.find(SiteId.class, "site");
     }
     try {
-      return resolveSite(sites, Files.readString(file).strip(), "in " + file);
+      return resolveSite(sites, Utf8Text.read(file).strip(), "in " + file);
     } catch (IOException e) {
       root.reportError(
           "sites",
           "cannot read this host's site from " + file,
-          "make the file readable, or pass --site");
+          "the file must be UTF-8 and readable; or pass --site");
       return Optional.empty();
     }
   }
@@ -457,7 +471,7 @@ final class ConfigReader {
       return "";
     }
     try {
-      String text = Files.readString(file);
+      String text = Utf8Text.read(file);
       var unused = ZoneFile.parseExtraRecords(file.toString(), text, zone + ".");
       return text;
     } catch (IOException e) {

@@ -1,5 +1,6 @@
 package dev.mpp.node.config.read;
 
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
@@ -65,7 +66,7 @@ final class ValueParsers {
   private static final Syntax SERVICE_NAME =
       new Syntax(
           ".*",
-          ServiceName::new,
+          value -> new ServiceName(AddressSyntax.toPlainName(value)),
           ErrorDetail.VALUE,
           "not a valid name",
           "use a fully qualified name such as db.example.com");
@@ -76,18 +77,24 @@ final class ValueParsers {
           value -> value,
           ErrorDetail.VALUE,
           "not a valid name",
-          "use a name such as example.com, without a trailing dot");
+          "use a name such as example.com");
 
   private static final Syntax IP =
       new Syntax(
           ".*",
           value ->
-              AddressSyntax.parseIpLiteral(value)
-                  .map(_ -> AddressSyntax.canonicalize(value))
-                  .orElseThrow(),
+              Optional.of(AddressSyntax.parseHost(value)).filter(HostName::isLiteral).orElseThrow(),
           ErrorDetail.VALUE,
           "not an IP address",
           "use an address such as 192.0.2.10 or \"2001:db8::10\"");
+
+  private static final Syntax HOST =
+      new Syntax(
+          ".*",
+          AddressSyntax::parseHost,
+          ErrorDetail.VALUE,
+          "not an IP address or a host name",
+          "use an address such as 192.0.2.10 or \"2001:db8::10\", or a name, without a port");
 
   private static final Syntax HOST_PORT =
       new Syntax(
@@ -300,14 +307,14 @@ final class ValueParsers {
               requireKnownName(
                   text, block.context.sites, "not one of the sites", "the sites are "));
       case SERVICE -> {
-        String name = text.toLowerCase(Locale.ROOT);
+        String name = AddressSyntax.toPlainName(text);
         yield new ServiceName(
             requireKnownName(
                 name, block.context.services, "not a configured service", "the services are "));
       }
 
       case IP_OR_SERVERS -> text.equals("servers") ? text : IP.parse(text);
-      case HOST -> parseHost(text);
+      case HOST -> HOST.parse(text);
       case IP_PORT -> parseDnsEndpoint(text);
       case PATH -> block.resolvePath(text);
       case FILE -> parseReadableFile(text, block);
@@ -315,7 +322,7 @@ final class ValueParsers {
       case NAME -> NAME.parse(text);
       case SITE_NAME -> SITE_NAME.parse(text);
       case SERVICE_NAME -> SERVICE_NAME.parse(text);
-      case DOMAIN -> DOMAIN.parse(text.toLowerCase(Locale.ROOT));
+      case DOMAIN -> DOMAIN.parse(AddressSyntax.toPlainName(text));
       case IP -> IP.parse(text);
       case HOST_PORT -> HOST_PORT.parse(text);
       case NETWORK -> NETWORK.parse(text);
@@ -412,17 +419,6 @@ final class ValueParsers {
           "write a value from " + range);
     }
     return isInteger ? (Object) Integer.valueOf(text) : (Object) Double.valueOf(text);
-  }
-
-  /** Accepts an IP literal or a host name. */
-  private static Object parseHost(String text) {
-    if (AddressSyntax.looksLikeIpv4(text) && AddressSyntax.parseIpLiteral(text).isEmpty()) {
-      throw new InvalidValueException(
-          "is \"" + text + "\", which is not an IP address", "correct it");
-    }
-    return AddressSyntax.parseIpLiteral(text).isPresent()
-        ? AddressSyntax.canonicalize(text)
-        : DOMAIN.parse(text.toLowerCase(Locale.ROOT));
   }
 
   /**
@@ -569,7 +565,7 @@ final class ValueParsers {
                 new SecretSource.FileSource(block.resolvePath(reference).path(), shape));
     boolean valid =
         sourceKey.endsWith("-env")
-            ? validateVariable(block, sourceKey, reference, usedLocally)
+            ? validateVariable(block, sourceKey, reference, usedLocally, shape)
             : !usedLocally
                 || validateSecretFile(block, sourceKey, block.resolvePath(reference).path(), shape);
     if (valid && usedLocally && shape == Shape.WHOLE) {
@@ -606,7 +602,7 @@ final class ValueParsers {
    * @param usedLocally whether the variable must also be set in this process
    */
   private static boolean validateVariable(
-      ConfigBlock block, String sourceKey, String name, boolean usedLocally) {
+      ConfigBlock block, String sourceKey, String name, boolean usedLocally, Shape shape) {
     if (!name.matches("[A-Za-z_][A-Za-z0-9_]*")) {
       block.reportError(
           sourceKey,
@@ -616,9 +612,26 @@ final class ValueParsers {
       block.reportError(
           sourceKey, "@ refers to " + name + ", which is not set", "set it in MPP's environment");
     } else {
+      if (usedLocally && shape == Shape.FIRST_LINE) {
+        warnAboutStrayCharacter(block, sourceKey, name, System.getenv().getOrDefault(name, ""));
+      }
       return true;
     }
     return false;
+  }
+
+  /** The character stays in the secret, because a server's account may have been given it. */
+  private static void warnAboutStrayCharacter(
+      ConfigBlock block, String sourceKey, String origin, String secret) {
+    SecretSource.findStrayCharacter(secret)
+        .ifPresent(
+            character ->
+                block.reportWarning(
+                    sourceKey,
+                    "@ refers to %s, which has %s that counts as part of the secret"
+                        .formatted(origin, character),
+                    "if mpp mysql prepare has set this password, replace it with mpp mysql"
+                        + " rotate-password; otherwise, remove the character"));
   }
 
   /**
@@ -633,7 +646,10 @@ final class ValueParsers {
             sourceKey, "@ refers to " + path + ", which is not a file", "create it with mode 0600");
         return false;
       }
-      SecretSource.readFile(path, shape);
+      String secret = SecretSource.readFile(path, shape);
+      if (shape == Shape.FIRST_LINE) {
+        warnAboutStrayCharacter(block, sourceKey, path.toString(), secret);
+      }
       if (hasAnyPermission(path, "------rw-")) {
         block.reportWarning(
             sourceKey,
@@ -642,7 +658,10 @@ final class ValueParsers {
       }
       return true;
     } catch (IOException e) {
-      String remedy = "make the file readable by the MPP user";
+      String remedy =
+          e instanceof Utf8Text.NotUtf8Exception
+              ? "save the file as UTF-8 without a byte order mark"
+              : "make the file readable by the MPP user";
       block.reportError(sourceKey, "@ cannot be used: " + e.getMessage(), remedy);
       return false;
     }

@@ -1,5 +1,7 @@
 package dev.mpp.node.config.yaml;
 
+import java.util.Locale;
+import java.util.stream.Stream;
 import dev.mpp.core.model.HostName;
 import java.net.InetAddress;
 import java.net.URI;
@@ -27,9 +29,37 @@ public final class AddressSyntax {
     }
   }
 
-  /** Returns whether the text has only digits and dots, even if it is not a valid address. */
-  public static boolean looksLikeIpv4(String text) {
-    return NUMERIC.matcher(text).matches();
+  /** Returns whether the text has only digits and dots, but is not a complete IPv4 address. */
+  public static boolean isMalformedIpv4(String text) {
+    return NUMERIC.matcher(text).matches() && parseIpLiteral(text).isEmpty();
+  }
+
+  /**
+   * Returns whether the text contains an IPv4 address with a number such as 010, which Java reads
+   * as decimal and the C library as octal.
+   */
+  public static boolean hasOctalLookingNumber(String text) {
+    return IPV4.matcher(text)
+        .results()
+        .flatMap(address -> Stream.of(address.group().split("\\.")))
+        .anyMatch(number -> number.startsWith("0") && Integer.parseInt(number) > 7);
+  }
+
+  /**
+   * Parses a node's or a target's host: an IP literal, with or without brackets, or a name.
+   *
+   * @return the canonical literal, or the name in lower case and without a trailing dot
+   * @throws IllegalArgumentException if the text is neither
+   */
+  public static String parseHost(String text) {
+    return parseIpLiteral(text).isPresent()
+        ? canonicalize(text)
+        : canonicalize(toPlainName(HostName.parse(text).host()));
+  }
+
+  /** Returns a DNS name in lower case and without a trailing dot. */
+  public static String toPlainName(String name) {
+    return name.replaceFirst("(?<=[^.])\\.$", "").toLowerCase(Locale.ROOT);
   }
 
   /**

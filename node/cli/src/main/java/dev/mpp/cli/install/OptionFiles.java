@@ -207,6 +207,10 @@ final class OptionFiles {
     return parts.stream().filter(part -> !part.text().isBlank()).toList();
   }
 
+  boolean hasServerOptions(Path file) {
+    return options.stream().anyMatch(option -> option.origin().equals(file.toString()));
+  }
+
   /** Returns the occurrence of an option that takes effect, unless an abbreviation follows it. */
   Optional<Option> findEffective(String name) {
     return options.reversed().stream()

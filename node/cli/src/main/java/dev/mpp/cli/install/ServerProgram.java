@@ -130,7 +130,7 @@ record ServerProgram(Path path, List<String> arguments, List<String> environment
     StringBuilder includes = new StringBuilder();
     List<OptionFiles.Part> parts = files.parts();
     for (int i = 0; i < parts.size(); i++) {
-      if (isReadByServer(parts.get(i).file())) {
+      if (isReadByServer(parts.get(i).file(), files)) {
         Path copy = scratch.write(i + ".cnf", parts.get(i).text(), user);
         includes.append("!include ").append(copy).append('\n');
       }
@@ -138,8 +138,12 @@ record ServerProgram(Path path, List<String> arguments, List<String> environment
     return scratch.write("my.cnf", includes.toString(), user);
   }
 
-  /** The servers skip a file that they cannot read or that everyone can write. */
-  private boolean isReadByServer(Path file) throws IOException {
+  /**
+   * Returns whether the file can affect the server. The servers skip a world-writable file.
+   *
+   * @throws IOException if the answer depends on whether the server is started as root
+   */
+  private boolean isReadByServer(Path file, OptionFiles files) throws IOException {
     if (!Files.exists(file)) {
       return true; // The file is only planned.
     }
@@ -149,8 +153,7 @@ record ServerProgram(Path path, List<String> arguments, List<String> environment
     if (isCurrentUser() || runAsServer(List.of("test", "-r", file.toString())).succeeded()) {
       return true;
     }
-    if (arguments.stream().anyMatch(argument -> argument.matches("--user(=.*)?|-u.*"))) {
-      // Such a server may read its files as root, before it changes its user.
+    if (files.hasServerOptions(file)) {
       throw new IOException("the server's user cannot read " + file);
     }
     return false;

@@ -1,8 +1,8 @@
 package dev.mpp.core.model;
 
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The address of a MySQL or MariaDB server. The host is a name or an IP literal (IPv6 without

@@ -51,7 +51,8 @@ public final class ClientSslContexts {
               certificateFile, KeyMaterial.FileContents.readFile("certificate", certificateFile));
       PrivateKey key =
           Pem.parsePrivateKey(keyFile, KeyMaterial.FileContents.readFile("key", keyFile));
-      List<X509Certificate> chain = KeyMaterial.orderChain(certificateFile, certificates, keyFile, key);
+      List<X509Certificate> chain =
+          KeyMaterial.orderChain(certificateFile, certificates, keyFile, key);
       char[] noPassword = {};
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);

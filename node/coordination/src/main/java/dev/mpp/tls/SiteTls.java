@@ -88,7 +88,8 @@ public final class SiteTls {
     // A node without peers needs no clientAuth, so only a change for the worse is rejected here.
     if (lastValid.isPresent()) {
       Optional<String> problem = material.findUsageProblem(files.certificate(), clock.instant());
-      if (problem.isPresent() && lastValid.get().findUsageProblem(files.certificate(), clock.instant()).isEmpty()) {
+      if (problem.isPresent()
+          && lastValid.get().findUsageProblem(files.certificate(), clock.instant()).isEmpty()) {
         throw new TlsConfigException(problem.get());
       }
     }

@@ -1,6 +1,5 @@
 package dev.mpp.cli.dns;
 
-import dev.mpp.node.config.Utf8Text;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.dns.DnsResponder;
@@ -21,6 +20,7 @@ import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.node.dns.DnsOutbound;
 import dev.mpp.node.dns.ZoneNotify;
 import dev.mpp.node.resolve.HostPort;

@@ -1,6 +1,5 @@
 package dev.mpp.cli.drill;
 
-import dev.mpp.node.config.SecretSource;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
@@ -9,6 +8,7 @@ import dev.mpp.cli.drill.DrillReport.Event;
 import dev.mpp.cli.drill.DrillReport.Step;
 import dev.mpp.cli.drill.DrillReport.WriteStats;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.proto.v1.FailoverRole;

@@ -1,6 +1,5 @@
 package dev.mpp.cli.install;
 
-import java.util.LinkedHashMap;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.cli.install.OptionFiles.Option;
 import dev.mpp.core.model.ServerAddress;
@@ -10,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,5 @@
 package dev.mpp.cli.install;
 
-import java.util.regex.Pattern;
-import java.util.function.Predicate;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,6 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -56,7 +56,9 @@ final class OptionFiles {
     /** Returns the command-line argument with the same effect as a line of an option file. */
     static String toArgument(String line) {
       return "--"
-          + line.replaceFirst("\\s*#.*", "").strip().replaceFirst("\\s*=\\s*(['\"]?)(.*)\\1$", "=$2");
+          + line.replaceFirst("\\s*#.*", "")
+              .strip()
+              .replaceFirst("\\s*=\\s*(['\"]?)(.*)\\1$", "=$2");
     }
   }
 

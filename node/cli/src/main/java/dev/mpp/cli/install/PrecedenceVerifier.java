@@ -4,7 +4,6 @@ import dev.mpp.cli.install.OptionFiles.Option;
 import dev.mpp.core.model.ServerAddress;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

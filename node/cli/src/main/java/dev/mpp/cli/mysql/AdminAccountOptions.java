@@ -6,7 +6,6 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.Console;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.config.SecretSource;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.FindingText;
 import dev.mpp.core.check.Finding;
 import dev.mpp.node.admin.PasswordRotation;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.config.Secret;
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerPreparation;
@@ -397,7 +397,8 @@ public final class MySqlRotatePasswordCommand extends DirectSqlCommand {
       if (value == null || value.isEmpty()) {
         throw new IOException("environment variable " + newVariable.get() + " is not set");
       }
-      return Optional.of(SecretSource.requirePlain(value, "environment variable " + newVariable.get()));
+      return Optional.of(
+          SecretSource.requirePlain(value, "environment variable " + newVariable.get()));
     }
     return Optional.empty();
   }

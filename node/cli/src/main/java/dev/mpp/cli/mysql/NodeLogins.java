@@ -94,9 +94,7 @@ record NodeLogins(Map<ServerAddress, List<Finding>> findings, Set<String> unansw
       String node, ServerAddress server, List<LoginResult> results, String reasonIfMissing) {
     Finding finding =
         results.stream()
-            .filter(
-                result ->
-                    result.getNode().equals(node) && server.matches(result.getServer()))
+            .filter(result -> result.getNode().equals(node) && server.matches(result.getServer()))
             .map(result -> ViewCodec.decode(result.getFinding()))
             .findFirst()
             .orElse(null);

@@ -1,10 +1,10 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.config.SecretSource;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.admin.ErrantTransactionReverter;
 import dev.mpp.node.admin.ReplicaSetup;
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
@@ -189,8 +189,7 @@ final class ReplicationStarter {
     return server.replicationAccount().isPresent()
         && replicaStatus.running()
         && replicaStatus.byGtid()
-        && server.otherServers().stream()
-            .anyMatch(o -> o.matches(replicaStatus.source()));
+        && server.otherServers().stream().anyMatch(o -> o.matches(replicaStatus.source()));
   }
 
   /** Returns the password file's first line, or an empty string if no file was given. */

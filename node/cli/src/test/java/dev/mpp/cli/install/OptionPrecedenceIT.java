@@ -4,9 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.jspecify.annotations.Nullable;
-import dev.mpp.core.model.ServerAddress;
 import dev.mpp.cli.init.OptionFileFragment;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.MySqlProcess;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

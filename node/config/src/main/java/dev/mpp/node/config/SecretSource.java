@@ -1,14 +1,13 @@
 package dev.mpp.node.config;
 
-import java.util.Arrays;
-import java.util.Optional;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -123,7 +122,8 @@ public final class SecretSource {
     Optional<String> stray = findStrayCharacter(secret);
     if (stray.isPresent()) {
       throw new IOException(
-          "%s has %s; it must be UTF-8 text without such characters".formatted(origin, stray.get()));
+          "%s has %s; it must be UTF-8 text without such characters"
+              .formatted(origin, stray.get()));
     }
     return secret;
   }

@@ -399,7 +399,7 @@ class ConfigProblemsTest {
         "there is no such file");
     Path binary = Files.write(dir.resolve("b.yml"), new byte[] {(byte) 0xff, (byte) 0xfe, 0});
     assertThrowsWithMessage(
-        ConfigException.class, () -> ConfigFile.load(binary, Optional.empty()), "not UTF-8");
+        ConfigException.class, () -> ConfigFile.load(binary, Optional.empty()), "must be UTF-8");
   }
 
   @Test

@@ -42,10 +42,9 @@ class InputFormsTest {
   @ParameterizedTest
   @ValueSource(strings = {"10.1.1", "10.1.0.300"})
   void refusesMalformedIpAddressOfServer(String host) throws IOException {
-    String pool = "{name: pool_a, primary: %s}".formatted(host);
+    String replica = "{site: a, external-replicas: [%s], addr".formatted(host);
     assertContains(
-        problemsAfterEdit(dir, "\"name:pool_a;primary:127.0.1.1:13306\"", pool).toString(),
-        "not an IP address");
+        problemsAfterEdit(dir, "{site: a, addr", replica).toString(), "has four numbers");
   }
 
   @Test
@@ -75,7 +74,9 @@ class InputFormsTest {
         loaded.config().services().getFirst().mysql().password().reveal());
     assertContains(loaded.warnings().toString(), cause);
     assertThrowsWithMessage(
-        IOException.class, () -> SecretSource.readPlainPassword("--new-password-file", file), cause);
+        IOException.class,
+        () -> SecretSource.readPlainPassword("--new-password-file", file),
+        cause);
   }
 
   @ParameterizedTest

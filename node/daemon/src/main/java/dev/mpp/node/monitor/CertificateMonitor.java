@@ -69,7 +69,8 @@ public final class CertificateMonitor extends PeriodicWorker {
       if (config.sites().size() > 1 || config.peerInstance().isPresent()) {
         Optional<String> problem =
             tls.material()
-                .findUsageProblem(config.tls().get().certificate(), InstantSource.system().instant());
+                .findUsageProblem(
+                    config.tls().get().certificate(), InstantSource.system().instant());
         if (problem.isPresent()) {
           throw new TlsConfigException(problem.get());
         }

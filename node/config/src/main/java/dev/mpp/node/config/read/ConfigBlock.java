@@ -436,7 +436,10 @@ final class ConfigBlock {
   private void checkSpelling(String key, String displayName, Scalar scalar, SingleValue form) {
     String text = scalar.text();
     boolean isFreeText =
-        form == Format.TEXT || form == Format.PATH || form == Format.FILE || form == Format.PEM_FILE;
+        form == Format.TEXT
+            || form == Format.PATH
+            || form == Format.FILE
+            || form == Format.PEM_FILE;
     // A command's argument and a query can be scripts of several lines.
     if (isFreeText && !key.matches(".*command|query") && text.matches("(?s).*[\\p{Cc}\\u00A0]")) {
       String problem = "ends with a line break or another invisible character";

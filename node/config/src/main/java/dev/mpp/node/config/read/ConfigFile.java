@@ -1,9 +1,9 @@
 package dev.mpp.node.config.read;
 
-import dev.mpp.node.config.Utf8Text;
 import dev.mpp.access.RootFileGuard;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.config.yaml.ConfigProblemCollector;
@@ -12,9 +12,6 @@ import dev.mpp.node.config.yaml.YamlNode.Position;
 import dev.mpp.node.config.yaml.YamlTreeParser;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,6 @@
 package dev.mpp.node.config.read;
 
 import dev.mpp.core.lease.LeaseStoreLimits;
-import dev.mpp.node.config.Utf8Text;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HealthLevel;
@@ -26,6 +25,7 @@ import dev.mpp.node.config.MySqlConfig.ConfiguredPath;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.SpellingSuggestions;
 import dev.mpp.tls.TlsFiles;

@@ -235,10 +235,6 @@ enum ConfigRule {
       "remove this entry, or remove \"witness: true\" from the site"),
   SERVER_TWICE(
       "pool", "@ contains %s, which is also in %s.pool", "list each server in only one pool"),
-  SERVER_MALFORMED_IP_ADDRESS(
-      "pool",
-      "@ contains \"%s\", which is not an IP address",
-      "write four numbers from 0 to 255, for example 192.0.2.10"),
   SERVER_LOOPBACK(
       "pool",
       "@ contains the loopback address %s, which other sites cannot reach",

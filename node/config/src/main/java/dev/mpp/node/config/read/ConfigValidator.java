@@ -1,6 +1,5 @@
 package dev.mpp.node.config.read;
 
-import dev.mpp.core.lease.LeaseStoreLimits;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.RemoteRejoinUser;
@@ -555,11 +554,6 @@ final class ConfigValidator {
             block,
             ConfigRule.SERVER_LOOPBACK,
             server);
-        reportIf(
-            AddressSyntax.isMalformedIpv4(server.host()),
-            block,
-            ConfigRule.SERVER_MALFORMED_IP_ADDRESS,
-            server.host());
         ConfigBlock other = blocksByServer.putIfAbsent(server, block);
         reportIf(
             other != null, block, ConfigRule.SERVER_TWICE, server, other == null ? "" : other.name);
@@ -874,7 +868,8 @@ final class ConfigValidator {
       boolean multiSite = s.sites().size() > 1 && !AddressSyntax.isLoopback(server.host());
       for (SiteConfig site : config.sites()) {
         boolean onOtherSiteHost =
-            !site.id().equals(serviceSite.site()) && nodeAddresses(site).stream().anyMatch(server::hasHost);
+            !site.id().equals(serviceSite.site())
+                && nodeAddresses(site).stream().anyMatch(server::hasHost);
         reportIf(
             multiSite && onOtherSiteHost,
             block,

@@ -1,6 +1,5 @@
 package dev.mpp.node.config.read;
 
-import dev.mpp.node.config.Utf8Text;
 import dev.mpp.core.model.FailureThresholds;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
@@ -17,6 +16,7 @@ import dev.mpp.node.config.MySqlConfig.ConfiguredPath;
 import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.config.SecretSource.Shape;
+import dev.mpp.node.config.Utf8Text;
 import dev.mpp.node.config.ValueType.Choice;
 import dev.mpp.node.config.ValueType.Format;
 import dev.mpp.node.config.ValueType.Range;
@@ -99,7 +99,7 @@ final class ValueParsers {
   private static final Syntax HOST_PORT =
       new Syntax(
           ".*",
-          ServerAddress::parse,
+          ValueParsers::parseServerAddress,
           ErrorDetail.VALUE_AND_CAUSE,
           "not a valid server address",
           "use HOST:PORT, for example 192.0.2.10:3306");
@@ -419,6 +419,15 @@ final class ValueParsers {
           "write a value from " + range);
     }
     return isInteger ? (Object) Integer.valueOf(text) : (Object) Double.valueOf(text);
+  }
+
+  /** Java would read 10.1.1 as 10.1.0.1. */
+  private static ServerAddress parseServerAddress(String text) {
+    ServerAddress address = ServerAddress.parse(text);
+    if (AddressSyntax.isMalformedIpv4(address.host())) {
+      throw new IllegalArgumentException("an IPv4 address has four numbers from 0 to 255");
+    }
+    return address;
   }
 
   /**

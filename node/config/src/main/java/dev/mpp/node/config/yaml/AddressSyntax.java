@@ -1,13 +1,13 @@
 package dev.mpp.node.config.yaml;
 
-import java.util.Locale;
-import java.util.stream.Stream;
 import dev.mpp.core.model.HostName;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Parses and classifies addresses without DNS lookups. */
 public final class AddressSyntax {

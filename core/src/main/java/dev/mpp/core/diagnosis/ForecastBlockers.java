@@ -89,7 +89,7 @@ final class ForecastBlockers {
               "the site reports no pool for " + settings.service(),
               "deploy the same mpp.yml to every site"));
     }
-    if (pool.get().eligible()) {
+    if (pool.get().isReadyInOutage()) {
       return List.of();
     }
     List<PromotionBlocker> lasting =

@@ -95,6 +95,8 @@ public final class SiteDiagnosis {
           .filter(
               blocker ->
                   !UNREPORTED_BLOCKERS.contains(blocker.kind())
+                      // The server's own fault reports its hold-down.
+                      && !(blocker.kind() == Kind.HOLD_DOWN && blocker.server().isPresent())
                       && !(allServersFaulty && blocker.kind() == Kind.NOT_IN_SYNC))
           .findFirst()
           .ifPresent(blocker -> faults.add(ofBlocker(site, pool, blocker)));

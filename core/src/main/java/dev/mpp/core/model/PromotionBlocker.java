@@ -46,7 +46,7 @@ public record PromotionBlocker(
     POOL_FAIL,
     /** The pool is FAIL because the site's checkpoints show insufficient reach. */
     ISOLATED,
-    /** The pool was FAIL and its hold-down has not ended. */
+    /** The pool was FAIL or the named server had failed, and its hold-down has not ended. */
     HOLD_DOWN,
     /** The site has no quorum, so none of its proposals are committed. */
     NO_QUORUM,

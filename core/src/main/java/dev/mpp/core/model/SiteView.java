@@ -202,6 +202,31 @@ public record SiteView(
           .findFirst();
     }
 
+    /**
+     * Returns the admitted server with which the site would take over in an outage, if only that
+     * server's hold-down keeps the site from being eligible.
+     */
+    public Optional<ServerView> findHeldDownSuccessor() {
+      List<PromotionBlocker> lasting =
+          blockers.stream()
+              .filter(blocker -> blocker.kind() != PromotionBlocker.Kind.LEASE_HELD)
+              .toList();
+      if (lasting.size() != 1 || lasting.getFirst().kind() != PromotionBlocker.Kind.HOLD_DOWN) {
+        return Optional.empty();
+      }
+      return servers.stream()
+          .filter(server -> lasting.getFirst().server().equals(Optional.of(server.address())))
+          .findFirst();
+    }
+
+    /**
+     * Returns whether the site would take over if the ACTIVE server failed. A planned move requires
+     * {@link #eligible}.
+     */
+    public boolean isReadyInOutage() {
+      return eligible || findHeldDownSuccessor().isPresent();
+    }
+
     public ApplyBacklog candidateBacklog() {
       return findCandidate().map(ServerView::backlog).orElse(ApplyBacklog.UNREPORTED);
     }
@@ -301,6 +326,8 @@ public record SiteView(
    * @param afterView the lease holder's newest view received before the poll of {@code facts}
    *     began; the facts are newer than anything the holder knew in that view
    * @param backlog what the server must apply before it can be promoted
+   * @param admitted whether a failed server waits only for its hold-down, and may meanwhile be the
+   *     semi-sync replica and take over in an outage
    */
   @Buildable
   public record ServerView(
@@ -318,7 +345,8 @@ public record SiteView(
       Optional<PollFailure> pollFailure,
       HealthCause cause,
       ViewId afterView,
-      @Initializer(source = ApplyBacklog.class, value = "UNREPORTED") ApplyBacklog backlog)
+      @Initializer(source = ApplyBacklog.class, value = "UNREPORTED") ApplyBacklog backlog,
+      @Initializer(source = Buildable.class, value = "FALSE") boolean admitted)
       implements ServerViewBuilder.With {
 
     /** Returns whether the configuration and overrides allow the server to become ACTIVE. */
@@ -373,8 +401,16 @@ public record SiteView(
      * risk.
      */
     public boolean isReadyStandby() {
-      return state == ServerState.STANDBY
-          && isPromotable()
+      return state == ServerState.STANDBY && isFitForPromotion();
+    }
+
+    /** Like {@link #isReadyStandby}, but also accepts an admitted server in its hold-down. */
+    public boolean isReadyInOutage() {
+      return (state == ServerState.STANDBY || admitted) && isFitForPromotion();
+    }
+
+    private boolean isFitForPromotion() {
+      return isPromotable()
           && facts.stream()
               .allMatch(
                   polled ->

@@ -75,7 +75,7 @@ public record StandbyReadiness(
 
   /** Whether a switchover or failover could select this server. */
   public boolean isCandidate() {
-    return server.state() == ServerState.STANDBY && server.isPromotable();
+    return (server.state() == ServerState.STANDBY || server.admitted()) && server.isPromotable();
   }
 
   /** Whether MPP's own schema is damaged, so that a promotion of this server may fail. */

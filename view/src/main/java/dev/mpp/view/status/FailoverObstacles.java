@@ -107,7 +107,7 @@ public final class FailoverObstacles {
       return Optional.empty();
     }
     boolean noStandby =
-        pool.servers().size() > 1 && pool.servers().stream().noneMatch(ServerView::isReadyStandby);
+        pool.servers().size() > 1 && pool.servers().stream().noneMatch(ServerView::isReadyInOutage);
     return pool.blockers().stream()
         .filter(g -> g.kind() == PromotionBlocker.Kind.NOT_IN_SYNC)
         .findFirst()

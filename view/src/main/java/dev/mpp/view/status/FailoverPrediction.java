@@ -67,12 +67,15 @@ public record FailoverPrediction(ServerAddress server, ApplyBacklog backlog) {
     Stream<ServerView> local =
         snapshot
             .freshServers(active.get(), service.name(), nowNanos)
-            .filter(ServerView::isReadyStandby);
+            .filter(
+                service.addresses().size() < 2
+                    ? ServerView::isReadyInOutage
+                    : ServerView::isReadyStandby);
     Stream<ServerView> remote =
         StandbySites.rankIgnoringProgress(snapshot, service, active, nowNanos).stream()
             .flatMap(site -> snapshot.freshPool(site, service.name(), nowNanos).stream())
             .filter(pool -> pool.reachProblem().isEmpty())
-            .flatMap(pool -> pool.findCandidate().stream());
+            .flatMap(pool -> pool.findHeldDownSuccessor().or(pool::findCandidate).stream());
     return Stream.concat(local, remote);
   }
 

@@ -171,7 +171,7 @@ public final class ReadinessEvaluator {
         readiness.standbys().stream()
             .filter(
                 s ->
-                    s.server().isReadyStandby()
+                    s.server().isReadyInOutage()
                         || (kind.allowsSeveralWriters()
                             && s.server().state() == ServerState.ACTIVE))
             .findFirst();

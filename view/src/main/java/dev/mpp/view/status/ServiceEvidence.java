@@ -75,7 +75,7 @@ record ServiceEvidence(NodeSnapshot snapshot, Service service, long nowNanos) {
   }
 
   Stream<ServerView> readyStandbys(SiteId site) {
-    return servers(site).filter(ServerView::isReadyStandby);
+    return servers(site).filter(ServerView::isReadyInOutage);
   }
 
   Optional<ServerView> findServer(ActiveLocation location) {

@@ -16,8 +16,8 @@ public final class StandbySites {
   private StandbySites() {}
 
   /**
-   * Returns the reachable sites, other than the ACTIVE site, that report being eligible for the
-   * lease, in the order in which they would claim it.
+   * Returns the reachable sites, other than the ACTIVE site, that would take over in an outage, in
+   * the order in which they would claim it.
    */
   public static List<SiteId> findEligible(
       NodeSnapshot snapshot, Service service, Optional<SiteId> active, long nowNanos) {
@@ -48,7 +48,7 @@ public final class StandbySites {
     for (SiteId site : service.sitesExcept(active)) {
       snapshot
           .freshPool(site, service.name(), nowNanos)
-          .filter(PoolView::eligible)
+          .filter(PoolView::isReadyInOutage)
           .ifPresent(pool -> eligible.put(site, pool));
     }
     return eligible;

@@ -7,6 +7,8 @@ import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.text.Clauses;
 import dev.mpp.view.status.ServiceVerdict.Level;
@@ -60,9 +62,10 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
     FailoverOutlook outlook = FailoverOutlook.of(evidence, problems.readiness(), active);
     String writable = "writable" + LocationText.describe(evidence, active);
     String standby = describeOutlook(outlook, active);
+    boolean hasRegularTarget = hasTargetOutsideHoldDown(active);
     List<Fault> faults =
         problems.faults().stream()
-            .filter(fault -> outlook.targets().isEmpty() || !isServerRecovery(fault))
+            .filter(fault -> !hasRegularTarget || !isServerRecovery(fault))
             .toList();
     List<String> failedChecks = problems.describeFailedChecks();
     // Confirming an isolation takes over 20 s, during which clients may already be cut off.
@@ -93,6 +96,8 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
           problems
               .toText(worst)
               .withDetail(writable)
+              .withDetail(
+                  isProtectedDuringHoldDown(worst, outlook) ? "commits are protected again" : "")
               .withDetail(standby)
               .withDetails(problems.describeRemaining(faults.subList(1, faults.size())))
               .withDetails(failedChecks)
@@ -133,6 +138,24 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
       return ServiceVerdict.degraded(FaultCode.SITE_ISOLATED, text, Clauses.split(alert.remedy()));
     }
     return ServiceVerdict.healthy(Level.OK, VerdictText.of(writable, standby));
+  }
+
+  /** Returns whether a failover target exists that a switchover could use as well. */
+  private boolean hasTargetOutsideHoldDown(SiteId active) {
+    return evidence.isSingleSite()
+        ? evidence.servers(active).anyMatch(ServerView::isReadyStandby)
+        : evidence
+            .sites()
+            .filter(site -> !site.equals(active))
+            .flatMap(site -> evidence.pool(site).stream())
+            .anyMatch(PoolView::eligible);
+  }
+
+  private boolean isProtectedDuringHoldDown(Fault worst, FailoverOutlook outlook) {
+    LeaseEntry lease = evidence.entry();
+    return isServerRecovery(worst)
+        && outlook.kind() == FailoverOutlook.Kind.READY
+        && (lease.inSyncSites().size() > 1 || lease.relayLog().isKnown());
   }
 
   /** Returns whether a server or pool is in its hold-down, as opposed to the site's network. */

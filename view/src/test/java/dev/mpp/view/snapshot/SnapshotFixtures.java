@@ -101,7 +101,8 @@ public final class SnapshotFixtures {
         Optional.empty(),
         cause,
         SiteView.ViewId.NONE,
-        state == ServerState.STANDBY ? ApplyBacklog.EMPTY : ApplyBacklog.UNREPORTED);
+        state == ServerState.STANDBY ? ApplyBacklog.EMPTY : ApplyBacklog.UNREPORTED,
+        false);
   }
 
   private static ServerFacts facts(ServerState state) {

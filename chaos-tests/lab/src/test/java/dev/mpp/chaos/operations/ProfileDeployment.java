@@ -263,6 +263,14 @@ final class ProfileDeployment {
         .isPresent();
   }
 
+  /** Returns whether the host's node reports that a standby could take over. */
+  boolean hasFailoverTarget(Host host) {
+    return lab.clientNetwork()
+        .runInside(() -> ScrapedMetrics.read(host.address, LabPorts.DEFAULT.http()))
+        .filter(metrics -> metrics.isActive() && metrics.sum("mpp_service_without_standby") == 0)
+        .isPresent();
+  }
+
   static void restart(DatabaseServer server) {
     server.running().orElseThrow().stop(OperationsLab.TIMEOUT);
     server.start();

@@ -172,7 +172,12 @@ public final class EligibilityRule {
           "make it read-only manually, or stop it; until then no other server at this"
               + " site is promoted");
     }
-    LocalServerState candidate = candidates.bestCandidate();
+    // The other blockers then show whether that server would take over in an outage.
+    LocalServerState heldDown = candidates.heldDownCandidate();
+    LocalServerState candidate = heldDown != null ? heldDown : candidates.bestCandidate();
+    if (heldDown != null) {
+      blockers.add(holdDownBlocker(heldDown.address));
+    }
     if (candidate != null
         && ownership.isExcludedByPause(candidate.address)
         && isLastActiveSite
@@ -198,6 +203,15 @@ public final class EligibilityRule {
     if (!lossAcceptance.isLossAccepted(nowNanos)) {
       checkDataCompleteness(candidate, nowNanos, blockers);
     }
+  }
+
+  private PromotionBlocker holdDownBlocker(ServerAddress server) {
+    return new PromotionBlocker(
+        PromotionBlocker.Kind.HOLD_DOWN,
+        server + " is in its hold-down, which only an outage or mpp recover ends early",
+        "wait, or skip the hold-down by running at %s: mpp recover %s"
+            .formatted(topology.localSite(), server),
+        Optional.of(server));
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
@@ -283,6 +284,30 @@ public final class PromotionCandidates {
       }
     }
     return best == null ? fallback : best;
+  }
+
+  /**
+   * Returns the admitted server that would end its hold-down and take over in an outage, or null. A
+   * regular candidate goes first, unless only the admitted server has the relay log that a takeover
+   * from another site requires.
+   */
+  public @Nullable LocalServerState heldDownCandidate() {
+    LocalServerState first = null;
+    for (PoolState.Server poolServer : localPool.pool().byPriority()) {
+      LocalServerState server = localPool.localServer(poolServer);
+      if (server.isAdmitted(poolServer)
+          && poolServer.isLastPollHealthy()
+          && poolServer.type() != ServerType.READ_ONLY
+          && !localPool.pool().hasPinnedServer()) {
+        if (topology.service().rpoZero()
+            && !ownership.isLastWriterSite()
+            && lease.entry().relayLog().belongsTo(server.address)) {
+          return server;
+        }
+        first = first == null ? server : first;
+      }
+    }
+    return first != null && bestCandidate() == null ? first : null;
   }
 
   /** Returns a local server that is already writable and becomes ACTIVE without a promotion. */

@@ -1,16 +1,21 @@
 package dev.mpp.core.service.health;
 
 import dev.mpp.core.event.PoolHealth;
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.OperatorResult;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.promotion.PoolDriver;
+import dev.mpp.core.service.server.EarlyAdmission;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -33,6 +38,9 @@ import java.util.Optional;
  * any       FAIL since startup      no delay, because nothing is known to have worked before
  * manual    any                     mpp recover --pool
  * </pre>
+ *
+ * <p>A server that waits only for its hold-down gets an {@link EarlyAdmission}, so that commits are
+ * protected again without that wait.
  */
 public final class HoldDownController {
   private final ServiceTopology topology;
@@ -155,6 +163,7 @@ public final class HoldDownController {
    * prolong the outage instead of preventing flapping (ADR 7).
    */
   public void recoverProvenServers(StepContext step) {
+    localPool.pool().servers().forEach(poolServer -> updateAdmission(poolServer, step));
     if (!topology.service().pool().autoRecovery()) {
       return;
     }
@@ -168,14 +177,93 @@ public final class HoldDownController {
           && (step.nowNanos() - server.health.healthySinceNanos()
                   >= topology.service().holdDownNanos()
               || isNeededToEndOutage(server, step.nowNanos())
+              || isAdmittedSuccessor(server, step.nowNanos())
               || areWritesSuspended(server, step))) {
         findRecoveryProof(server, step)
             .ifPresent(
                 proof ->
                     poolDriver.applyPoolEvent(
                         new PoolEvent.ProvenClean(poolServer.address(), proof), step));
+        if (server.admission.isAdmitted()
+            && !localPool.pool().findServer(server.address).orElseThrow().state().isFailed()) {
+          localPool.pollWithin(server.address, 0, step); // A failover may wait for this poll.
+        }
       }
     }
+  }
+
+  /**
+   * Admits a server that waits only for its hold-down, or ends its admission. An admitted server
+   * tolerates failed polls as a STANDBY server does, and needs no ACTIVE server to stay admitted.
+   */
+  private void updateAdmission(PoolState.Server poolServer, StepContext step) {
+    LocalServerState server = localPool.localServer(poolServer);
+    EarlyAdmission admission = server.admission;
+    if (!poolServer.state().isFailed()) {
+      admission.reset();
+      return;
+    }
+    boolean wasAdmitted = admission.isAdmitted();
+    PollFailure failure = server.polls.pollFailure();
+    if ((failure != null && failure.indicatesServerDown())
+        || poolServer.consecutiveFailures() >= topology.service().pool().failureLimit()) {
+      admission.recordFailure(step.nowNanos());
+    } else if (!mayBeAdmitted(poolServer, server)) {
+      admission.revoke();
+    } else if (!wasAdmitted) {
+      admitIfCaughtUp(server, step);
+    }
+    if (admission.isAdmitted() != wasAdmitted) {
+      directory.invalidateLocalObservations();
+      step.emit(new SiteCommand.PublishSnapshot());
+    }
+  }
+
+  /** Returns false if the server needs an operator, a repair or a comparison of its rows. */
+  private boolean mayBeAdmitted(PoolState.Server poolServer, LocalServerState server) {
+    return topology.service().pool().autoRecovery()
+        && poolServer.override().isNone()
+        && poolServer.pending() == PoolState.Pending.NONE
+        && !server.fence.isPending()
+        && !server.stop.isAnnounced()
+        && server.persistentCause().equals(HealthCause.NONE)
+        && server
+            .polls
+            .facts()
+            .filter(facts -> facts.isReadOnly() && facts.integrity().risks().isEmpty())
+            .isPresent();
+  }
+
+  private void admitIfCaughtUp(LocalServerState server, StepContext step) {
+    ServerObservation active = directory.findActiveOtherThan(server.address, step).orElse(null);
+    long healthySince = server.health.healthySinceNanos();
+    if (active == null
+        || healthySince == LeaseClock.NEVER
+        || step.nowNanos() - healthySince < server.admission.delayNanos()
+        || findRecoveryProof(server, step).isEmpty()) {
+      server.admission.restartCatchUp();
+    } else if (server.admission.trackCatchUp(server.polls.requireFacts(), active)) {
+      server.admission.admit(step.nowNanos());
+      journal.append(
+          step,
+          JournalKind.IN_SYNC,
+          server.address,
+          "ADMITTED",
+          "it has caught up; during its hold-down it may be the semi-sync replica and take over"
+              + " in an outage");
+    }
+  }
+
+  /**
+   * Returns whether the service has no ACTIVE server, other than for a switchover, and this
+   * admitted server could take over if it were STANDBY.
+   */
+  private boolean isAdmittedSuccessor(LocalServerState server, long nowNanos) {
+    return server.admission.isAdmitted()
+        && lease.isClaimable(nowNanos)
+        && SuccessorRanking.findHandoverTarget(lease.entry()).isEmpty()
+        && (!topology.service().rpoZero()
+            || lease.entry().inSyncSites().contains(topology.localSite()));
   }
 
   /**

@@ -119,7 +119,8 @@ public final class StallFailoverController {
 
   /** Returns whether a local replica or another site is ready to replace the ACTIVE server. */
   boolean hasSuccessor(LocalServerState active, StepContext step) {
-    LocalServerState candidate = candidates.bestCandidate();
+    LocalServerState best = candidates.bestCandidate();
+    LocalServerState candidate = best != null ? best : candidates.heldDownCandidate();
     return (candidate != null
             && candidate != active
             && candidate.unwritableReason().isEmpty()
@@ -128,7 +129,7 @@ public final class StallFailoverController {
         || topology
             .otherSites()
             .flatMap(site -> directory.peerPool(site, step).stream())
-            .anyMatch(PoolView::eligible);
+            .anyMatch(PoolView::isReadyInOutage);
   }
 
   private void failServer(LocalServerState active, StepContext step) {

@@ -249,9 +249,19 @@ public final class ServiceViewBuilder {
     }
     long remainingNanos =
         local.health.healthySinceNanos() + topology.service().holdDownNanos() - nowNanos;
+    long admissionInNanos =
+        local.health.healthySinceNanos() + local.admission.delayNanos() - nowNanos;
+    String backoff =
+        !local.admission.isAdmitted() && admissionInNanos > 0 && admissionInNanos < remainingNanos
+            ? "; it has failed repeatedly, and protects no commits for another %d s"
+                .formatted(Math.ceilDiv(admissionInNanos, 1_000_000_000L))
+            : "";
     return HealthCause.Kind.HOLD_DOWN.withDetail(
         remainingNanos > 0
-            ? "its hold-down ends in " + Math.ceilDiv(remainingNanos, 1_000_000_000L) + " s"
+            ? "its hold-down ends in "
+                + Math.ceilDiv(remainingNanos, 1_000_000_000L)
+                + " s"
+                + backoff
             : "its hold-down has ended, and MPP is verifying that it replicates without errant transactions");
   }
 
@@ -329,7 +339,7 @@ public final class ServiceViewBuilder {
           "restore this node's connection to that server, or shut the server down");
     }
     eligibilityRule.collectBlockers(nowNanos, blockers);
-    if (candidates.bestCandidate() == null) {
+    if (candidates.bestCandidate() == null && candidates.heldDownCandidate() == null) {
       ServerBlockers.of(topology, localPool).forEach(blockers::add);
     }
     return blockers.toList();

@@ -175,11 +175,15 @@ public record DesiredReplication(
     for (PoolState.Server poolServer : localPool.pool().byPriority()) {
       LocalServerState local = localPool.localServer(poolServer);
       boolean idle = !local.fence.isPending() && poolServer.pending() == PoolState.Pending.NONE;
+      boolean isPreferred = poolServer.address().equals(preferred);
       candidates.add(
-          poolServer.address().equals(preferred) ? 0 : candidates.size(),
+          isPreferred ? 0 : candidates.size(),
           new RelayCandidate(
               poolServer.address(),
-              poolServer.state(),
+              // The semi-sync replica needs the ACTIVE server as its source, also in its hold-down.
+              isPreferred && local.isAdmitted(poolServer)
+                  ? ServerState.STANDBY
+                  : poolServer.state(),
               !local.divergence.isErrant() && !local.polls.isIncompleteSource(),
               idle));
     }

@@ -356,7 +356,7 @@ public final class InSyncSetController {
     Optional<ServerObservation> replica =
         expectedReplica.filter(observed -> topology.isDirectSourceOf(active.address, observed));
     if (!replicaSelector.isConfirmed()
-        && assigned.filter(server -> server.state().isFailed()).isPresent()) {
+        && assigned.filter(ServerObservation::isExcludedAsFailed).isPresent()) {
       replicaSelector.onReplicaLost(
           false, step); // Waiting for the timeout would only delay the next replica.
     }

@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  * acknowledges without an assignment or resumes by itself.
  *
  * <p>The selector picks a replica of the best {@link Suitability} that has nearly caught up and
- * whose site has just sent a view. It prefers direct replicas of the ACTIVE server, then higher
- * site priority, then a shorter round trip. It waits briefly for such a replica before it tries the
- * next suitability. The assignment lasts until a replica at another site is more suitable or much
- * nearer.
+ * whose site has just sent a view. It prefers replicas that are not in their hold-down, then direct
+ * replicas of the ACTIVE server, then higher site priority, then a shorter round trip. It waits
+ * briefly for such a replica before it tries the next suitability. The assignment lasts until a
+ * replica at another site is more suitable or much nearer.
  *
  * <p>An assignment references the newest view of the replica's site. That site executes it once, at
  * most {@link #validityNanos} after creating the view. An unconfirmed assignment may take effect
@@ -403,6 +403,7 @@ public final class SemiSyncReplicaSelector {
     return candidates.stream()
         .sorted(
             Comparator.comparing((ServerObservation replica) -> suitability(replica, step))
+                .thenComparing(ServerObservation::admitted)
                 .thenComparingInt(
                     replica -> backoffFor(replica.address()).consecutiveFailures(step.nowNanos()))
                 .thenComparing(replica -> !replica.requireFacts().hasSource(active))
@@ -458,6 +459,7 @@ public final class SemiSyncReplicaSelector {
         .anyMatch(
             replica ->
                 isAssignable(replica, step.nowNanos())
+                    && !replica.admitted()
                     && !isPenalized(replica, step.nowNanos())
                     && suitability(replica, step) != Suitability.REMOTE_COPY_ONLY);
   }
@@ -487,7 +489,7 @@ public final class SemiSyncReplicaSelector {
    * lost.
    */
   private Suitability suitability(ServerObservation replica, StepContext step) {
-    if (replica.site().equals(topology.localSite()) || replica.state().isFailed()) {
+    if (replica.site().equals(topology.localSite()) || replica.isExcludedAsFailed()) {
       return Suitability.LOCAL_OR_FAILED;
     }
     boolean promotable =
@@ -498,11 +500,12 @@ public final class SemiSyncReplicaSelector {
                 .filter(pool -> pool.canPromote(replica.address()))
                 .isPresent();
     boolean isSwitchoverTarget =
-        lease
-            .entry()
-            .switchover()
-            .filter(switchover -> switchover.target().equals(replica.site()))
-            .isPresent();
+        !replica.admitted()
+            && lease
+                .entry()
+                .switchover()
+                .filter(switchover -> switchover.target().equals(replica.site()))
+                .isPresent();
     if (!promotable
         || isSwitchoverTarget
         // With a single other site, the quorum is the same for all replicas.
@@ -693,6 +696,8 @@ public final class SemiSyncReplicaSelector {
             replica ->
                 topology.isDirectSourceOf(active, replica)
                     || (topology.managesReplication() && currentIsRemote))
+        // A server in its hold-down does not displace a working remote replica.
+        .filter(replica -> !(currentIsRemote && replica.admitted()))
         .filter(replica -> !(currentIsRemote && isPenalized(replica, step.nowNanos())))
         .filter(replica -> replacement.isAttemptDue(replica.address(), step.nowNanos()))
         .filter(

@@ -29,6 +29,7 @@ public final class LocalServerState {
   public final ServerAddress address;
   public final PollHistory polls = new PollHistory();
   public final ServerHealthState health = new ServerHealthState();
+  public final EarlyAdmission admission = new EarlyAdmission();
   public final ApplyBacklogEstimator backlog = new ApplyBacklogEstimator();
 
   public final PendingFence fence;
@@ -166,7 +167,13 @@ public final class LocalServerState {
         Optional.ofNullable(polls.pollFailure()),
         polls.factsAtNanos(),
         polls.lastWallMillis(),
-        polls.pollStartedAtNanos());
+        polls.pollStartedAtNanos(),
+        isAdmitted(poolServer));
+  }
+
+  /** Returns whether the server is in its hold-down and has an {@link EarlyAdmission}. */
+  public boolean isAdmitted(PoolState.Server poolServer) {
+    return admission.isAdmitted() && poolServer.state().isFailed();
   }
 
   /** Returns the server's view, reusing the previous object if nothing has changed. */
@@ -188,7 +195,8 @@ public final class LocalServerState {
             Optional.ofNullable(polls.pollFailure()),
             health.diagnosis(),
             polls.holderViewBeforePoll(),
-            backlog.current());
+            backlog.current(),
+            isAdmitted(poolServer));
     ServerView last = cachedView;
     if (last != null && last.equals(next)) {
       return last;

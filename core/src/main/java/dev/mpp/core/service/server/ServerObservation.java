@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param wallMillis the time of the last poll by its site's wall clock, for display
  * @param polledAfterNanos a lower bound, on this process's clock, on when the poll of {@code facts}
  *     began; {@link dev.mpp.core.lease.LeaseClock#NEVER} if unknown
+ * @param admitted whether the server is in its hold-down and has an {@link EarlyAdmission}
  */
 public record ServerObservation(
     SiteId site,
@@ -45,7 +46,8 @@ public record ServerObservation(
     Optional<PollFailure> pollFailure,
     long receivedAtNanos,
     long wallMillis,
-    long polledAfterNanos) {
+    long polledAfterNanos,
+    boolean admitted) {
   /** Creates an observation with only a poll result, without pool state or times. */
   public ServerObservation(
       SiteId site,
@@ -64,7 +66,8 @@ public record ServerObservation(
         pollFailure,
         0,
         0,
-        LeaseClock.NEVER);
+        LeaseClock.NEVER,
+        false);
   }
 
   /** Creates an observation of a reachable ACTIVE server, without times. */
@@ -80,7 +83,8 @@ public record ServerObservation(
         Optional.empty(),
         0,
         0,
-        LeaseClock.NEVER);
+        LeaseClock.NEVER,
+        false);
   }
 
   /**
@@ -112,7 +116,8 @@ public record ServerObservation(
               view.pollFailure(),
               peer == null ? 0 : peer.lastContactAtNanos(),
               view.lastWallMillis(),
-              viewCreationTimes.applyAsLong(view.afterView())));
+              viewCreationTimes.applyAsLong(view.afterView()),
+              view.admitted()));
     }
     for (ServerAddress address : configured) {
       if (reported.stream().noneMatch(view -> view.address().equals(address))) {
@@ -139,10 +144,15 @@ public record ServerObservation(
 
   /**
    * Returns whether the server could be promoted if it had the only copy of some commits: it has
-   * been polled, is not configured read-only and has not failed.
+   * been polled, is not configured read-only and {@linkplain #isExcludedAsFailed is not failed}.
    */
   public boolean isPotentialSuccessor() {
-    return facts.isPresent() && type != ServerType.READ_ONLY && !state.isFailed();
+    return facts.isPresent() && type != ServerType.READ_ONLY && !isExcludedAsFailed();
+  }
+
+  /** Returns whether the server is in a failed state and has not been admitted early. */
+  public boolean isExcludedAsFailed() {
+    return state.isFailed() && !admitted;
   }
 
   /** Returns whether the server is reachable and applications can write to it. */

@@ -201,7 +201,7 @@ public final class PlannedStopController {
             || topology
                 .otherSites()
                 .flatMap(site -> directory.peerPool(site, step).stream())
-                .anyMatch(PoolView::eligible));
+                .anyMatch(PoolView::isReadyInOutage));
   }
 
   /** Makes the server ineligible at once. Its later polls keep failing, and it is fenced. */

@@ -188,7 +188,8 @@ public abstract class ServiceContextFixture {
         Optional.empty(),
         nowNanos,
         0,
-        nowNanos);
+        nowNanos,
+        false);
   }
 
   protected final Set<ConsistencyRisk> storedRisks(ServerAddress address) {

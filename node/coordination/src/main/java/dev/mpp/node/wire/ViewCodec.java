@@ -551,7 +551,8 @@ public final class ViewCodec {
     builder.setCause(CAUSE.encode(server.cause().kind())).setCauseDetail(server.cause().detail());
     builder
         .setSeenViewIncarnation(server.afterView().incarnation())
-        .setSeenViewSequence(server.afterView().sequence());
+        .setSeenViewSequence(server.afterView().sequence())
+        .setAdmitted(server.admitted());
     if (!server.backlog().equals(ApplyBacklog.UNREPORTED)) {
       builder.setBacklog(encode(server.backlog()));
     }
@@ -574,7 +575,8 @@ public final class ViewCodec {
         PollFailure.of(server.getPollFailure()),
         CAUSE.decode(server.getCause()).withDetail(server.getCauseDetail()),
         new SiteView.ViewId(server.getSeenViewIncarnation(), server.getSeenViewSequence()),
-        decode(server.getBacklog()));
+        decode(server.getBacklog()),
+        server.getAdmitted());
   }
 
   private static dev.mpp.proto.v1.ApplyBacklog encode(ApplyBacklog backlog) {

@@ -71,6 +71,7 @@ final class ViewChangeDetector {
   static boolean samePool(PoolView a, PoolView b) {
     return a.status() == b.status()
         && a.eligible() == b.eligible()
+        && a.isReadyInOutage() == b.isReadyInOutage()
         && a.phase() == b.phase()
         && a.failoverPhase().equals(b.failoverPhase())
         && (b.phase() == SwitchoverPhase.NONE
@@ -90,6 +91,7 @@ final class ViewChangeDetector {
   /** Returns whether the address, state, health level, override and significant facts are equal. */
   private static boolean sameServer(ServerView a, ServerView b) {
     return a.state() == b.state()
+        && a.admitted() == b.admitted()
         && a.status() == b.status()
         && a.override().equals(b.override())
         && a.address().equals(b.address())

@@ -11,6 +11,12 @@ import dev.mpp.core.lease.LeaseClock;
  * <p>Instants are monotonic, and {@link LeaseClock#NEVER} means none. Event-loop thread only.
  */
 public final class CommandTracker {
+  /** Both are short, because commits or a handover may be waiting for the command. */
+  private static final long FIRST_BACKOFF_NANOS = 150_000_000L;
+
+  private static final long MAX_BACKOFF_NANOS = 1_000_000_000L;
+
+  private long backoffNanos;
   private long lastId;
   private boolean pending;
   private long sentAtNanos = LeaseClock.NEVER;
@@ -80,6 +86,15 @@ public final class CommandTracker {
   /** Sets the earliest time for the next command. */
   public void scheduleAt(long instantNanos) {
     dueAtNanos = instantNanos;
+  }
+
+  /**
+   * Schedules the next command after a result: at once after a success, and otherwise after a delay
+   * that doubles with each consecutive failure.
+   */
+  public void scheduleWithBackoff(boolean succeeded, long nowNanos) {
+    backoffNanos = succeeded ? 0 : Math.clamp(2 * backoffNanos, FIRST_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
+    dueAtNanos = nowNanos + backoffNanos;
   }
 
   /** Returns whether the scheduled time has come, whether or not a command is pending. */

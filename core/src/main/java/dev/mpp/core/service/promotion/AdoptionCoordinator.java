@@ -178,10 +178,10 @@ public final class AdoptionCoordinator {
           && !server.replicationChanges.hasPendingCommand()
           && step.nowNanos()
               >= server.replicationChanges.lastCommandAtNanos() + READ_ONLY_RETRY_NANOS) {
-        long id = replication.beginReplicationCommand(server, step);
+        String reason = "made a writable replica read-only";
+        AppendJournal success = journal.journalEntry(JournalKind.SAFETY_CHECK, server.address, "", "", reason, "");
+        long id = replication.beginReplicationCommand(server, "make a writable replica read-only", success, step);
         step.emit(new SiteCommand.SetReadOnly(topology.name(), server.address, id));
-        String reason = "making a writable replica read-only";
-        journal.append(step, JournalKind.SAFETY_CHECK, server.address, "", reason);
       }
     }
   }

@@ -1,7 +1,6 @@
 package dev.mpp.core.service.promotion;
 
 import dev.mpp.core.event.StepContext;
-import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -16,7 +15,6 @@ import dev.mpp.core.service.state.LocalPoolState;
 import dev.mpp.core.service.state.LossAcceptance;
 import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
-import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.Comparator;
@@ -39,7 +37,6 @@ public final class TruncatedTailRecovery {
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final ServiceOwnership ownership;
-  private final ServiceJournal journal;
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
@@ -60,7 +57,6 @@ public final class TruncatedTailRecovery {
     this.topology = context.topology();
     this.lease = context.lease();
     this.ownership = context.ownership();
-    this.journal = context.journal();
     this.localPool = context.localPool();
     this.directory = context.directory();
     this.lossAcceptance = context.lossAcceptance();
@@ -181,14 +177,8 @@ public final class TruncatedTailRecovery {
     long budgetNanos = SemiSyncReplicaSelector.connectBudgetNanos(donor.site(), step);
     target = position;
     fetchDeadlineNanos = step.nowNanos() + budgetNanos;
-    replication.fetchFrom(candidate, donor.address(), position, budgetNanos, step);
-    journal.append(
-        step,
-        JournalKind.REPLICATION,
-        candidate.address,
-        "",
-        donor.address(),
+    replication.fetchFrom(candidate, donor.address(), position, budgetNanos,
         "before its promotion it fetches the transactions that the last ACTIVE server truncated at its restart: "
-            + position.transactionsMissingFrom(candidate.polls.requireFacts().executed()));
+            + position.transactionsMissingFrom(candidate.polls.requireFacts().executed()), step);
   }
 }

@@ -2,8 +2,8 @@ package dev.mpp.core.service.replication;
 
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.event.SiteCommand.SetSemiSync.Action;
-import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -51,6 +51,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>While the service is paused, only the holder's assignments are executed. Replicas are left
  * unchanged while no server is writable. A replica never waits for semi-sync ACKs itself.
+ *
+ * <p>A command is journaled when its result arrives, so that the journal reports only what happened.
  *
  * <p>Event-loop thread only.
  */
@@ -297,12 +299,12 @@ public final class ReplicationReconciler {
     if (server.polls.pollFailure() != null) {
       server.replicationRetry.reset(); // The server may return with different data.
       server.divergence.recordPurgedLogError("");
+      return;
     }
     // A poll taken during the last command must not trigger the next one.
     boolean stale =
         topology.hasMoreThanTwoServers()
-            && (!server.polls.wasPolledSince(server.replicationChanges.lastCommandAtNanos())
-                || server.polls.pollFailure() != null);
+            && !server.polls.wasPolledSince(server.replicationChanges.lastCommandAtNanos());
     if (facts == null || source == null || stale || !hasRecentPoll(server, step)) {
       return;
     }
@@ -424,7 +426,8 @@ public final class ReplicationReconciler {
       long budgetNanos,
       StepContext step) {
     if (startsReplication(action)
-        && !server.replicationRetry.isAttemptDue(step.nowNanos())
+        && (!server.replicationRetry.isAttemptDue(step.nowNanos())
+            || server.replicationChanges.isBackingOff(step.nowNanos()))
         && ackMode != SemiSyncAckMode.ONCE) {
       return;
     }
@@ -433,7 +436,7 @@ public final class ReplicationReconciler {
       case ReplicationRepairRule.Wait wait -> recordWaitReason(wait.reason(), server, step);
       case ReplicationRepairRule.Stop stop -> {
         if (ackMode == SemiSyncAckMode.ONCE) {
-          server.replicationChanges.skipRetryDelay();
+          server.replicationChanges.skipRetryDelay(step.nowNanos());
         }
         stopReplication(server, stop.reason(), step);
       }
@@ -499,16 +502,6 @@ public final class ReplicationReconciler {
         && (localPool.pool().active().isEmpty() || directory.isLocalSiteDeposed());
   }
 
-  /** Journals a failure and polls the server, unless it has left the pool. */
-  private void onCommandResult(SiteEvent.ChangeDone result, StepContext step) {
-    if (localPool.localServerOrNull(result.server()) != null) {
-      if (!result.ok()) {
-        journal.append(step, JournalKind.REPLICATION, result.server(), "FAILED", result.detail());
-      }
-      localPool.pollWithin(result.server(), 0, step);
-    }
-  }
-
   // Replication commands
 
   /**
@@ -522,15 +515,15 @@ public final class ReplicationReconciler {
       long budgetNanos,
       String reason,
       StepContext step) {
+    AppendJournal success = describe(server, "", "", reason);
     step.emit(
         new SiteCommand.StartReplication(
             topology.name(),
             server.address,
-            beginReplicationCommand(server, step),
+            beginReplicationCommand(server, "start replication", success, step),
             ackMode,
             activePosition(server, step),
             budgetNanos > 0 ? budgetNanos : START_BUDGET_NANOS));
-    journal.append(step, JournalKind.REPLICATION, server.address, "", reason);
   }
 
   /**
@@ -547,15 +540,6 @@ public final class ReplicationReconciler {
       StepContext step) {
     server.replicationRetry.setDesiredSource(source);
     server.replicationRetry.recordAttempt(step.nowNanos());
-    step.emit(
-        new SiteCommand.ChangeSource(
-            topology.name(),
-            server.address,
-            beginReplicationCommand(server, step),
-            source,
-            ackMode,
-            activePosition(server, step),
-            budgetNanos > 0 ? budgetNanos : SemiSyncReplicaSelector.CHANGE_SOURCE_BUDGET_NANOS));
     String formerSource =
         server
             .polls
@@ -563,7 +547,16 @@ public final class ReplicationReconciler {
             .flatMap(ServerFacts::replication)
             .map(ReplicationStatus::source)
             .orElse("");
-    journal.append(step, JournalKind.REPLICATION, server.address, formerSource, source, reason);
+    AppendJournal success = describe(server, formerSource, source, reason);
+    step.emit(
+        new SiteCommand.ChangeSource(
+            topology.name(),
+            server.address,
+            beginReplicationCommand(server, "replicate from " + source, success, step),
+            source,
+            ackMode,
+            activePosition(server, step),
+            budgetNanos > 0 ? budgetNanos : SemiSyncReplicaSelector.CHANGE_SOURCE_BUDGET_NANOS));
   }
 
   /**
@@ -576,9 +569,11 @@ public final class ReplicationReconciler {
       ServerAddress donor,
       GtidSet target,
       long budgetNanos,
+      String reason,
       StepContext step) {
     SemiSyncAckMode ackMode = DesiredReplication.defaultAckMode(topology.service(), false);
-    long id = beginReplicationCommand(server, step);
+    AppendJournal success = describe(server, "", donor, reason);
+    long id = beginReplicationCommand(server, "replicate from " + donor, success, step);
     step.emit(
         topology.managesReplication()
             ? new SiteCommand.ChangeSource(
@@ -606,10 +601,9 @@ public final class ReplicationReconciler {
   void stopReplication(LocalServerState server, String reason, StepContext step) {
     if (!server.replicationChanges.hasPendingCommand()
         && isRetryDue(server.replicationChanges.lastCommandAtNanos(), step)) {
-      step.emit(
-          new SiteCommand.StopReplication(
-              topology.name(), server.address, beginReplicationCommand(server, step)));
-      journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
+      AppendJournal success = describe(server, "", "STOPPED", reason);
+      long id = beginReplicationCommand(server, "stop replication", success, step);
+      step.emit(new SiteCommand.StopReplication(topology.name(), server.address, id));
     }
   }
 
@@ -627,10 +621,9 @@ public final class ReplicationReconciler {
   }
 
   private void stopIoThread(LocalServerState server, String reason, StepContext step) {
-    step.emit(
-        new SiteCommand.StopIoThread(
-            topology.name(), server.address, beginReplicationCommand(server, step)));
-    journal.append(step, JournalKind.REPLICATION, server.address, "STOPPED", reason);
+    AppendJournal success = describe(server, "", "STOPPED", reason);
+    long id = beginReplicationCommand(server, "stop the I/O thread", success, step);
+    step.emit(new SiteCommand.StopIoThread(topology.name(), server.address, id));
   }
 
   /**
@@ -644,8 +637,32 @@ public final class ReplicationReconciler {
             topology.name(), server.address, commandIds.next(), Action.OFF));
   }
 
-  /** Returns a new command ID and marks the server busy until its result arrives. */
-  public long beginReplicationCommand(LocalServerState server, StepContext step) {
-    return server.replicationChanges.beginCommand(commandRouter, step, this::onCommandResult);
+  private AppendJournal describe(LocalServerState server, Object from, Object to, String reason) {
+    return journal.journalEntry(JournalKind.REPLICATION, server.address, from, to, reason, "");
+  }
+
+  /**
+   * Returns a new command ID and marks the server busy until the result arrives. The result is
+   * journaled, and the server is polled unless it has left the pool.
+   *
+   * @param action what the command does, to complete "could not"
+   * @param success the journal entry if the command succeeds
+   */
+  public long beginReplicationCommand(
+      LocalServerState server, String action, AppendJournal success, StepContext step) {
+    return server.replicationChanges.beginCommand(
+        commandRouter,
+        step,
+        (result, later) -> {
+          if (result.ok()) {
+            later.emit(success);
+          } else {
+            String reason = "could not " + action + ": " + result.detail();
+            journal.append(later, success.type(), server.address, "FAILED", reason);
+          }
+          if (localPool.localServerOrNull(server.address) != null) {
+            localPool.pollWithin(server.address, 0, later);
+          }
+        });
   }
 }

@@ -21,12 +21,26 @@ public final class ReplicationChangeState {
   /** Starts to await a replication command, and returns the ID with which to emit it. */
   public long beginCommand(
       CommandRouter router, StepContext step, CommandRouter.ResultHandler handler) {
-    return router.begin(command, step, handler);
+    return router.begin(
+        command,
+        step,
+        (result, later) -> {
+          command.scheduleWithBackoff(result.ok(), later.nowNanos());
+          handler.onResult(result, later);
+        });
   }
 
-  /** Allows the next replication command to be sent immediately, unless one is pending. */
-  public void skipRetryDelay() {
-    if (!command.isPending()) {
+  /**
+   * Returns whether the last command failed so recently that not even an urgent one may be
+   * repeated. The delay doubles with each consecutive failure.
+   */
+  public boolean isBackingOff(long nowNanos) {
+    return !command.isDue(nowNanos);
+  }
+
+  /** Allows the next command at once, unless one is pending or has just failed. */
+  public void skipRetryDelay(long nowNanos) {
+    if (!command.isPending() && !isBackingOff(nowNanos)) {
       command.reset();
     }
   }

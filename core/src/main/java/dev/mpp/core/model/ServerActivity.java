@@ -8,8 +8,9 @@ import dev.mpp.core.Buildable;
  * to report. See ADR 73.
  *
  * @param largeWrite a session on the writable server whose rollback would delay a fence by seconds
- * @param runningWork the DDL, bulk loads, backups and lasting prepared XA transactions on the
- *     writable server, which a fence would interrupt
+ * @param runningWork the running and recent DDL, bulk loads, backups, large open transactions,
+ *     explicit table locks and lasting prepared XA transactions on the writable server, which a
+ *     fence would interrupt
  * @param lockQueue the sessions on the writable server that have long waited for a table flush or a
  *     metadata lock, and the session that blocks them
  * @param preparedXa the prepared XA transactions on a fenced MySQL server, which can still commit.

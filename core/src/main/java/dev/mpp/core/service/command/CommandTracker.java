@@ -93,7 +93,8 @@ public final class CommandTracker {
    * that doubles with each consecutive failure.
    */
   public void scheduleWithBackoff(boolean succeeded, long nowNanos) {
-    backoffNanos = succeeded ? 0 : Math.clamp(2 * backoffNanos, FIRST_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
+    backoffNanos =
+        succeeded ? 0 : Math.clamp(2 * backoffNanos, FIRST_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
     dueAtNanos = nowNanos + backoffNanos;
   }
 

@@ -179,8 +179,11 @@ public final class AdoptionCoordinator {
           && step.nowNanos()
               >= server.replicationChanges.lastCommandAtNanos() + READ_ONLY_RETRY_NANOS) {
         String reason = "made a writable replica read-only";
-        AppendJournal success = journal.journalEntry(JournalKind.SAFETY_CHECK, server.address, "", "", reason, "");
-        long id = replication.beginReplicationCommand(server, "make a writable replica read-only", success, step);
+        AppendJournal success =
+            journal.journalEntry(JournalKind.SAFETY_CHECK, server.address, "", "", reason, "");
+        long id =
+            replication.beginReplicationCommand(
+                server, "make a writable replica read-only", success, step);
         step.emit(new SiteCommand.SetReadOnly(topology.name(), server.address, id));
       }
     }

@@ -177,8 +177,13 @@ public final class TruncatedTailRecovery {
     long budgetNanos = SemiSyncReplicaSelector.connectBudgetNanos(donor.site(), step);
     target = position;
     fetchDeadlineNanos = step.nowNanos() + budgetNanos;
-    replication.fetchFrom(candidate, donor.address(), position, budgetNanos,
+    replication.fetchFrom(
+        candidate,
+        donor.address(),
+        position,
+        budgetNanos,
         "before its promotion it fetches the transactions that the last ACTIVE server truncated at its restart: "
-            + position.transactionsMissingFrom(candidate.polls.requireFacts().executed()), step);
+            + position.transactionsMissingFrom(candidate.polls.requireFacts().executed()),
+        step);
   }
 }

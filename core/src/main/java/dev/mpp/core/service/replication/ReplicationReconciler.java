@@ -52,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * <p>While the service is paused, only the holder's assignments are executed. Replicas are left
  * unchanged while no server is writable. A replica never waits for semi-sync ACKs itself.
  *
- * <p>A command is journaled when its result arrives, so that the journal reports only what happened.
+ * <p>A command is journaled when its result arrives, so that the journal reports only what
+ * happened.
  *
  * <p>Event-loop thread only.
  */

@@ -69,7 +69,8 @@ public final class CustomOperatorCommands {
           The switchover continues if this command is interrupted or the contacted node fails. \
           Repeat the command on any node to reattach, or use --cancel before HANDOVER.
           --timeout limits the catch-up phase (default: 30 seconds). During that phase, MPP also \
-          waits for running DDL, OPTIMIZE, LOAD DATA, backups and prepared XA transactions. Even \
+          waits for running and recent DDL, OPTIMIZE, LOAD DATA, backups, LOCK TABLES, large open \
+          transactions and prepared XA transactions. Even \
           with --force, it waits for statements that have changed 50,000 rows. If the \
           target's replication lag stays above 2 s, allow a longer write pause by raising \
           switchover-pause \

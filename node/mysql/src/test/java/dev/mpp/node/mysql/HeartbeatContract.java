@@ -384,7 +384,68 @@ abstract class HeartbeatContract extends RealServerTestBase {
       Stream.of(ids.split(",", -1)).forEach(this::kill);
       Rows.query(transaction, "XA ROLLBACK 'w'");
     }
-    server.awaitFacts("the work is over", f -> f.vitals().activity().runningWork().isEmpty());
+    server.awaitFacts(
+        "at most the memory of the DDL remains",
+        f -> f.vitals().activity().runningWork().matches("(a possible migration [^,]*)?"));
+  }
+
+  @Test
+  void listsJobsBetweenTheirStatements() throws Exception {
+    db.executeUnlogged(
+        "CREATE TABLE app.imported (v INT); CREATE TABLE app.locked (v INT);"
+            + " CREATE TABLE app.migrated (v INT)");
+    String tenRows = "JSON_TABLE('[0,1,2,3,4,5,6,7,8,9]', '$[*]' COLUMNS (v INT PATH '$')) AS ";
+    try (Connection batch = db.connectAsApp();
+        Connection locker = db.connectAsRoot()) {
+      Rows.query(locker, "LOCK TABLES app.locked WRITE");
+      Rows.query(
+          batch,
+          "BEGIN; INSERT INTO app.imported SELECT 1 FROM %1$sa, %1$sb, %1$sc, %1$sd, %1$se WHERE a.v < 5"
+              .formatted(tenRows));
+      String id = Rows.queryValue(batch, "SELECT CONNECTION_ID()");
+      awaitActivity(
+          ServerActivity::runningWork,
+          "a transaction that has changed 50000 rows in session " + id + " of app",
+          "LOCK TABLES");
+      db.executeUnlogged("ALTER TABLE app.migrated ADD w INT");
+      Rows.query(batch, "ROLLBACK");
+      Rows.query(locker, "UNLOCK TABLES");
+      server.awaitFacts(
+          "only the DDL is listed",
+          f -> f.vitals().activity().runningWork().matches("a possible migration [^,]*"));
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void listsTableLockInsideTransaction() throws Exception {
+    db.executeUnlogged("CREATE TABLE app.held (v INT)");
+    try (Connection locker = db.connectAsRoot()) {
+      Rows.query(
+          locker,
+          "SET autocommit = 0; LOCK TABLES app.held WRITE; INSERT INTO app.held VALUES (1)");
+      awaitActivity(ServerActivity::runningWork, "LOCK TABLES");
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void listsSeriesOfNewTablesButNotTemporaryTablesOrTruncate() throws Exception {
+    db.executeUnlogged("CREATE TABLE app.scratch (v INT)");
+    try (Connection client = db.connectAsRoot()) {
+      for (long end = System.nanoTime() + seconds(5).toNanos(); System.nanoTime() < end; ) {
+        Rows.query(
+            client,
+            "CREATE TEMPORARY TABLE app.tmp (v INT); DROP TABLE app.tmp; TRUNCATE app.scratch");
+        assertEquals("", server.vitals().activity().runningWork());
+      }
+      await(
+          "the new tables are listed",
+          () -> {
+            Rows.query(client, "CREATE TABLE app.new" + System.nanoTime() + " (v INT)");
+            return server.vitals().activity().runningWork().startsWith("a possible migration");
+          });
+    }
   }
 
   /** The flush is that of mysqldump. */

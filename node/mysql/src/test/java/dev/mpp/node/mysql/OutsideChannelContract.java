@@ -287,7 +287,8 @@ abstract class OutsideChannelContract extends RealServerTestBase {
           "the statement is listed",
           facts -> facts.vitals().activity().runningWork().startsWith("ALTER TABLE in session"));
     }
-    managed.awaitFacts("it is over", facts -> facts.vitals().activity().runningWork().isEmpty());
+    managed.awaitFacts(
+        "it is over", facts -> !facts.vitals().activity().runningWork().contains("in session"));
   }
 
   /** Inserts two rows, because MySQL completes a statement that is killed in its last SLEEP(). */

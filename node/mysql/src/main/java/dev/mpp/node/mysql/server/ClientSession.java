@@ -41,9 +41,23 @@ record ClientSession(
 
   /** Returns whether the session runs DDL, table maintenance or a bulk load. */
   boolean isChangingTables() {
-    String keywords = keywords();
     return DDL_STATES.contains(state.toLowerCase(Locale.ROOT))
-        || (TABLE_CHANGES.contains(keywords.split(" ", -1)[0]) && !keywords.endsWith(" TEMPORARY"));
+        || (TABLE_CHANGES.contains(verb()) && !keywords().endsWith(" TEMPORARY"));
+  }
+
+  /** Returns whether the statement has run for over a second; the process list rounds its time. */
+  boolean isLongStatement() {
+    return seconds >= 2;
+  }
+
+  /** Returns whether applications also run this kind of DDL constantly, on scratch tables. */
+  boolean mayUseScratchTable() {
+    return Set.of("CREATE", "DROP", "TRUNCATE").contains(verb());
+  }
+
+  /** Returns whether the statement is DDL that further steps of a migration may follow. */
+  boolean mayBeMigrating() {
+    return isChangingTables() && !Set.of("LOAD", "TRUNCATE").contains(verb());
   }
 
   boolean isDumping() {
@@ -75,6 +89,10 @@ record ClientSession(
 
   private boolean isIdle() {
     return command.equals("Sleep");
+  }
+
+  private String verb() {
+    return keywords().split(" ", -1)[0];
   }
 
   /** Returns the statement's verb and, for DDL, the kind of object; empty if unknown. */

@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Samples the client sessions of a writable server for work that a fence would interrupt, and for
@@ -52,6 +54,14 @@ final class SessionMonitor {
       """
           .formatted(LARGE_WRITE_ROWS);
 
+  private static final String COUNTERS_QUERY =
+      Stream.concat(
+              RecentDdl.counterNames(),
+              Stream.of(ExplicitTableLocks.LOCK_COUNTER, ExplicitTableLocks.UNLOCK_COUNTER))
+          .sorted()
+          .collect(
+              Collectors.joining("', '", "SHOW GLOBAL STATUS WHERE Variable_name IN ('", "')"));
+
   /** trx_started is in the system's time zone, whatever the session's is. */
   private static final String OPEN_TRANSACTIONS_QUERY =
       """
@@ -71,6 +81,12 @@ final class SessionMonitor {
   /** The prepared XA transactions of the previous sample. Sampling thread only. */
   private List<String> previousXids = List.of();
 
+  /** The statement counters of the previous sample. Sampling thread only, like the next two. */
+  private final Map<String, Long> previousCounters = new HashMap<>();
+
+  private final RecentDdl recentDdl = new RecentDdl();
+  private final ExplicitTableLocks tableLocks = new ExplicitTableLocks();
+
   SessionMonitor(ManagedServerContext context, CommitHeartbeat heartbeats) {
     this.context = context;
     this.heartbeats = heartbeats;
@@ -88,6 +104,12 @@ final class SessionMonitor {
 
   private void sample() {
     long nowNanos = context.clock.getAsLong();
+    if (context.readOnly) {
+      // The DDL that a standby applies is not a job on this server.
+      previousCounters.clear();
+      recentDdl.clear();
+      tableLocks.clear();
+    }
     if (context.readOnly || !context.reachable) {
       lastSample = new Sample(ServerActivity.NONE, nowNanos);
       dumpSeenAtNanos.clear();
@@ -107,16 +129,29 @@ final class SessionMonitor {
     dumpSeenAtNanos.values().removeIf(seenNanos -> nowNanos - seenNanos > DUMP_GAP_NANOS);
     List<Long> backups = new ArrayList<>(readLockHolders(connection, "backup locks"));
     backups.addAll(dumpSeenAtNanos.keySet());
-    List<ClientSession> sessions = readSessions(connection, backups);
+    recordCounters(connection, nowNanos);
+    Map<Long, Long> changedRows = readLargeTransactions(connection);
+    List<ClientSession> sessions =
+        readSessions(
+            connection, Stream.concat(backups.stream(), changedRows.keySet().stream()).toList());
     List<String> work = new ArrayList<>();
+    boolean listsDdl = false;
     for (ClientSession session : sessions) {
       if (session.isDumping()) {
         dumpSeenAtNanos.put(session.id(), nowNanos);
       }
+      if (session.mayBeMigrating() && session.isLongStatement()) {
+        recentDdl.recordLongStatement(Duration.ofSeconds(session.seconds()), nowNanos);
+      }
       if (session.isDumping() || session.isCloning() || backups.contains(session.id())) {
         work.add("a backup in " + session.name());
-      } else if (session.isChangingTables()) {
+      } else if (session.isChangingTables() && !isRoutine(session)) {
         work.add(session.describe());
+        listsDdl |= session.mayBeMigrating();
+      } else if (changedRows.containsKey(session.id())) {
+        work.add(
+            "a transaction that has changed %d rows in %s"
+                .formatted(changedRows.get(session.id()), session.name()));
       }
     }
     // A transaction manager normally completes a prepared transaction within milliseconds.
@@ -126,10 +161,46 @@ final class SessionMonitor {
       work.add(XaMonitor.describePrepared(lasting));
     }
     previousXids = xids;
+    tableLocks.describe().ifPresent(work::add);
+    if (!listsDdl) {
+      recentDdl.describe(nowNanos).ifPresent(work::add);
+    }
     return ServerActivity.ofSessions(
-        describeLargeWrite(connection, sessions),
+        describeLargeWrite(sessions, changedRows),
         summarize(work),
         describeLockQueue(connection, sessions));
+  }
+
+  /** A service that runs such statements constantly could otherwise never switch over. */
+  private boolean isRoutine(ClientSession session) {
+    return !session.isLongStatement()
+        && (session.mayUseScratchTable()
+            || (session.mayBeMigrating() && recentDdl.areChangesRoutine()));
+  }
+
+  private void recordCounters(Connection connection, long nowNanos) throws SQLException {
+    Map<String, Long> increases = new HashMap<>();
+    for (Map<String, String> row : Rows.queryRows(connection, COUNTERS_QUERY)) {
+      String name = Rows.text(row, "Variable_name").toLowerCase(Locale.ROOT);
+      long value = Rows.number(row, "Value");
+      // A table lock from before the first sample may still be held.
+      long initial = name.equals(ExplicitTableLocks.LOCK_COUNTER) ? 0 : value;
+      increases.put(name, value - previousCounters.getOrDefault(name, initial));
+      previousCounters.put(name, value);
+    }
+    recentDdl.recordCounters(increases, nowNanos);
+    if (tableLocks.recordCounters(increases, nowNanos)) {
+      Map<String, String> report = Rows.queryRow(connection, "SHOW ENGINE INNODB STATUS");
+      tableLocks.recordInnoDbStatus(Rows.text(report, "Status"), nowNanos);
+    }
+  }
+
+  /** Returns the number of changed rows by session ID. */
+  private static Map<Long, Long> readLargeTransactions(Connection connection) throws SQLException {
+    return Rows.queryRows(connection, TRANSACTIONS_QUERY).stream()
+        .collect(
+            Collectors.toMap(
+                row -> Rows.number(row, "id"), row -> Rows.number(row, "changed"), Long::sum));
   }
 
   /**
@@ -174,21 +245,16 @@ final class SessionMonitor {
         .toList();
   }
 
-  private static String describeLargeWrite(Connection connection, List<ClientSession> sessions)
-      throws SQLException {
-    List<ClientSession> writers = sessions.stream().filter(ClientSession::mayBeLongWrite).toList();
-    if (writers.isEmpty()) {
-      return "";
-    }
-    for (Map<String, String> row : Rows.queryRows(connection, TRANSACTIONS_QUERY)) {
-      for (ClientSession writer : writers) {
-        if (writer.id() == Rows.number(row, "id")) {
-          return "%s has changed %d rows, and writes may pause until they are put back: wait for it, or KILL it"
-              .formatted(writer.name(), Rows.number(row, "changed"));
-        }
-      }
-    }
-    return "";
+  private static String describeLargeWrite(
+      List<ClientSession> sessions, Map<Long, Long> changedRows) {
+    return sessions.stream()
+        .filter(session -> session.mayBeLongWrite() && changedRows.containsKey(session.id()))
+        .findFirst()
+        .map(
+            writer ->
+                "%s has changed %d rows, and writes may pause until they are put back: wait for it, or KILL it"
+                    .formatted(writer.name(), changedRows.get(writer.id())))
+        .orElse("");
   }
 
   /**

@@ -132,6 +132,8 @@ require_test_mysql() {
 require_test_tools() {
   require_mariadb
   compgen -G "/usr/lib*/galera*/libgalera_smm.so" >/dev/null || add_package galera-4 galera
+  compgen -G "/usr/lib*/faketime" >/dev/null || compgen -G "/usr/lib/*/faketime" >/dev/null ||
+    add_package libfaketime libfaketime
   require_program mariadb-backup mariadb-backup mariadb-backup
   require_mariadb_plugins
   require_program ssh openssh-client openssh-clients

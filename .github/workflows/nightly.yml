@@ -22,6 +22,7 @@ jobs:
           - {name: server-failures, command: ./mpp chaos failures}
           - {name: several-servers, command: ./mpp chaos servers}
           - {name: switchover-faults, command: ./mpp chaos switchover-faults}
+          - {name: clock-steps, command: ./mpp chaos clocks --runs 2}
           - {name: operations, command: ./mpp chaos operations}
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0

@@ -182,7 +182,8 @@ DO BEGIN
             last_verified_at <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < last_verified_at + INTERVAL 5 SECOND), 0)
           INTO listed_replicas, is_recently_verified FROM mpp.fence_exemption, information_schema.global_status AS s
           WHERE s.VARIABLE_NAME = 'Uptime'
-            AND ABS(TIMESTAMPDIFF(SECOND, server_started_at, UTC_TIMESTAMP() - INTERVAL s.VARIABLE_VALUE SECOND)) <= 3;
+            AND ABS(TIMESTAMPDIFF(SECOND, server_started_at,
+              UTC_TIMESTAMP() - INTERVAL CAST(CAST(s.VARIABLE_VALUE AS UNSIGNED) AS SIGNED) SECOND)) <= 3;
         SET is_only_server = listed_replicas = '-';
         IF is_only_server OR is_recently_verified = 1 THEN
           SET is_suspended = 1;

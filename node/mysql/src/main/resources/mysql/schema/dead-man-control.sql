@@ -156,8 +156,9 @@ BEGIN
     SET problem = 'the dead-man switch is not armed';
   ELSE
     SET SESSION sql_log_bin = 0;
+    -- Uptime wraps around while the clock is before the server's start. As a signed number it still gives the start.
     REPLACE INTO mpp.fence_exemption (id, replica_list, server_started_at)
-      SELECT 1, p_replicas, UTC_TIMESTAMP() - INTERVAL VARIABLE_VALUE SECOND
+      SELECT 1, p_replicas, UTC_TIMESTAMP() - INTERVAL CAST(CAST(VARIABLE_VALUE AS UNSIGNED) AS SIGNED) SECOND
       FROM /*M! information_schema*//*!80000 performance_schema*/.global_status WHERE VARIABLE_NAME = 'Uptime';
     SET SESSION sql_log_bin = saved_log_bin;
   END IF;

@@ -86,6 +86,7 @@ END */;;
 -- server commits a transaction of its own. Heartbeats and outside channels can still commit after a fence.
 --
 -- Nothing is saved if a second replica sends ACKs, or if a restart has reset the counter since the promotion.
+-- A restart cannot be ruled out if the clock is before the promotion, or before the start, when Uptime wraps around.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.merge_fence_record(INOUT p_count BIGINT UNSIGNED)
 MODIFIES SQL DATA
 SQL SECURITY INVOKER
@@ -96,12 +97,13 @@ BEGIN
   DECLARE binlog_state TEXT DEFAULT @@GLOBAL.gtid_binlog_state;
   DECLARE own_gtids BLOB DEFAULT REGEXP_REPLACE(CONCAT(binlog_state, ','), other_gtids, '');
   DECLARE uptime, acking_replicas BIGINT UNSIGNED;
-  DECLARE checked_at DATETIME;
+  DECLARE checked_at DECIMAL(20, 6);
   IF p_count IS NOT NULL AND ${read-only} = 1 THEN
-    SELECT NOW(), MAX(IF(VARIABLE_NAME = 'UPTIME', VARIABLE_VALUE, NULL)),
+    SELECT UNIX_TIMESTAMP(NOW(6)), MAX(IF(VARIABLE_NAME = 'UPTIME', VARIABLE_VALUE, NULL)),
       MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL))
     INTO checked_at, uptime, acking_replicas FROM information_schema.GLOBAL_STATUS;
-    IF acking_replicas <= 1 AND EXISTS (SELECT 1 FROM mpp.armed WHERE at >= checked_at - INTERVAL uptime SECOND) THEN
+    IF acking_replicas <= 1 AND uptime <= checked_at AND EXISTS (SELECT 1 FROM mpp.armed
+        WHERE UNIX_TIMESTAMP(at) BETWEEN TRUNCATE(checked_at, 0) - uptime AND checked_at) THEN
       SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1 FOR
       INSERT INTO mpp.fence_record (id, commits_without_ack, gtid_position) VALUES (1, p_count, binlog_state)
       ON DUPLICATE KEY UPDATE

@@ -88,8 +88,8 @@ END */;;
 
 -- MariaDB: makes the server writable. Returns an empty verdict on success, otherwise the reason for
 -- refusing. Refuses if this session does not hold mpp_lease, if mpp.canary has an epoch above max_epoch,
--- or if the server's clock has passed sent_at + within_micros. The lock and the deadline are checked again
--- after mpp.advance_gtid, which can block on the disk or on a semi-sync ACK.
+-- or if the server's clock has passed sent_at + within_micros or was set back to before sent_at. The lock and
+-- the deadline are checked again after mpp.advance_gtid, which can block on the disk or on a semi-sync ACK.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.promote_server(
   IN p_service VARCHAR(64), IN max_epoch BIGINT UNSIGNED, IN p_epoch BIGINT UNSIGNED,
   IN p_site VARCHAR(64), IN sent_at DATETIME(6), IN within_micros BIGINT)
@@ -108,7 +108,7 @@ BEGIN
   ELSEIF canary_epoch > max_epoch THEN
     SET problem = CONCAT('mpp.canary has a later epoch: ', canary_epoch,
       '; if you bootstrapped a new lease store, empty mpp.canary with sql_log_bin=0');
-  ELSEIF SYSDATE(6) > sent_at + INTERVAL within_micros MICROSECOND THEN
+  ELSEIF SYSDATE(6) NOT BETWEEN sent_at AND sent_at + INTERVAL within_micros MICROSECOND THEN
     SET problem = 'the statement arrived after its deadline';
   ELSE
     BEGIN
@@ -121,7 +121,7 @@ BEGIN
     END;
     IF problem = '' AND NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
       SET problem = 'the dead-man lock is not held by this session';
-    ELSEIF problem = '' AND SYSDATE(6) > sent_at + INTERVAL within_micros MICROSECOND THEN
+    ELSEIF problem = '' AND SYSDATE(6) NOT BETWEEN sent_at AND sent_at + INTERVAL within_micros MICROSECOND THEN
       SET problem = 'the deadline passed while advancing the GTID sequence';
     END IF;
   END IF;
@@ -133,10 +133,11 @@ END */;;
 
 -- MySQL: makes the server writable. Returns an empty verdict on success, otherwise the reason for
 -- refusing. Refuses if this session does not hold mpp_lease, if a fence is in progress, if mpp.canary has
--- a later epoch, or if the server's clock has passed sent_at + within_micros.
+-- a later epoch, or if the server's clock has passed sent_at + within_micros or was set back to before sent_at.
 --
 -- Arming the dead-man switch writes to a table, so the order is: clear super_read_only, arm, clear
--- read_only. Applications cannot write until the last step.
+-- read_only. Applications cannot write until the last step. If the clock was set back to before the event's first
+-- or last run, arming also restarts the event's schedule, which is impossible while super_read_only is on.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.promote_server*/;;
 /*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.promote_server(
   IN p_service VARCHAR(64), IN p_epoch BIGINT UNSIGNED,
@@ -145,6 +146,9 @@ MODIFIES SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: makes the server writable'
 BEGIN
+  DECLARE is_event_postponed INT DEFAULT EXISTS (SELECT 1 FROM information_schema.EVENTS
+    WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man'
+      AND (STARTS > UTC_TIMESTAMP() OR LAST_EXECUTED > UTC_TIMESTAMP() + INTERVAL 1 SECOND));
   DECLARE canary_epoch BIGINT UNSIGNED DEFAULT 0;
   DECLARE problem TEXT DEFAULT '';
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('promote_server'); END IF;
@@ -161,9 +165,9 @@ BEGIN
   ELSEIF canary_epoch > p_epoch THEN
     SET problem = CONCAT('mpp.canary has a later epoch: ', canary_epoch,
       '; if you bootstrapped a new lease store, empty mpp.canary with sql_log_bin=0');
-  ELSEIF SYSDATE(6) > sent_at + INTERVAL within_micros MICROSECOND THEN
+  ELSEIF SYSDATE(6) NOT BETWEEN sent_at AND sent_at + INTERVAL within_micros MICROSECOND THEN
     SET problem = 'the statement arrived after its deadline';
-  ELSEIF NOT EXISTS (SELECT 1 FROM mpp.armed WHERE grace_until IS NULL)
+  ELSEIF is_event_postponed OR NOT EXISTS (SELECT 1 FROM mpp.armed WHERE grace_until IS NULL)
       OR EXISTS (SELECT 1 FROM mpp.fence_exemption) OR EXISTS (SELECT 1 FROM mpp.failsafe) THEN
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
@@ -172,10 +176,13 @@ BEGIN
       END;
       SET GLOBAL super_read_only = 0;
       CALL mpp.arm('');
+      IF is_event_postponed THEN
+        CALL mpp.reschedule_dead_man();
+      END IF;
     END;
     IF problem = '' AND @@GLOBAL.super_read_only = 1 THEN
       SET problem = 'the server was fenced while its dead-man switch was being armed';
-    ELSEIF problem = '' AND SYSDATE(6) > sent_at + INTERVAL within_micros MICROSECOND THEN
+    ELSEIF problem = '' AND SYSDATE(6) NOT BETWEEN sent_at AND sent_at + INTERVAL within_micros MICROSECOND THEN
       SET problem = 'the deadline passed while arming the dead-man switch';
     END IF;
     IF problem <> '' THEN
@@ -252,7 +259,7 @@ BEGIN
     SET problem = 'event_scheduler is off: the dead-man switch would not run';
   ELSEIF canary_epoch <> p_epoch THEN
     SET problem = CONCAT('mpp.canary has epoch ', canary_epoch, ', not ', p_epoch);
-  ELSEIF SYSDATE(6) > sent_at + INTERVAL within_micros MICROSECOND THEN
+  ELSEIF SYSDATE(6) NOT BETWEEN sent_at AND sent_at + INTERVAL within_micros MICROSECOND THEN
     SET problem = 'the statement arrived after its deadline';
   ELSE
     CALL mpp.arm(p_semi_sync);

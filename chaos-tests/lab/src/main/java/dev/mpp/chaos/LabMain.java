@@ -86,7 +86,8 @@ public final class LabMain implements Callable<Integer> {
       paramLabel = "CASE",
       description =
           "Cases from 'mpp chaos list', run in order on one deployment. The names"
-              + " failures, firewalls, servers and switchover-faults each select a group of cases.")
+              + " clocks, failures, firewalls, servers and switchover-faults each select a group of"
+              + " cases.")
   private List<String> names = List.of();
 
   @Option(
@@ -253,7 +254,11 @@ public final class LabMain implements Callable<Integer> {
    * @return exit status 0 if all cases passed, otherwise 1
    */
   private int runCases(LabTopology topology, Program node, List<ChaosCase> chosen) {
-    try (Lab lab = options.startLab(topology.withDisksFor(chosen).withLayout(layout()), node)) {
+    LabTopology complete = topology.withDisksFor(chosen).withLayout(layout());
+    try (Lab lab =
+        chosen.stream().anyMatch(ChaosCases.CLOCK_STEPS::contains)
+            ? options.startLabWithOwnClocks(complete.withRejoinAccount(!colocated), node)
+            : options.startLab(complete, node)) {
       return options.runScripts(
           lab, chosen.stream().map(c -> c.toCampaignScript(writers, resolvers)).toList());
     }
@@ -324,6 +329,7 @@ public final class LabMain implements Callable<Integer> {
         "Database server failures (./mpp chaos CASE; group name: failures)",
         ChaosCases.SERVER_FAULTS);
     printCases("MPP outages in failsafe mode (./mpp chaos mpp-outages)", ChaosCases.MPP_OUTAGES);
+    printCases("Clock steps (./mpp chaos clocks --runs 2)", ChaosCases.CLOCK_STEPS);
     printCases("Firewalls (./mpp chaos firewalls)", ChaosCases.FIREWALL_FAULTS);
     printCases("Demo scenarios (./mpp chaos CASE or ./mpp demo --script CASE)", ChaosCases.DEMO);
     printCases(

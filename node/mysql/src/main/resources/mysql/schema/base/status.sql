@@ -50,7 +50,8 @@ BEGIN
           AND DATA NOT LIKE '%Error_code: MY-003030' -- a worker that waited for the one that failed
         ORDER BY LOGGED DESC LIMIT 1;
       END;
-      SELECT STATUS = 'ENABLED' AS ready, stopped
+      -- The last run is in the future if the clock was set back.
+      SELECT STATUS = 'ENABLED' AS ready, stopped, LAST_EXECUTED > UTC_TIMESTAMP() + INTERVAL 1 SECOND AS postponed
       FROM information_schema.EVENTS WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';
     WHEN 'disk' THEN
       SELECT TIMESTAMPDIFF(SECOND, LOGGED, NOW()) AS age FROM performance_schema.error_log
@@ -79,7 +80,7 @@ BEGIN
         COALESCE(TIMESTAMPDIFF(SECOND, LAST_EXECUTED, UTC_TIMESTAMP()), 0) AS age,
         TIMESTAMPDIFF(SECOND, LAST_ALTERED, UTC_TIMESTAMP()) AS since,
         NOT (INTERVAL_VALUE <=> '1' AND INTERVAL_FIELD <=> 'SECOND' AND ENDS IS NULL
-          AND STARTS < UTC_TIMESTAMP() + INTERVAL 5 SECOND) AS rescheduled,
+          AND STARTS < GREATEST(UTC_TIMESTAMP(), LAST_ALTERED) + INTERVAL 5 SECOND) AS rescheduled,
         @@GLOBAL.event_scheduler AS scheduler, @@GLOBAL.super_read_only AS closed
       FROM information_schema.EVENTS WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';
     WHEN 'events' THEN

@@ -165,6 +165,20 @@ final class CaseTrial extends Trial {
     if (expectedRole == ExpectedRole.UNNOTICED) {
       checkUnnoticed(injectedNanos);
     }
+    if (chaosCase.has(Trait.ENDS_OK)) {
+      awaitStatusOk(scene.localLab());
+    }
+  }
+
+  private void awaitStatusOk(Lab localLab) {
+    if (Waits.await(
+        RECOVERY_LIMIT, POLL_INTERVAL, () -> lab.sites().stream().allMatch(localLab::isStatusOk))) {
+      note("every node reports OK");
+    } else {
+      addViolation(
+          "the status did not return to OK: "
+              + lab.sites().stream().map(localLab::statusSummary).toList());
+    }
   }
 
   /**

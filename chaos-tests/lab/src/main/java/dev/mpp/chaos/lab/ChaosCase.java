@@ -100,6 +100,8 @@ public final class ChaosCase implements ListedCase {
     ISOLATES,
     /** The fault is switched on and off every 2 s. */
     FLAPS,
+    /** Every node must report OK after the fault is healed, without an operator. */
+    ENDS_OK,
     /** A lagging standby must catch up on its own. */
     CATCHES_UP,
     /** The former ACTIVE server must have no transactions that the new one lacks. */
@@ -203,6 +205,7 @@ public final class ChaosCase implements ListedCase {
     traits.add(trait);
     return switch (trait) {
       case MAY_NEED_OPERATOR -> noteExpectation("until then the status says which server to start");
+      case ENDS_OK -> noteExpectation("every node reports OK in the end");
       case ISOLATES ->
           noteExpectation("clients outside both sites write again; the isolated pool is FAIL");
       case DEAD_MAN ->

@@ -483,6 +483,22 @@ public final class ChaosCases {
               // Includes the DNS TTL and killing the sessions on the former ACTIVE server.
               .withTarget(RunResult.POOLED_PAUSE_METRIC, 3_000, 3_000, SWITCHOVER_ROUND_TRIPS));
 
+  /** Faults after steps of the wall clocks. Two runs cover both directions. */
+  public static final List<ChaosCase> CLOCK_STEPS =
+      List.of(
+          new ChaosCase("clock-restart", "step all clocks, then restart the data sites' nodes")
+              .injecting(ClockFaults.afterSteps(ClockFaults::restartNodes))
+              .with(Trait.ENDS_OK)
+              .expectRole(ExpectedRole.KEPT),
+          new ChaosCase("clock-crash", "step all clocks, then SIGKILL to the ACTIVE site's mysqld")
+              .injecting(ClockFaults.afterSteps(s -> s.kill(s.active(), MYSQL)))
+              .with(Trait.ENDS_OK)
+              .expectTakeover(0),
+          new ChaosCase("clock-partition", "step all clocks, then isolate the ACTIVE site")
+              .injecting(ClockFaults.afterSteps(s -> s.isolate(s.active())))
+              .with(Trait.ENDS_OK)
+              .expectTakeover(0));
+
   /**
    * The faults of {@code mpp compatibility}. The only time limit is the dead-man switch's, on which
    * safety depends.
@@ -524,6 +540,7 @@ public final class ChaosCases {
             SERVER_FAULTS,
             FIREWALL_FAULTS,
             MPP_OUTAGES,
+            CLOCK_STEPS,
             DEMO,
             MULTI_SERVER_FAULTS,
             SWITCHOVER_FAULTS)
@@ -532,8 +549,8 @@ public final class ChaosCases {
   }
 
   /**
-   * Looks up cases by label. {@code failures}, {@code firewalls}, {@code mpp-outages}, {@code
-   * servers} and {@code switchover-faults} select whole groups.
+   * Looks up cases by label. {@code clocks}, {@code failures}, {@code firewalls}, {@code
+   * mpp-outages}, {@code servers} and {@code switchover-faults} select whole groups.
    */
   public static List<ChaosCase> named(List<String> labels) {
     List<ChaosCase> found = new ArrayList<>();
@@ -541,6 +558,7 @@ public final class ChaosCases {
       switch (label) {
         case "failures" -> found.addAll(SERVER_FAULTS);
         case "switchover-faults" -> found.addAll(SWITCHOVER_FAULTS);
+        case "clocks" -> found.addAll(CLOCK_STEPS);
         case "firewalls" -> found.addAll(FIREWALL_FAULTS);
         case "mpp-outages" -> found.addAll(MPP_OUTAGES);
         case "servers" -> found.addAll(MULTI_SERVER_FAULTS);

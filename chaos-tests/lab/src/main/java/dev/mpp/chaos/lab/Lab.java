@@ -720,7 +720,11 @@ public final class Lab implements Deployment {
    * Returns whether the first site reports the service as OK, which includes its readiness checks.
    */
   public boolean isStatusOk() {
-    return status(dataSites().getFirst()).findPath("verdict").path("level").asText().equals("OK");
+    return isStatusOk(dataSites().getFirst());
+  }
+
+  boolean isStatusOk(LabSite site) {
+    return status(site).findPath("verdict").path("level").asText().equals("OK");
   }
 
   /** With more than two servers, also requires an OK status and every server ACTIVE or STANDBY. */

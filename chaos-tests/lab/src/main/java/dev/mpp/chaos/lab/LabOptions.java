@@ -89,6 +89,11 @@ public final class LabOptions {
     return Lab.inNamespaces(topology, server, site -> node);
   }
 
+  /** Like {@link #startLab}, with a steppable wall clock at each site. */
+  public Lab startLabWithOwnClocks(LabTopology topology, LabNode.Program node) {
+    return Lab.inNamespaces(topology, server, site -> node, ClockFaults::installClocks);
+  }
+
   /** Prints a remark, to standard error if {@code --json} or {@code --markdown} is set. */
   public void note(String line) {
     (json || markdown ? System.err : STDOUT).println(line);

@@ -1,6 +1,8 @@
 package dev.mpp.chaos.process;
 
+import dev.mpp.servers.SteppableClock;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,6 +14,7 @@ public abstract sealed class RestartableProcess permits DatabaseServer, LabNode 
   final LabHost host;
   private final ProcessLauncher launcher;
   private volatile Optional<ChildProcess> latest = Optional.empty();
+  private volatile Optional<SteppableClock> clock = Optional.empty();
 
   /** Where the process listens if a relay occupies its configured address. */
   volatile Optional<String> backendAddress = Optional.empty();
@@ -26,6 +29,16 @@ public abstract sealed class RestartableProcess permits DatabaseServer, LabNode 
     backendAddress = Optional.of(address);
   }
 
+  /** From its next start, the process reads this wall clock instead of the machine's. */
+  public final void useClock(SteppableClock ownClock) {
+    clock = Optional.of(ownClock);
+  }
+
+  /** Returns the clock that was passed to {@link #useClock}. */
+  public final Optional<SteppableClock> clock() {
+    return clock;
+  }
+
   abstract ChildProcess launch();
 
   public abstract Path log();
@@ -34,7 +47,12 @@ public abstract sealed class RestartableProcess permits DatabaseServer, LabNode 
   final ChildProcess spawn(
       String kind, List<String> command, Map<String, String> environment, Path log) {
     List<String> wrapped = host.network().wrapCommand(command);
-    return launcher.start(kind + "-" + host.label(), wrapped, environment, host.folder(), log);
+    Map<String, String> variables = new HashMap<>(environment);
+    clock.ifPresent(ownClock -> variables.putAll(ownClock.environment()));
+    ChildProcess child =
+        launcher.start(kind + "-" + host.label(), wrapped, variables, host.folder(), log);
+    clock.ifPresent(_ -> SteppableClock.cleanUpOnExit(child.pid()));
+    return child;
   }
 
   /** Starts the process. For a database server, waits until it accepts connections. */

@@ -343,8 +343,10 @@ final class ReplicationLoginCheck implements Check {
               Rows.queryRow(source.connection(), sql, channel.user(), replicaHost + ":%"), "age");
       boolean hasSinglePassword =
           !Rows.text(account, "digest").isEmpty() && !Rows.text(account, "password_age").isEmpty();
-      // Both ages are in whole seconds, and were not read at the same instant.
-      return hasSinglePassword && connectionAge > Rows.number(account, "password_age") + 2
+      // Both ages are in whole seconds, and were not read at the same instant. A negative age
+      // means that the clock was set back, so the order of the two events is unknown.
+      long passwordAge = Rows.number(account, "password_age");
+      return hasSinglePassword && passwordAge >= 0 && connectionAge > passwordAge + 2
           ? blocked(
               "the password of " + name + " was changed after the replica connected",
               "store the new password in the channel of every server, including the ACTIVE server, and restart the replica's I/O thread")

@@ -49,13 +49,17 @@ record SchemaObjects(
           + " ROUTINE_DEFINITION AS body FROM information_schema.ROUTINES"
           + " WHERE ROUTINE_SCHEMA = 'mpp' AND ROUTINE_TYPE = 'PROCEDURE'";
 
+  /**
+   * A schedule that began when the event was last altered is correct even if that time is in the
+   * future: the clock was set back, and MPP restarts the schedule when the server needs it.
+   */
   private static final String MARIADB_EVENT_QUERY =
       """
       SELECT definer, status, body, time_zone AS zone, last_executed IS NOT NULL AS executed,
         COALESCE(TIMESTAMPDIFF(SECOND, last_executed, UTC_TIMESTAMP()), 0) AS age,
         TIMESTAMPDIFF(SECOND, modified, UTC_TIMESTAMP()) AS since,
         NOT (INTERVAL_VALUE <=> '1' AND INTERVAL_FIELD <=> 'SECOND' AND ENDS IS NULL
-          AND STARTS < UTC_TIMESTAMP() + INTERVAL 5 SECOND) AS rescheduled,
+          AND STARTS < GREATEST(UTC_TIMESTAMP(), modified) + INTERVAL 5 SECOND) AS rescheduled,
         @@global.event_scheduler AS scheduler
       FROM mysql.event WHERE db = 'mpp' AND name = 'dead_man'\
       """;
@@ -67,7 +71,7 @@ record SchemaObjects(
         COALESCE(TIMESTAMPDIFF(SECOND, LAST_EXECUTED, UTC_TIMESTAMP()), 0) AS age,
         TIMESTAMPDIFF(SECOND, LAST_ALTERED, UTC_TIMESTAMP()) AS since,
         NOT (INTERVAL_VALUE <=> '1' AND INTERVAL_FIELD <=> 'SECOND' AND ENDS IS NULL
-          AND STARTS < UTC_TIMESTAMP() + INTERVAL 5 SECOND) AS rescheduled,
+          AND STARTS < GREATEST(UTC_TIMESTAMP(), LAST_ALTERED) + INTERVAL 5 SECOND) AS rescheduled,
         @@global.event_scheduler AS scheduler, @@global.super_read_only AS closed
       FROM information_schema.EVENTS
       WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man'\

@@ -215,7 +215,12 @@ final class TripwireSession {
     if (schedulerAsleep || (ranRecently && (!mayHaveRestarted || (deadManRuns && writable)))) {
       deadManRuns = true;
       silenceUnexplained = false;
-      warned = false;
+      // After a step back, MySQL's last run repeats. It can fence, but renews no failsafe permit.
+      if (schedulerAsleep || !context.flavor.poller().isDeadManPostponed()) {
+        warned = false;
+      } else if (tryBeginWaking(nowNanos)) {
+        Thread.ofVirtual().name("dead-man-wake").start(() -> wakeDeadMan(true));
+      }
     } else if (lastRun.isEmpty() || !paused || (newSession && facts.isReadOnly())) {
       // A switch that has never been seen to run does not count, and is woken too.
       boolean schedulerBlocked =
@@ -223,12 +228,7 @@ final class TripwireSession {
       // Between two attempts, the scheduler briefly shows no lock wait.
       deadManRuns = schedulerBlocked || (deadManRuns && facts.isReadOnly() && !silenceUnexplained);
       silenceUnexplained = !schedulerBlocked;
-      // Rescheduling needs the disk, and would only add a blocked session during a stall.
-      if (!deadManRuns
-          && !context.commitsStalled
-          && nowNanos - wokenAtNanos >= DEAD_MAN_SILENCE_NANOS
-          && waking.compareAndSet(false, true)) {
-        wokenAtNanos = nowNanos;
+      if (!deadManRuns && tryBeginWaking(nowNanos)) {
         if (!sessionConfirmed) {
           discardSession();
         }
@@ -239,6 +239,18 @@ final class TripwireSession {
       }
     }
     return facts.withDeadManWorking(deadManRuns);
+  }
+
+  /** Returns whether the caller must now start {@link #wakeDeadMan}. */
+  private boolean tryBeginWaking(long nowNanos) {
+    // Rescheduling needs the disk, and would only add a blocked session during a stall.
+    if (context.commitsStalled
+        || nowNanos - wokenAtNanos < DEAD_MAN_SILENCE_NANOS
+        || !waking.compareAndSet(false, true)) {
+      return false;
+    }
+    wokenAtNanos = nowNanos;
+    return true;
   }
 
   /**

@@ -22,8 +22,7 @@ final class XaMonitor {
   private static final long UNUSED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String COUNTERS_QUERY =
-      "SELECT @@server_uuid AS uuid;"
-          + "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_xa_commit', 'Uptime')";
+      "SELECT @@server_uuid AS uuid;SHOW GLOBAL STATUS LIKE 'Com_xa_commit'";
 
   private final ManagedServerContext context;
   private boolean replicating;
@@ -32,6 +31,7 @@ final class XaMonitor {
   /** The server's own GTIDs at the last poll; null unless that poll found the server read-only. */
   private @Nullable String ownGtids;
 
+  private long bootEpochSeconds;
   private long commitCount;
   private long countedAtNanos;
   private volatile String prepared = "";
@@ -74,6 +74,11 @@ final class XaMonitor {
    */
   void afterPoll(Connection connection, ServerFacts facts, boolean newSession) throws SQLException {
     replicating = facts.isReadOnly() && facts.isIoThreadStarted();
+    long polledBootSeconds = context.flavor.poller().bootEpochSeconds();
+    if (polledBootSeconds != bootEpochSeconds) {
+      bootEpochSeconds = polledBootSeconds;
+      commitCount = 0; // A restart resets the server's counter.
+    }
     if (context.dialect().mariaDb() || !facts.isReadOnly()) {
       if (!context.dialect().mariaDb()) {
         countOrdinaryCommits(connection, facts.semiSync().waitingSessions() > 0);
@@ -90,13 +95,9 @@ final class XaMonitor {
     Map<String, String> counters = Rows.toVariableMap(results.getLast());
     serverUuid = Rows.text(Rows.firstRowOfResults(results), "uuid");
     long nowNanos = context.clock.getAsLong();
-    boolean restarted =
-        newSession
-            && TimeUnit.SECONDS.toNanos(Rows.number(counters, "Uptime"))
-                <= nowNanos - countedAtNanos;
     long count = Rows.number(counters, "Com_xa_commit");
     committed |=
-        count > (restarted ? 0 : commitCount)
+        count > commitCount
             && (ownGtids == null
                 ? !facts.semiSync().sourceEnabled()
                 : !ownGtids.equals(findOwnGtids(facts)));

@@ -101,12 +101,6 @@ public final class ReplicaIntegrityMonitor {
   volatile String binlogGapReason = "";
 
   /**
-   * If a server has been up longer than this, the previous MPP process is assumed to have seen its
-   * start.
-   */
-  private static final long RECENT_START_SECONDS = 300;
-
-  /**
    * XA transactions found prepared after a restart. MariaDB's recovery does not reconcile them with
    * the binary log.
    */
@@ -166,21 +160,15 @@ public final class ReplicaIntegrityMonitor {
    * @param canCallShowStatus whether the {@code mpp.show_status} procedure is available
    */
   void onNewSession(Connection connection, boolean canCallShowStatus) throws SQLException {
-    // Both values use the statement's timestamp, so clock changes do not affect the result.
-    String bootQuery =
-        "SELECT CAST(UNIX_TIMESTAMP() - VARIABLE_VALUE AS UNSIGNED) AS boot, VARIABLE_VALUE AS up FROM %s.global_status WHERE VARIABLE_NAME = 'Uptime'"
-            .formatted(dialect.choose("information_schema", "performance_schema"));
-    Map<String, String> row = Rows.queryRow(connection, bootQuery);
-    long booted = Rows.number(row, "boot");
-    if (booted != bootEpochSeconds) {
-      boolean justRestarted =
-          dialect.mariaDb()
-              && (bootEpochSeconds != 0 || Rows.number(row, "up") < RECENT_START_SECONDS);
+    ServerStart start = ServerStart.read(connection, dialect);
+    if (start.epochSeconds() != bootEpochSeconds) {
+      // The previous MPP process is assumed to have seen a start that is not recent.
+      boolean justRestarted = dialect.mariaDb() && (bootEpochSeconds != 0 || start.isRecent());
       preparedAtStart.clear();
       preparedAtStart.addAll(
           justRestarted && !observed ? FenceStatements.listPreparedXids(connection) : List.of());
       skipDetector.reset();
-      bootEpochSeconds = booted;
+      bootEpochSeconds = start.epochSeconds();
     }
     Map<String, String> log = dialect.readBinlogStatus(connection, canCallShowStatus);
     binlogOff = log.isEmpty();

@@ -92,6 +92,7 @@ public final class ServerPoller {
   private boolean semiSyncSource;
 
   private boolean readOnlyReplica;
+  private boolean deadManPostponed;
 
   /** Whether this session may call {@code mpp.show_status}, which exposes privileged status. */
   private boolean canCallShowStatus;
@@ -227,6 +228,7 @@ public final class ServerPoller {
     }
     if (readMySqlSetup) {
       Map<String, String> event = Rows.firstRow(results.next());
+      deadManPostponed = Rows.isOn(event, "postponed");
       prepared = Rows.isOn(event, "ready");
       row.putAll(event);
       lastApplierError = Rows.text(event, "stopped");
@@ -434,6 +436,11 @@ public final class ServerPoller {
   /** Returns why a MariaDB replica does not log what it applies; empty if it does. Thread-safe. */
   public String binlogGapReason() {
     return integrityMonitor.binlogGapReason;
+  }
+
+  /** Returns whether MySQL's dead-man event last ran in the future, as of the last full poll. */
+  public boolean isDeadManPostponed() {
+    return deadManPostponed;
   }
 
   /** Returns when the server started, by its own clock; 0 before the first poll. */

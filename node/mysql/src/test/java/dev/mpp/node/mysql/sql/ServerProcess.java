@@ -17,6 +17,7 @@ import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.servers.DatabaseInstance;
 import dev.mpp.servers.InstalledServer;
 import dev.mpp.servers.InstalledServer.Vendor;
+import dev.mpp.servers.SteppableClock;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -91,6 +92,7 @@ public abstract class ServerProcess implements AutoCloseable {
   private final Path data;
   private final DatabaseInstance instance;
   private final List<String> command;
+  private Map<String, String> clockEnvironment = Map.of();
   private Process process;
 
   /**
@@ -580,6 +582,14 @@ public abstract class ServerProcess implements AutoCloseable {
     restart();
   }
 
+  /** Restarts the server with a wall clock of its own, which later restarts keep. */
+  public SteppableClock restartWithOwnClock() throws Exception {
+    SteppableClock clock = new SteppableClock(data.resolve("clock-offset"));
+    clockEnvironment = clock.environment();
+    restart();
+    return clock;
+  }
+
   /** Restarts MySQL with an empty option file, so that it reads SET PERSIST values from now on. */
   public void restartPersisting() throws Exception {
     command.replaceAll(o -> o.equals("--no-defaults") ? "--defaults-file=/dev/null" : o);
@@ -615,10 +625,18 @@ public abstract class ServerProcess implements AutoCloseable {
     if (resolvesNames && PrivateHostsFile.isSupported()) {
       full = PrivateHostsFile.wrap(full, data);
     }
-    return start(
-        new ProcessBuilder(full)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(data.resolve("error.log").toFile())));
+    ProcessBuilder builder = new ProcessBuilder(full);
+    builder.environment().putAll(clockEnvironment);
+    Process started =
+        start(
+            builder
+                .redirectErrorStream(true)
+                .redirectOutput(
+                    ProcessBuilder.Redirect.appendTo(data.resolve("error.log").toFile())));
+    if (!clockEnvironment.isEmpty()) {
+      SteppableClock.cleanUpOnExit(started.pid());
+    }
+    return started;
   }
 
   private static Process start(ProcessBuilder builder) throws IOException {

@@ -1,6 +1,6 @@
 deployment: Demo Deployment
 site: sitel
-insecure: yes
+insecure: yep
 sites:
   - {name: site1, address: 127.0.1.1, priority: high}
   - {name: site2, address: 127.0.1.1, witnes: true}
@@ -16,7 +16,7 @@ services:
     recovery: automatic
     recovery: manual
     fail-at: OK
-    hold-down: 1 minute
+    hold-down: 1 moment
     mysql: {user: mpp, password: hunter2}
     sites:
       - {site: site1, addresses: [db1.example.com], pool: "name:p1;primary:127.0.1.1:7401;secondary:2001:db8::1"}

@@ -263,6 +263,7 @@ class ArchitectureTest {
         "com.google.common..",
         "picocli..",
         "com.fasterxml.jackson..",
+        "org.yaml.snakeyaml..",
         "org.jspecify..");
   }
 
@@ -275,6 +276,7 @@ class ArchitectureTest {
         "java..",
         "javax.net.ssl..",
         "javax.security.auth.x500..",
+        "org.bouncycastle..",
         "org.jspecify..");
     mayUseOnly(
         inPackages("dev.mpp.certs.."),

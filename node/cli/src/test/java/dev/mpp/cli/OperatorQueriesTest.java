@@ -330,6 +330,7 @@ public final class OperatorQueriesTest extends CliTestBase {
     }
     assertEquals(2_500, mpp("journal --since 1").out().lines().count());
     assertEquals(1_250, mpp("journal --since 1h --kind pool").out().lines().count());
+    assertEquals(1_250, mpp("journal --since 90d --kind pool").out().lines().count());
     assertEquals(0, mpp("journal --since 2007-11-20T15:33:05").out().lines().count());
     assertEquals(2_500, mpp("journal --since 2007-11-20T16:33:04+01:00").out().lines().count());
     assertEquals(2, mpp("journal --since 2007-11-20 -n 2").out().lines().count());

@@ -45,7 +45,7 @@ public final class HttpsCertificate {
    * Loads the certificate and key.
    *
    * @param certificate a PEM file, including any intermediate certificates
-   * @param key an unencrypted PKCS #8 PEM file
+   * @param key an unencrypted PEM file
    * @param clock used for expiry checks
    * @throws TlsConfigException if the files are unusable
    */

@@ -1,5 +1,14 @@
 package dev.mpp.tls;
 
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.util.encoders.DecoderException;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
+import org.bouncycastle.util.io.pem.PemWriter;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -19,8 +28,8 @@ import java.util.regex.Pattern;
 
 /** Parses PEM (RFC 7468). Error messages never quote the content, which may be secret. */
 public final class Pem {
-  private static final Pattern BLOCK =
-      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+  private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) [A-Z0-9 ]+-----");
+
   private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
   private Pem() {}
@@ -33,10 +42,9 @@ public final class Pem {
   public static List<X509Certificate> parseCertificates(Path file, byte[] bytes)
       throws TlsConfigException {
     List<X509Certificate> found = new ArrayList<>();
-    Matcher m = BLOCK.matcher(text(bytes));
-    while (m.find()) {
-      if (m.group(1).equals("CERTIFICATE")) {
-        found.add(parseDerCertificate(file, decodeBase64(file, m.group(2))));
+    for (PemObject block : readBlocks(file, bytes)) {
+      if (block.getType().equals(PEMParser.TYPE_CERTIFICATE)) {
+        found.add(parseDerCertificate(file, block.getContent()));
       }
     }
     if (found.isEmpty()) {
@@ -55,46 +63,66 @@ public final class Pem {
     }
   }
 
-  /** Parses the file's unencrypted PKCS #8 private key. */
+  /** Parses the file's first private key, which is unencrypted PKCS #8, PKCS #1 or SEC 1. */
   public static PrivateKey parsePrivateKey(Path file, byte[] bytes) throws TlsConfigException {
-    Matcher m = BLOCK.matcher(text(bytes));
-    while (m.find()) {
-      String label = m.group(1);
-      if (label.equals("PRIVATE KEY")) {
-        return parsePrivateKey(file, new PKCS8EncodedKeySpec(decodeBase64(file, m.group(2))));
+    PemObject block =
+        readBlocks(file, bytes).stream()
+            .filter(candidate -> candidate.getType().endsWith(PEMParser.TYPE_PRIVATE_KEY))
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new TlsConfigException(
+                        file + " holds no complete private key; it has to be PEM"));
+    if (block.getType().startsWith("ENCRYPTED") || !block.getHeaders().isEmpty()) {
+      throw new TlsConfigException(
+          file + " holds an encrypted key; decrypt it: openssl pkey -in OLD -out NEW");
+    }
+    try {
+      PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(toPkcs8(block));
+      for (String algorithm : ALGORITHMS) {
+        try {
+          return KeyFactory.getInstance(algorithm).generatePrivate(spec);
+        } catch (InvalidKeySpecException _) {
+          // Try the next algorithm.
+        }
       }
-      if (label.endsWith("PRIVATE KEY")) {
-        String remedy = "convert it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW";
-        throw new TlsConfigException(file + " holds a key as \"" + label + "\"; " + remedy);
-      }
+    } catch (GeneralSecurityException | IOException | RuntimeException _) {
+      // Bouncy Castle's messages can quote the content.
     }
     throw new TlsConfigException(
-        file + " holds no complete private key; it has to be PEM, PKCS #8");
+        "%s holds a damaged \"%s\", or a key that is not %s; try openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW"
+            .formatted(file, block.getType(), ALGORITHMS));
   }
 
-  private static PrivateKey parsePrivateKey(Path file, PKCS8EncodedKeySpec spec)
-      throws TlsConfigException {
-    for (String algorithm : ALGORITHMS) {
-      try {
-        return KeyFactory.getInstance(algorithm).generatePrivate(spec);
-      } catch (InvalidKeySpecException e) {
-        // Try the next algorithm.
-      } catch (GeneralSecurityException e) {
-        throw new TlsConfigException("this Java has no " + algorithm, e);
+  private static byte[] toPkcs8(PemObject key) throws IOException {
+    if (key.getType().equals(PEMParser.TYPE_PRIVATE_KEY)) {
+      return key.getContent();
+    }
+    // PEMParser takes only text, and would fail on unrelated blocks of the original file.
+    StringWriter text = new StringWriter();
+    try (PemWriter writer = new PemWriter(text)) {
+      writer.writeObject(key);
+    }
+    try (PEMParser parser = new PEMParser(new StringReader(text.toString()))) {
+      return ((PEMKeyPair) parser.readObject()).getPrivateKeyInfo().getEncoded();
+    }
+  }
+
+  /** Returns the complete blocks. PEM is ASCII, and any bytes may stand between the blocks. */
+  private static List<PemObject> readBlocks(Path file, byte[] bytes) throws TlsConfigException {
+    // Indented text, and files that were joined without a line break, have boundaries within lines.
+    String text =
+        BOUNDARY.matcher(new String(bytes, StandardCharsets.ISO_8859_1)).replaceAll("\n$0\n");
+    List<PemObject> blocks = new ArrayList<>();
+    try (PemReader reader = new PemReader(new StringReader(text))) {
+      for (var block = reader.readPemObject(); block != null; block = reader.readPemObject()) {
+        blocks.add(block);
       }
-    }
-    throw new TlsConfigException(file + " holds a damaged key, or one that is not " + ALGORITHMS);
-  }
-
-  private static byte[] decodeBase64(Path file, String base64) throws TlsConfigException {
-    try {
-      return Base64.getMimeDecoder().decode(base64);
-    } catch (IllegalArgumentException e) {
+    } catch (DecoderException _) {
       throw new TlsConfigException(file + " is damaged: not Base64");
+    } catch (IOException _) {
+      // The last block is incomplete. The callers report a block that they need.
     }
-  }
-
-  private static String text(byte[] bytes) {
-    return new String(bytes, StandardCharsets.ISO_8859_1);
+    return blocks;
   }
 }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
  * The PEM files of a site or operator.
  *
  * @param certificate the certificate, followed by any intermediate certificates
- * @param key the unencrypted PKCS #8 private key
+ * @param key the unencrypted private key
  * @param ca the trusted CA certificates; two during a CA rotation
  */
 public record TlsFiles(Path certificate, Path key, Path ca) {

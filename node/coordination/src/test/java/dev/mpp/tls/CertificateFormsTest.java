@@ -1,5 +1,6 @@
 package dev.mpp.tls;
 
+import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -100,5 +101,37 @@ final class CertificateFormsTest {
     KeyMaterial clean = KeyMaterial.load(install("rsa"), Instant.now());
     TlsFiles files = install(read("sub.crt") + read("rsa.crt"), read("rsa.key"));
     assertEquals(clean, KeyMaterial.load(files, Instant.now()));
+  }
+
+  @Test
+  void readsTraditionalKeyFormats() throws Exception {
+    for (String name : List.of("rsa", "ec")) {
+      runOpenSsl("pkey -in %s.key -traditional -out traditional.key".formatted(name));
+      assertContains(read("traditional.key"), name.equals("ec") ? "EC PRIVATE" : "RSA PRIVATE");
+      TlsFiles files = install(read(name + ".crt") + read("sub.crt"), read("traditional.key"));
+      assertEquals("a", KeyMaterial.load(files, Instant.now()).identity().name());
+    }
+    assertContains(read("ec.key"), "EC PARAMETERS");
+    assertEquals(Optional.empty(), findUsageProblem("ec"));
+  }
+
+  @Test
+  void readsBlocksInAnyLayout() throws Exception {
+    KeyMaterial clean = KeyMaterial.load(install("rsa"), Instant.now());
+    String all = read("rsa.crt").strip() + read("sub.crt") + "Bag Attributes\n" + read("rsa.key");
+    for (String text :
+        List.of(all, "\uFEFF" + all.replace("\n", "\r\n"), all.indent(4), all.replace('\n', ' '))) {
+      assertEquals(clean, KeyMaterial.load(install(text, text), Instant.now()));
+    }
+  }
+
+  @Test
+  void namesEncryptedKey() throws Exception {
+    for (String format : List.of("", " -traditional")) {
+      runOpenSsl("pkey -in rsa.key -aes128 -passout pass:secret -out encrypted.key" + format);
+      TlsFiles files = install(read("rsa.crt"), read("encrypted.key"));
+      assertThrowsWithMessage(
+          TlsConfigException.class, () -> KeyMaterial.load(files, Instant.now()), "encrypted key");
+    }
   }
 }

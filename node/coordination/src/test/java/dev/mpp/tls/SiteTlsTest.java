@@ -248,7 +248,7 @@ final class SiteTlsTest {
     String key = Files.readString(files.key());
     String middle = key.lines().skip(1).findFirst().orElseThrow();
     assertNotContains(KeyMaterial.load(files, Instant.now()).toString(), middle);
-    Files.writeString(files.key(), key.replace("PRIVATE KEY", "EC PRIVATE KEY"));
+    Files.writeString(files.key(), key.replace("PRIVATE KEY", "OPENSSH PRIVATE KEY"));
     TlsConfigException refused =
         assertThrowsWithMessage(
             TlsConfigException.class,

@@ -1,5 +1,7 @@
 package dev.mpp.cli.client;
 
+import java.time.Duration;
+import dev.mpp.core.text.DurationSyntax;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.proto.v1.StatusReply;
@@ -48,9 +50,6 @@ public final class Cli implements Runnable {
   /** Shown on every screen while the deployment runs without TLS. */
   public static final String INSECURE_WARNING =
       "INSECURE: sites and operators are not authenticated and nothing is encrypted.";
-
-  private static final Map<Character, Long> SECONDS_PER_UNIT =
-      Map.of('s', 1L, 'm', 60L, 'h', 3_600L, 'd', 86_400L);
 
   private final Terminal terminal;
 
@@ -131,24 +130,28 @@ public final class Cli implements Runnable {
     }
   }
 
+  /** Like {@link #parseDuration}, for a duration of at most 30 days. */
+  public static long parseDurationSeconds(String option, String text) {
+    return parseDuration(option, text, Duration.ofDays(30)).toSeconds();
+  }
+
   /**
-   * Converts a duration such as {@code 90s}, {@code 30m}, {@code 2h} or {@code 3d} to seconds.
-   * Throws {@code CliFailure} if it is malformed or outside 1 second to 30 days.
+   * Parses a duration as in {@code mpp.yml}. Throws {@code CliFailure} if it is malformed or
+   * outside 1 second to the maximum.
    *
    * @param option the option's name, for the error message
    */
-  public static long parseDurationSeconds(String option, String text) {
-    if (!text.matches("[0-9]{1,7}[smhd]")) {
-      throw CliFailure.usage(option + " " + text + " is not a duration; write 90s, 30m, 2h or 3d");
+  public static Duration parseDuration(String option, String text, Duration max) {
+    Duration duration =
+        DurationSyntax.parse(text)
+            .orElseThrow(
+                () ->
+                    CliFailure.usage(
+                        option + " " + text + " is not a duration; write 90s, 30m, 2h or 3d"));
+    if (duration.toSeconds() < 1 || duration.compareTo(max) > 0) {
+      throw CliFailure.usage(option + " " + text + " is outside 1s to " + max.toDays() + "d");
     }
-    int unitIndex = text.length() - 1;
-    long seconds =
-        Long.parseLong(text, 0, unitIndex, 10)
-            * SECONDS_PER_UNIT.getOrDefault(text.charAt(unitIndex), 0L);
-    if (seconds < 1 || seconds > 30 * 86_400L) {
-      throw CliFailure.usage(option + " " + text + " is outside 1s to 30d");
-    }
-    return seconds;
+    return duration;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.mpp.cli.client;
 
+import java.nio.charset.CharacterCodingException;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -44,6 +45,8 @@ public record CliContexts(Path file, String current, List<Context> all) {
         all.add(parseContext(file, e.getKey(), e.getValue()));
       }
       return new CliContexts(file, root.path("current").asText(""), List.copyOf(all));
+    } catch (CharacterCodingException _) {
+      throw CliFailure.usage(file + " must be UTF-8, but has another encoding");
     } catch (JsonProcessingException e) {
       throw CliFailure.usage(file + ": " + e.getOriginalMessage());
     } catch (IOException e) {
@@ -58,7 +61,14 @@ public record CliContexts(Path file, String current, List<Context> all) {
       throw CliFailure.usage(file + ": " + name + " needs nodes: [HOST:PORT, …]");
     }
     return new Context(
-        name, nodes, Optional.ofNullable(yaml.get("tls")).map(t -> Path.of(t.asText())));
+        name, nodes, Optional.ofNullable(yaml.get("tls")).map(t -> expandHome(t.asText())));
+  }
+
+  private static Path expandHome(String path) {
+    String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+    return path.equals("~") || path.startsWith("~/")
+        ? Path.of(home, path.substring(1))
+        : Path.of(path);
   }
 
   private static void rejectUnknownKeys(

@@ -1,7 +1,20 @@
 package dev.mpp.cli.client;
 
+import java.io.StringReader;
+import java.util.Set;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import dev.mpp.access.OperatorSocket;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.proto.v1.OperatorNode;
@@ -22,6 +35,13 @@ import java.util.stream.Collectors;
  * @param nodes all configured nodes; empty if the file has a syntax error
  */
 record LocalInstallation(Path socket, boolean usesTls, List<OperatorNode> nodes) {
+  private static final Set<String> KEYS =
+      Set.of(
+          "site", "instance", "data-dir", "tls", "ports", "operator", "sites", "instances", "name",
+          "address");
+
+  /** The level of {@code sites[].instances[].address}. */
+  private static final int DEEPEST_KEY_LEVEL = 5;
 
   /** Returns empty if the file is unreadable or does not identify a single local node. */
   static Optional<LocalInstallation> read(Path configFile) {
@@ -85,16 +105,58 @@ record LocalInstallation(Path socket, boolean usesTls, List<OperatorNode> nodes)
 
   /** After a syntax error, falls back to the top-level lines that locate the socket. */
   private static JsonNode parse(String text) throws IOException {
-    YAMLMapper yaml = new YAMLMapper();
     try {
-      return yaml.readTree(text);
+      return compose(text);
     } catch (IOException e) {
-      return yaml.readTree(
+      return compose(
           text.lines()
               .filter(line -> line.matches("(site|instance|data-dir|tls):.*"))
               .map(line -> line.startsWith("tls:") ? "tls:" : line)
               .collect(Collectors.joining("\n")));
     }
+  }
+
+  /** Returns the first document with its aliases and merge keys resolved, which Jackson omits. */
+  private static JsonNode compose(String text) throws IOException {
+    LoaderOptions options = new LoaderOptions();
+    options.setMergeOnCompose(true);
+    options.setMaxAliasesForCollections(Integer.MAX_VALUE);
+    try {
+      for (Node document : new Yaml(options).composeAll(new StringReader(text))) {
+        if (document instanceof MappingNode) {
+          return toJson(document, DEEPEST_KEY_LEVEL);
+        }
+      }
+      return MissingNode.getInstance();
+    } catch (YAMLException e) {
+      throw new IOException("not valid YAML", e);
+    }
+  }
+
+  /** Converts the keys that this class reads, down to a level, because aliases can be recursive. */
+  private static JsonNode toJson(Node node, int levels) {
+    JsonNodeFactory json = JsonNodeFactory.instance;
+    return switch (node) {
+      case ScalarNode scalar when !Tag.NULL.equals(scalar.getTag()) ->
+          json.textNode(scalar.getValue());
+      case SequenceNode list when levels > 0 ->
+          json.arrayNode()
+              .addAll(
+                  list.getValue().stream()
+                      .filter(MappingNode.class::isInstance)
+                      .map(item -> toJson(item, levels - 1))
+                      .toList());
+      case MappingNode mapping when levels > 0 -> {
+        ObjectNode object = json.objectNode();
+        for (NodeTuple entry : mapping.getValue()) {
+          if (entry.getKeyNode() instanceof ScalarNode key && KEYS.contains(key.getValue())) {
+            object.set(key.getValue(), toJson(entry.getValueNode(), levels - 1));
+          }
+        }
+        yield object;
+      }
+      default -> json.nullNode();
+    };
   }
 
   private static Path socketPath(Path file, JsonNode config, String site, String instance) {
@@ -118,7 +180,7 @@ record LocalInstallation(Path socket, boolean usesTls, List<OperatorNode> nodes)
             OperatorNode.newBuilder()
                 .setSite(name)
                 .setInstance(instance)
-                .setAddress(CliText.hostPort(host.path("address").asText(), port))
+                .setAddress(CliText.hostPort(host.path("address").asText().replaceAll("^\\[|]$|\\.$", ""), port))
                 .setLocal(name.equals(localSite) && instance.equals(localInstance))
                 .build());
       }

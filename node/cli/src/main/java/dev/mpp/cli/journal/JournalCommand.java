@@ -1,5 +1,13 @@
 package dev.mpp.cli.journal;
 
+import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
@@ -44,6 +52,14 @@ import picocli.CommandLine.Option;
         Exit status: 0 printed, 1 refused, 2 usage error, 3 no node can be reached.""")
 public final class JournalCommand extends Subcommand.WithOutput {
   private static final int DEFAULT_LINES = 20;
+  /** The largest value of {@code journal.keep}. */
+  private static final Duration MAX_AGE = Duration.ofDays(36_500);
+
+  private static final Pattern TIME =
+      Pattern.compile("([0-9-]{10})(?:[Tt ]([0-9:.]+))? ?([^\\[]*)(?:\\[.*])?");
+  private static final DateTimeFormatter ZONE_ABBREVIATION =
+      DateTimeFormatter.ofPattern("z", Locale.ENGLISH);
+
   private static final int PAGE_SIZE = 1_000;
 
   @Option(
@@ -128,23 +144,42 @@ public final class JournalCommand extends Subcommand.WithOutput {
     if (text.matches("[0-9]{1,18}")) {
       return request.setAfter(Math.max(0, Long.parseLong(text) - 1));
     }
-    if (text.matches("[0-9]{1,7}[smhd]")) {
-      return request.setSinceAgeMillis(Cli.parseDurationSeconds("--since", text) * 1_000);
+    if (text.matches("[0-9.]+ *[A-Za-z].*")) {
+      return request.setSinceAgeMillis(Cli.parseDuration("--since", text, MAX_AGE).toMillis());
     }
-    String instant = text.matches("[0-9]{4}-[0-9]{2}-[0-9]{2}") ? text + "T00:00" : text;
     try {
-      var parsed =
-          DateTimeFormatter.ISO_DATE_TIME.parseBest(
-              instant, OffsetDateTime::from, LocalDateTime::from);
-      Instant begin =
-          Instant.from(parsed instanceof LocalDateTime t ? t.atZone(terminal().zone()) : parsed);
-      return request.setSinceWallMillis(begin.toEpochMilli());
+      return request.setSinceWallMillis(parseTime(text, terminal().zone()).toEpochMilli());
     } catch (DateTimeException e) {
       throw CliFailure.usage(
-          ("invalid --since %s; use 10m (also s, h, d), 2026-11-21T10:00 (local time,"
-                  + " or with Z or an offset), 2026-11-21, or a sequence number")
+          ("invalid --since %s; use 10m (also s, h, d), '2026-11-21 10:00' (local time,"
+                  + " or with UTC or an offset), 2026-11-21, or a sequence number")
               .formatted(text));
     }
+  }
+
+  /**
+   * Parses a date or a time, in ISO 8601 or as MPP prints it.
+   *
+   * @throws DateTimeException also for the abbreviation of a zone other than UTC and the local
+   *     zone, because abbreviations are ambiguous
+   */
+  static Instant parseTime(String text, ZoneId localZone) {
+    Matcher parts = TIME.matcher(text.strip());
+    if (!parts.matches()) {
+      throw new DateTimeException(text);
+    }
+    LocalDateTime time =
+        LocalDateTime.parse(parts.group(1) + "T" + Objects.toString(parts.group(2), "00:00"));
+    String zone = parts.group(3);
+    if (zone.matches("(?i)Z|UTC|GMT|(UTC|GMT)?[+-].*")) {
+      return time.atZone(ZoneId.of(zone.toUpperCase(Locale.ROOT))).toInstant();
+    }
+    ZonedDateTime local = time.atZone(localZone);
+    return Stream.of(local, local.withLaterOffsetAtOverlap())
+        .filter(t -> zone.isEmpty() || zone.equals(ZONE_ABBREVIATION.format(t)))
+        .findFirst()
+        .orElseThrow(() -> new DateTimeException(text))
+        .toInstant();
   }
 
   // ---- Printing existing entries ----

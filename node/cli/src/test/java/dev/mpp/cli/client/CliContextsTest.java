@@ -69,4 +69,30 @@ final class CliContextsTest {
         ConnectionOptions.defaultContextsFile(Map.of())
             .endsWith(Path.of(".config", "mpp", "contexts.yml")));
   }
+
+  @Test
+  void expandsHomeDirectoryInTlsPath() throws Exception {
+    Path file =
+        Files.writeString(dir.resolve("contexts.yml"), "contexts: {shop: {nodes: [a], tls: ~/x}}");
+    assertEquals(
+        Path.of(System.getenv().getOrDefault("HOME", System.getProperty("user.home")), "x"),
+        CliContexts.read(file).getByName("shop").tls().orElseThrow());
+  }
+
+  @Test
+  void findsLocalNodeInConfigurationWithAliases() throws Exception {
+    Path file =
+        Files.writeString(
+            dir.resolve("mpp.yml"),
+            """
+            sites:
+              - {name: a, address: 192.0.2.1, ports: &ports {operator: 7502}}
+              - {name: &own b, address: "[::1]", ports: {<<: *ports}}
+            site: *own
+            ---
+            """);
+    assertEquals(
+        new OperatorClient.Address("::1", 7502),
+        LocalInstallation.read(file).orElseThrow().operatorAddress().orElseThrow());
+  }
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param port the TCP port at the site's address
  * @param certificate a PEM certificate followed by any intermediates
- * @param key an unencrypted PKCS #8 key in PEM format
+ * @param key an unencrypted key in PEM format
  * @param openid an identity provider accepted in addition to access tokens
  */
 public record HttpsConfig(

@@ -109,7 +109,7 @@ class ConfigProblemsTest {
           mysql: {user|fence: {block-accounts: ["app@%", "app@%"]}\\n    mysql: {user|services[0].fence.block-accounts[1] lists app@% twice; keep one
           mysql: {user|fence: {block-accounts: ["mppfence@localhost"]}\\n    mysql: {user|is mppfence@localhost, an account that MPP requires; list only application accounts
           mysql: {user|fence: {block-acounts: ["app@%"]}\\n    mysql: {user|unknown key "services[0].fence.block-acounts"; did you mean "block-accounts"?
-          mysql: {user|fence: {offline-mode: yes}\\n    mysql: {user|services[0].fence.offline-mode is "yes"; write true or false
+          mysql: {user|fence: {offline-mode: y}\\n    mysql: {user|services[0].fence.offline-mode is "y"; write true or false
           mysql: {user|rpo: availability\\n    semi-sync-strict: true\\n    mysql: {user|services[0].semi-sync-strict needs "rpo: zero"
           mysql: {user|rpo: availability\\n    failsafe: true\\n    mysql: {user|services[0].failsafe needs "logic: failover", "rpo: zero"
           mysql: {user|rpo: availability\\n    auto-rejoin: {user: rejoin, password-env: PATH}\\n    mysql: {user|services[0].auto-rejoin needs "rpo: zero"
@@ -183,7 +183,7 @@ class ConfigProblemsTest {
           lease: [6s]|lease must be a mapping, but is a list
           dead-man: {timeout: 1500ms}|dead-man.timeout is 1500ms, but must be a whole number of seconds; write 2s
           dead-man: {timeout: never}|dead-man.timeout is "never", which is not a duration
-          insecure: yes|insecure is "yes"; write true or false
+          insecure: 1|insecure is "1"; write true or false
           profiles: {default: {port: 80}}|profiles.default is not a valid profile name
           profiles: {web: {pth: /}}|unknown key "profiles.web.pth"; did you mean "path"?
           profiles: {web: {expect: 99}}|profiles.web.expect is "99", which is not an HTTP status
@@ -207,7 +207,7 @@ class ConfigProblemsTest {
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], records: mpp.yml}|dns.records cannot be served:
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], rate-limit: many}|dns.rate-limit is "many"
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], listen: [{site: a, addresses: [localhost]}]}|which is not an IP address
-          profiles: {a: &a {port: 1}, b: *a}|YAML anchors and aliases are not supported
+          profiles: {a: &a {port: 1}, b: *b}|this alias does not refer to a complete value
           """)
   void reportsProblemForInvalidAddedLine(String line, String expected) throws Exception {
     var problems =

@@ -106,6 +106,88 @@ class InputFormsTest {
         "services has 4097 entries, but the limit is 4096");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          witness: true|witness: True|witness: true
+          witness: true|witness: YES|witness: true
+          witness: true|witness: on|witness: true
+          witness: true|witness: !!bool "true"|witness: true
+          '    mysql:'|'    failsafe: Off\\n    mysql:'|'    failsafe: false\\n    mysql:'
+          '    mysql:'|'    rpo: ZERO\\n    mysql:'|'    rpo: zero\\n    mysql:'
+          '    mysql:'|'    rpo: >\\n      zero\\n    mysql:'|'    rpo: zero\\n    mysql:'
+          '    mysql:'|'    hold-down: 90 s\\n    mysql:'|'    hold-down: 90s\\n    mysql:'
+          '    mysql:'|'    hold-down: 1m30s\\n    mysql:'|'    hold-down: 90s\\n    mysql:'
+          '    mysql:'|'    hold-down: 1.5 min\\n    mysql:'|'    hold-down: 90s\\n    mysql:'
+          checkpoints:|notify:\\nlease:\\nprofiles:\\ncheckpoints:|checkpoints:
+          checkpoints:|journal: {size: 1 GiB}\\ncheckpoints:|journal: {size: 1GB}\\ncheckpoints:
+          db.example.com|DB.example.com.|db.example.com
+          address: 127.0.3.1|address: "[2001:DB8::2]"|address: "2001:db8::2"
+          address: 127.0.3.1|address: W.example.com.|address: w.example.com
+          """)
+  void ordinaryFormEqualsCleanForm(String original, String form, String clean) throws Exception {
+    String base = minimal() + "insecure: true\n";
+    assertSameMeaning(
+        edit(base, original, clean.replace("\\n", "\n")),
+        edit(base, original, form.replace("\\n", "\n")));
+  }
+
+  @Test
+  void ignoresDocumentMarkersAndWindowsConventions() throws Exception {
+    assertSameMeaning(minimal(), "---\n" + minimal() + "---\n# end\n");
+    assertSameMeaning(minimal(), BOM + minimal().replace("\n", "\r\n"));
+    assertContains(findProblems(minimal() + "---\nsite: b\n"), "more than one YAML document");
+  }
+
+  @Test
+  void resolvesAliasesAndMergeKeys() throws Exception {
+    String head = minimal().substring(0, minimal().indexOf("checkpoints:"));
+    String first = "checkpoints:\n  - &a {site: a, probes: &p [&u \"external:http:127.0.9.1:18081\"]}\n";
+    for (String second :
+        List.of(
+            "{site: b, probes: *p}",
+            "{site: b, probes: [*u]}",
+            "{site: b, <<: *a}",
+            "{<<: [{site: b}, *a]}")) {
+      assertSameMeaning(minimal(), head + first + "  - " + second + "\n");
+    }
+  }
+
+  @Test
+  void wordsAreBooleansOnlyWhereFlagIsExpected() throws Exception {
+    assertEquals(
+        "on", ConfigFixtures.config(dir, edit(minimal(), ": demo", ": on")).deployment());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          'site: a\\nsites'|'site:\u00A0a\\nsites'|:2:6: this line has a no-break space
+          '    mysql:'|'\u00A0\u00A0  mysql:'|:6:1: this line has a no-break space
+          user: mpp|user: !vault mpp|YAML tags are not supported
+          user: mpp|user: *mpp|does not refer to a complete value
+          user: mpp|user: {{ mpp }}|render the template first
+          checkpoints:|https:\\ncheckpoints:|https has no value
+          '    mysql:'|'    hold-down: 1M\\n    mysql:'|not a duration
+          '    mysql:'|'    hold-down: 30s1m\\n    mysql:'|not a duration
+          '    mysql:'|'    hold-down: 1m30\\n    mysql:'|not a duration
+          '    mysql:'|'    hold-down: 0.5ms\\n    mysql:'|not a duration
+          """)
+  void namesCauseOfOtherForms(String original, String form, String cause) throws IOException {
+    assertContains(
+        findProblems(edit(minimal(), original.replace("\\n", "\n"), form.replace("\\n", "\n"))),
+        cause);
+  }
+
+  private void assertSameMeaning(String clean, String form) throws Exception {
+    assertEquals(
+        ConfigFixtures.config(dir, clean).toString(), ConfigFixtures.config(dir, form).toString());
+  }
+
   private static String withPasswordFile() throws IOException {
     return edit(minimal(), "password-env: PATH", "password-file: pw");
   }

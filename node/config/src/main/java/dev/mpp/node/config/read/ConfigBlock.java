@@ -96,6 +96,15 @@ final class ConfigBlock {
   private static final Set<SingleValue> ADDRESS_FORMS =
       Set.of(Format.IP, Format.IP_OR_SERVERS, Format.HOST, Format.HOST_PORT, Format.POOL);
 
+  /**
+   * The blocks that may be left without a value. The presence of any other optional block turns a
+   * feature on, so that it would be ambiguous without a value.
+   */
+  private static final Set<String> SETTINGS_BLOCKS =
+      Set.of(
+          "ports", "lease", "election", "dead-man", "journal", "profiles", "poll", "heartbeat",
+          "address-probe", "fence", "readiness");
+
   final FileContext context;
 
   /** The block's full name in error messages. */
@@ -479,6 +488,14 @@ final class ConfigBlock {
    */
   private List<YamlNode> sequenceItems(String key) {
     YamlNode value = yamlValue(key).orElse(null);
+    // With a default, a key without a value could mean either that default or an empty list.
+    if (value instanceof NullValue
+        && findSchemaKey(key)
+            .filter(k -> k.defaultSpec() == NoDefault.OPTIONAL)
+            .filter(k -> k.form() instanceof ListOf || k.form() == Structure.BLOCK_LIST)
+            .isPresent()) {
+      return List.of();
+    }
     if (value != null && !(value instanceof Sequence)) {
       reportWrongType(qualifiedName(key), value, "a list", "write it as a list: [...]");
     }
@@ -543,7 +560,10 @@ final class ConfigBlock {
     Key definition = schemaKey(key);
     String childPath =
         definition.form() instanceof SameAs other ? other.path() : childSchemaPath(key);
-    Optional<Mapping> mapping = yamlValue(key).flatMap(n -> expectMapping(qualifiedName(key), n));
+    Optional<Mapping> mapping = 
+        yamlValue(key)
+            .filter(n -> !(n instanceof NullValue && SETTINGS_BLOCKS.contains(key)))
+            .flatMap(n -> expectMapping(qualifiedName(key), n));
     ConfigBlock result =
         new ConfigBlock(
             context,

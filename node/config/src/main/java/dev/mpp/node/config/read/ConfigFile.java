@@ -1,5 +1,6 @@
 package dev.mpp.node.config.read;
 
+import dev.mpp.node.config.yaml.InvisibleCharacters;
 import dev.mpp.access.RootFileGuard;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
@@ -73,17 +74,26 @@ public final class ConfigFile {
     ConfigProblemCollector findings = new ConfigProblemCollector(file.toString());
     // Check before reading: only root can change a file that has passed.
     Optional<String> unsafeForRoot = RootFileGuard.findUnsafePath(file);
-    Optional<YamlNode.Mapping> tree =
-        readText(file, findings).flatMap(t -> YamlTreeParser.parse(t, findings));
-    if (tree.isEmpty()) {
-      throw new ConfigException(findings.problems(), findings.warnings());
-    }
+    String text =
+        readText(file, findings)
+            .orElseThrow(() -> new ConfigException(findings.problems(), findings.warnings()));
     Path base = Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a parent");
-    ConfigBlock root =
-        ConfigBlock.root(tree.get(), new ConfigBlock.FileContext(findings, base, unsafeForRoot));
-    MppConfig config =
-        new ConfigReader(root).read(siteOverride, instanceOverride, findProbeProblem);
-    return new Loaded(config, findings.warnings());
+    try {
+      YamlNode.Mapping tree =
+          YamlTreeParser.parse(text, findings)
+              .orElseThrow(() -> new ConfigException(findings.problems(), findings.warnings()));
+      ConfigBlock root =
+          ConfigBlock.root(tree, new ConfigBlock.FileContext(findings, base, unsafeForRoot));
+      MppConfig config =
+          new ConfigReader(root).read(siteOverride, instanceOverride, findProbeProblem);
+      return new Loaded(config, findings.warnings());
+    } catch (ConfigException e) {
+      // Such a character is the probable cause of the other errors, which would only mislead.
+      ConfigProblemCollector causes = new ConfigProblemCollector(file.toString());
+      InvisibleCharacters.report(text, causes);
+      causes.throwIfErrors();
+      throw e;
+    }
   }
 
   /**

@@ -292,8 +292,8 @@ final class ValueParsers {
    */
   static Object parse(SingleValue form, String text, ConfigBlock block) {
     return switch (form) {
-      case Choice allowed -> parseChoice(text, allowed.words());
-      case Range range -> parseInRange(range, text);
+      case Choice allowed -> parseChoice(text.strip(), allowed.words());
+      case Range range -> parseInRange(range, text.strip());
       case Format format -> parseFormat(format, text, block);
     };
   }
@@ -301,7 +301,7 @@ final class ValueParsers {
   private static Object parseFormat(Format format, String text, ConfigBlock block) {
     return switch (format) {
       case TEXT, POOL -> text;
-      case FLAG -> parseBoolean(text);
+      case FLAG -> parseBoolean(text.strip());
       case SITE ->
           new SiteId(
               requireKnownName(
@@ -346,21 +346,23 @@ final class ValueParsers {
   }
 
   private static boolean parseBoolean(String text) {
-    if (!text.equals("true") && !text.equals("false")) {
-      throw new InvalidValueException("is \"" + text + "\"", "write true or false");
-    }
-    return text.equals("true");
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "true", "yes", "on" -> true;
+      case "false", "no", "off" -> false;
+      default -> throw new InvalidValueException("is \"" + text + "\"", "write true or false");
+    };
   }
 
-  /** Returns the matching choice. Upper-case choices also match in lower case. */
+  /** Returns the choice that equals the text without regard to case, in the schema's spelling. */
   private static String parseChoice(String text, List<String> choices) {
-    String upper = text.toUpperCase(Locale.ROOT);
-    if (!choices.contains(text) && !choices.contains(upper)) {
-      throw new InvalidValueException(
-          "is \"" + text + "\"",
-          SpellingSuggestions.suggestOrList(text, choices, "choose one of "));
-    }
-    return choices.contains(text) ? text : upper;
+    return choices.stream()
+        .filter(text::equalsIgnoreCase)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new InvalidValueException(
+                    "is \"" + text + "\"",
+                    SpellingSuggestions.suggestOrList(text, choices, "choose one of ")));
   }
 
   /**
@@ -405,12 +407,11 @@ final class ValueParsers {
   private static Object parseQuantity(String text, Unit unit, String range) {
     boolean isInteger = unit == Unit.INTEGER;
     if (unit == Unit.SIZE) {
-      if (!text.matches("[0-9]{1,7}(MB|GB)")) {
+      if (!text.matches("[0-9]{1,7} ?[MG](i?B)?")) {
         throw new InvalidValueException(
             "is \"" + text + "\", which is not a size", "write a whole number and MB or GB: 256MB");
       }
-      return Long.parseLong(text.substring(0, text.length() - 2))
-          << (text.endsWith("GB") ? 30 : 20);
+      return Long.parseLong(text.replaceAll("[^0-9]", "")) << (text.contains("G") ? 30 : 20);
     } else if (unit == Unit.DURATION || unit == Unit.WHOLE_SECONDS) {
       return Durations.parse(text);
     } else if (!text.matches(isInteger ? "[0-9]{1,9}" : "[0-9]{1,9}(\\.[0-9]{1,9})?")) {

@@ -1,5 +1,8 @@
 package dev.mpp.node.config.yaml;
 
+import dev.mpp.core.text.DurationSyntax;
+import java.math.BigDecimal;
+import java.util.List;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -9,29 +12,20 @@ import java.util.regex.Pattern;
  * 90d}.
  */
 public final class Durations {
-  private static final Pattern PATTERN = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
-
   private Durations() {}
 
-  /** Parses a whole number followed by a unit, such as {@code 500ms} or {@code 2h}. */
+  /** Parses a value of {@link DurationSyntax}. */
   public static Duration parse(String text) {
-    Matcher matcher = PATTERN.matcher(text);
-    if (!matcher.matches()) {
-      throw text.matches("[0-9]+")
-          ? new InvalidValueException(
-              "is " + text + " without a unit", "write " + text + "ms or " + text + "s")
-          : new InvalidValueException(
-              "is \"" + text + "\", which is not a duration",
-              "write a whole number and ms, s, m or h, for example 500ms");
+    if (text.matches("[0-9]+")) {
+      throw new InvalidValueException(
+          "is " + text + " without a unit", "write " + text + "ms or " + text + "s");
     }
-    long amount = Long.parseLong(matcher.group(1));
-    return switch (matcher.group(2)) {
-      case "ms" -> Duration.ofMillis(amount);
-      case "s" -> Duration.ofSeconds(amount);
-      case "m" -> Duration.ofMinutes(amount);
-      case "h" -> Duration.ofHours(amount);
-      default -> Duration.ofDays(amount);
-    };
+    return DurationSyntax.parse(text)
+        .orElseThrow(
+            () ->
+                new InvalidValueException(
+                    "is \"" + text + "\", which is not a duration",
+                    "write a number and ms, s, m, h or d, for example 500ms or 1m30s"));
   }
 
   /** Formats a duration compactly. {@link #parse} restores it exactly to the millisecond. */

@@ -160,6 +160,7 @@ nav:
       - reference/supported-versions.md
       - reference/compatibility.md
       - reference/limitations.md
+      - reference/limits.md
   - Internals:
       - architecture.md
       - safety.md

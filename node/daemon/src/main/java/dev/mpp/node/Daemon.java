@@ -113,9 +113,10 @@ public record Daemon(
       printError(String.valueOf(e.getMessage()));
       return EXIT_INVALID_CONFIG;
     }
-    Optional<String> instanceProblem = findMissingInstanceName(config);
-    instanceProblem.ifPresent(Daemon::printError);
-    return instanceProblem.isPresent() ? EXIT_INVALID_CONFIG : run(config, servers);
+    Optional<String> problem =
+        findMissingInstanceName(config).or(() -> HeapRequirement.findShortage(config));
+    problem.ifPresent(Daemon::printError);
+    return problem.isPresent() ? EXIT_INVALID_CONFIG : run(config, servers);
   }
 
   /**
@@ -165,6 +166,9 @@ public record Daemon(
                     + " permissions, or set data-dir")
                 ::formatted)
         .ifPresent(warnings::add);
+    // Only a warning, because the node may be started with a larger heap than this command.
+    HeapRequirement.findShortage(loaded.config())
+        .ifPresent(reason -> warnings.add("warning: " + reason));
     findMissingInstanceName(loaded.config())
         .ifPresent(reason -> warnings.add("warning: " + reason));
     ConfigReport.printSummary(System.out, loaded, warnings);

@@ -1,7 +1,7 @@
 package dev.mpp.tls;
 
-import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static dev.mpp.TextAssertions.assertContains;
+import static dev.mpp.TextAssertions.assertThrowsWithMessage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;

@@ -1,14 +1,13 @@
 package dev.mpp.cli.client;
 
-import java.time.Duration;
-import dev.mpp.core.text.DurationSyntax;
 import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.core.text.DurationSyntax;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.proto.v1.StatusReply;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Path;
-import java.util.Map;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,21 @@
 package dev.mpp.cli.client;
 
-import java.io.StringReader;
-import java.util.Set;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.access.OperatorSocket;
+import dev.mpp.cli.terminal.CliText;
+import dev.mpp.proto.v1.OperatorNode;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -14,17 +25,6 @@ import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.mpp.access.OperatorSocket;
-import dev.mpp.cli.terminal.CliText;
-import dev.mpp.proto.v1.OperatorNode;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * What this host's {@code mpp.yml} says about reaching the nodes. The file is not validated: an
@@ -37,7 +37,15 @@ import java.util.stream.Collectors;
 record LocalInstallation(Path socket, boolean usesTls, List<OperatorNode> nodes) {
   private static final Set<String> KEYS =
       Set.of(
-          "site", "instance", "data-dir", "tls", "ports", "operator", "sites", "instances", "name",
+          "site",
+          "instance",
+          "data-dir",
+          "tls",
+          "ports",
+          "operator",
+          "sites",
+          "instances",
+          "name",
           "address");
 
   /** The level of {@code sites[].instances[].address}. */
@@ -180,7 +188,9 @@ record LocalInstallation(Path socket, boolean usesTls, List<OperatorNode> nodes)
             OperatorNode.newBuilder()
                 .setSite(name)
                 .setInstance(instance)
-                .setAddress(CliText.hostPort(host.path("address").asText().replaceAll("^\\[|]$|\\.$", ""), port))
+                .setAddress(
+                    CliText.hostPort(
+                        host.path("address").asText().replaceAll("^\\[|]$|\\.$", ""), port))
                 .setLocal(name.equals(localSite) && instance.equals(localInstance))
                 .build());
       }

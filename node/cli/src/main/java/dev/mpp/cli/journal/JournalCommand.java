@@ -1,13 +1,5 @@
 package dev.mpp.cli.journal;
 
-import java.time.Duration;
-import java.time.ZoneId;
-import java.time.ZonedDateTime;
-import java.util.Locale;
-import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
@@ -19,12 +11,19 @@ import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import io.grpc.StatusRuntimeException;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Iterator;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,6 +51,7 @@ import picocli.CommandLine.Option;
         Exit status: 0 printed, 1 refused, 2 usage error, 3 no node can be reached.""")
 public final class JournalCommand extends Subcommand.WithOutput {
   private static final int DEFAULT_LINES = 20;
+
   /** The largest value of {@code journal.keep}. */
   private static final Duration MAX_AGE = Duration.ofDays(36_500);
 

@@ -118,7 +118,7 @@ final class SchemaKeys {
             Format.FILE,
             NoDefault.REQUIRED,
             Restart.YES,
-            "the private key of this site's certificate (PEM, PKCS #8, unencrypted, mode 0600)"),
+            "the private key of this site's certificate (PEM, unencrypted, mode 0600)"),
         key(
             "tls.ca",
             Format.FILE,
@@ -183,7 +183,7 @@ final class SchemaKeys {
             Format.FILE,
             new Derived("the file configured under tls"),
             Restart.YES,
-            "the private key of the HTTPS certificate (PEM, PKCS #8, unencrypted, mode 0600)"),
+            "the private key of the HTTPS certificate (PEM, unencrypted, mode 0600)"),
         key(
             "https.openid",
             Structure.BLOCK,
@@ -1458,7 +1458,7 @@ final class SchemaKeys {
             Format.FILE,
             NoDefault.OPTIONAL,
             Restart.NO,
-            "the client certificate's private key, in unencrypted PKCS #8 format"),
+            "the client certificate's private key, in unencrypted PEM format"),
         key(
                 "publish[].user",
                 Format.TEXT,

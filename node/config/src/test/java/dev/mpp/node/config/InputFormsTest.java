@@ -144,7 +144,8 @@ class InputFormsTest {
   @Test
   void resolvesAliasesAndMergeKeys() throws Exception {
     String head = minimal().substring(0, minimal().indexOf("checkpoints:"));
-    String first = "checkpoints:\n  - &a {site: a, probes: &p [&u \"external:http:127.0.9.1:18081\"]}\n";
+    String first =
+        "checkpoints:\n  - &a {site: a, probes: &p [&u \"external:http:127.0.9.1:18081\"]}\n";
     for (String second :
         List.of(
             "{site: b, probes: *p}",
@@ -157,8 +158,7 @@ class InputFormsTest {
 
   @Test
   void wordsAreBooleansOnlyWhereFlagIsExpected() throws Exception {
-    assertEquals(
-        "on", ConfigFixtures.config(dir, edit(minimal(), ": demo", ": on")).deployment());
+    assertEquals("on", ConfigFixtures.config(dir, edit(minimal(), ": demo", ": on")).deployment());
   }
 
   @ParameterizedTest

@@ -102,8 +102,17 @@ final class ConfigBlock {
    */
   private static final Set<String> SETTINGS_BLOCKS =
       Set.of(
-          "ports", "lease", "election", "dead-man", "journal", "profiles", "poll", "heartbeat",
-          "address-probe", "fence", "readiness");
+          "ports",
+          "lease",
+          "election",
+          "dead-man",
+          "journal",
+          "profiles",
+          "poll",
+          "heartbeat",
+          "address-probe",
+          "fence",
+          "readiness");
 
   final FileContext context;
 
@@ -560,7 +569,7 @@ final class ConfigBlock {
     Key definition = schemaKey(key);
     String childPath =
         definition.form() instanceof SameAs other ? other.path() : childSchemaPath(key);
-    Optional<Mapping> mapping = 
+    Optional<Mapping> mapping =
         yamlValue(key)
             .filter(n -> !(n instanceof NullValue && SETTINGS_BLOCKS.contains(key)))
             .flatMap(n -> expectMapping(qualifiedName(key), n));

@@ -1,6 +1,5 @@
 package dev.mpp.node.config.read;
 
-import dev.mpp.node.config.yaml.InvisibleCharacters;
 import dev.mpp.access.RootFileGuard;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
@@ -8,6 +7,7 @@ import dev.mpp.node.config.Utf8Text;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.config.yaml.ConfigProblemCollector;
+import dev.mpp.node.config.yaml.InvisibleCharacters;
 import dev.mpp.node.config.yaml.YamlNode;
 import dev.mpp.node.config.yaml.YamlNode.Position;
 import dev.mpp.node.config.yaml.YamlTreeParser;

@@ -1,11 +1,7 @@
 package dev.mpp.node.config.yaml;
 
 import dev.mpp.core.text.DurationSyntax;
-import java.math.BigDecimal;
-import java.util.List;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Parses and formats durations such as {@code 500ms}, {@code 2s}, {@code 1m}, {@code 1h} and {@code

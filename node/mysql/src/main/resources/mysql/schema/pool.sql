@@ -13,4 +13,5 @@ SOURCE pacing.sql;
 SOURCE log-repair.sql;
 SOURCE monitoring.sql;
 SOURCE readiness.sql;
+SOURCE read-only-bypass.sql;
 SOURCE application-events.sql;

@@ -40,6 +40,8 @@ public enum JournalKind {
   POOL("pool"),
   /** A server was passed over for promotion. */
   POSITION("position"),
+  /** MPP revoked a privilege from an application account. */
+  PRIVILEGE("privilege"),
   PROMOTION("promotion"),
   PUBLISH("publish"),
   /** A connection was rejected during authentication. */

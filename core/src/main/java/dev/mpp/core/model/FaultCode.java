@@ -458,6 +458,13 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "free some space on the disk of MPP's data directory"),
+  PRIVILEGE_REVOKED(
+      "privilege-revoked",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "reconnect the account's clients; if it is an administrator's, add it to"
+          + " readiness.admin-accounts and grant READ_ONLY ADMIN again"),
   DNS_NOTIFY_FAILING(
       "dns-notify-failing",
       WARNING,

@@ -63,6 +63,8 @@ public record ServerProfile(
     OUTSIDE_CHANNEL("OUTSIDE_CHANNEL"),
     /** The {@link ChannelOptions} that the server would replicate with; empty without a channel. */
     CHANNEL_OPTIONS("CHANNEL_OPTIONS"),
+    /** The accounts, as {@code user@host}, from which MPP revokes {@code READ_ONLY ADMIN}. */
+    APPLICATION_ACCOUNT("APPLICATION_ACCOUNT"),
     /** Measurements such as {@link #LAG} and {@link #DISK}. */
     MEASURE("MEASURE"),
     /** Checks that could not run, each with its remedy. */

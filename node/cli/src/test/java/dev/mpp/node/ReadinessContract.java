@@ -193,13 +193,35 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
       active.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
       assertReportedEverywhere(
           "INNODB_FLUSH_LOG_AT_TRX_COMMIT", "SET GLOBAL innodb_flush_log_at_trx_commit = 3");
-      active.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 3; GRANT ALL ON *.* TO app@'%'");
-      assertReportedEverywhere("READ_ONLY_BYPASS", "REVOKE READ_ONLY ADMIN ON *.* FROM 'app'@'%'");
+      active.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 3");
     }
     standby.execute("SET GLOBAL time_zone = '+05:00'");
     eventually(() -> mpp("ready").assertOutContains("ERROR TIME_ZONE"));
     active.kill();
     eventually(() -> assertFalse(standby.isReadOnly()));
+  }
+
+  /** The account connects only to the ACTIVE server, so the other site must learn of it. */
+  @Test
+  @Tag("nightly")
+  void revokesReadOnlyAdminOnEveryServerUnlessPaused() throws Exception {
+    assumeTrue(active instanceof MariaDbProcess, "no account bypasses super_read_only");
+    String hasPrivilege =
+        "SELECT MAX(JSON_VALUE(Priv, '$.access') >> 33 & 1) FROM mysql.global_priv WHERE User = 'shop'";
+    mpp("pause --reason test").assertExit(0);
+    active.execute("CREATE USER shop@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO shop@'%'");
+    try (var _ = active.connect("shop", "x")) {
+      eventually(() -> mpp("ready").assertOutContains("READ_ONLY_BYPASS"));
+      mpp("ready").assertOutContains("REVOKE READ_ONLY ADMIN");
+      assertEquals("1", active.queryValue(hasPrivilege));
+
+      mpp("resume").assertExit(0);
+      eventually(() -> assertEquals("0", active.queryValue(hasPrivilege)));
+      eventually(() -> assertEquals("0", standby.queryValue(hasPrivilege)));
+    }
+    eventually(() -> mpp("journal --kind privilege").assertOutContains("from shop@%"));
+    eventually(() -> mpp("status").assertOutContains("MPP revoked READ_ONLY ADMIN"));
+    eventually(() -> assertNotContains(mpp("ready").out(), "ERROR"));
   }
 
   @Test

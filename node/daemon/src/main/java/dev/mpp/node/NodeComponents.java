@@ -56,6 +56,7 @@ record NodeComponents(
     return () -> {
       List<NodeWarning> all = new ArrayList<>(coordination.leaseStore().warnings());
       all.addAll(coordination.gate().warnings());
+      all.addAll(coordination.profileCollector().warnings());
       all.addAll(workers.warnings());
       all.addAll(coordination.notifier().warnings());
       all.addAll(eventLoop.hooks().warnings());

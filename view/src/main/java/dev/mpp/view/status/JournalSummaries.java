@@ -31,6 +31,7 @@ public final class JournalSummaries {
           JournalKind.DISK,
           JournalKind.CERTIFICATE,
           JournalKind.DRILL,
+          JournalKind.PRIVILEGE,
           JournalKind.SPLIT_BRAIN,
           JournalKind.REJOIN);
 

@@ -2,6 +2,7 @@ package dev.mpp.node.inspection;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
@@ -127,6 +128,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
   private @Nullable MppConfig appliedConfig;
 
   private final ServerProfileRegistry profiles;
+  private final ReadOnlyAdminRevoker revoker;
   private final Consumer<ServerProfile> onProfileChanged;
 
   /** The blocked sites last posted to the controller, for each service that is ACTIVE here. */
@@ -159,7 +161,13 @@ public final class ServerProfileCollector extends PeriodicWorker {
     this.configFile = configFile;
     this.postponeUntilNanos = node.nanos();
     this.profiles = profiles;
+    this.revoker = new ReadOnlyAdminRevoker(node, profiles);
     this.onProfileChanged = onProfileChanged;
+  }
+
+  /** Returns the warnings about privileges that MPP has recently revoked. Thread-safe. */
+  public List<NodeWarning> warnings() {
+    return revoker.warnings();
   }
 
   /**
@@ -412,6 +420,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
         if (!snapshot.isObserveOnly(snapshot.service(inspected.service))) {
           profile =
               inspected.inspector.inspect(session, profile, expectations(inspected), node.nanos());
+          profile = revoker.revoke(session, profile, inspected.inspector.bypassCheck());
           profile = addRejoinNotes(addPendingFragment(profile), inspected);
         }
         inspected.problem = "";

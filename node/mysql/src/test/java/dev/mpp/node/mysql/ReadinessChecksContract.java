@@ -16,6 +16,9 @@ import dev.mpp.core.readiness.ServerProfileBuilder;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
+import dev.mpp.node.mysql.check.ReadOnlyAdminGrants;
+import dev.mpp.node.mysql.check.ReadOnlyAdminGrants.Grantee;
+import dev.mpp.node.mysql.check.ReadOnlyBypassCheck;
 import dev.mpp.node.mysql.check.RequirementsBuilder;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerInspector;
@@ -387,6 +390,89 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
         revoke + "'dba'", "app@%", revoke + "'dba'");
     assertBlockedUntilUndone(
         "GRANT READ_ONLY ADMIN ON *.* TO PUBLIC", revoke + "PUBLIC", "app@%", revoke + "PUBLIC");
+  }
+
+  /** Revokes as a node does after an inspection, and returns the grantees. */
+  private List<String> revokeReported() throws Exception {
+    inspect();
+    ReadOnlyBypassCheck check = inspector.bypassCheck();
+    try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
+      List<Grantee> grantees =
+          ReadOnlyAdminGrants.read(session.connection())
+              .selectRevocable(check.reportedAccounts(), adminAccounts);
+      for (Grantee grantee : grantees) {
+        grantee.revoke(session.connection());
+      }
+      check.killSessionsIfReadOnly(session, check.reportedAccounts());
+      return grantees.stream().map(Grantee::toString).toList();
+    }
+  }
+
+  @Test
+  void revokesOnlyReadOnlyAdminWithoutLoggingIt() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    String user = "o'`b\\r@\u00e9";
+    String account = "`o'``b\\r@\u00e9`@'%'";
+    String write = "UPDATE app.locks SET v = v + 1";
+    db.executeLocally(
+        "CREATE USER " + account + " IDENTIFIED BY 'x'; GRANT ALL ON *.* TO " + account);
+    closeLater(() -> db.executeLocally("DROP USER " + account));
+    Connection earlier = closeLater(db.connect(user, "x"));
+    String position = db.queryValue("SELECT @@gtid_binlog_pos");
+
+    assertEquals(List.of(user + "@%"), revokeReported());
+
+    assertEquals(position, db.queryValue("SELECT @@gtid_binlog_pos"));
+    assertThrows(SQLException.class, () -> Rows.query(earlier, "DO SLEEP(10)"));
+    Connection later = closeLater(db.connect(user, "x"));
+    assertEquals(
+        1290, assertThrows(SQLException.class, () -> Rows.query(later, write)).getErrorCode());
+    assertContains(Rows.queryValue(later, "SHOW GRANTS"), "INSERT", "SUPER", "BINLOG ADMIN");
+  }
+
+  @Test
+  void revokesFromRoleOrPublicUnlessAdministratorDependsOnIt() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    closeLater(() -> db.executeLocally("DROP ROLE dba, team; DROP USER ann@'%'"));
+    db.executeLocally(
+        "CREATE ROLE dba, team; GRANT READ_ONLY ADMIN ON *.* TO dba; GRANT dba TO team;"
+            + " GRANT team TO app@'%'; CREATE USER ann@'%'; GRANT dba TO ann@'%'");
+    adminAccounts = List.of("ann@%");
+    assertEquals(List.of(), revokeReported());
+    assertBlocked("app@%");
+
+    db.executeLocally(
+        "GRANT READ_ONLY ADMIN ON *.* TO ann@'%'; GRANT READ_ONLY ADMIN ON *.* TO PUBLIC");
+    assertTrue(revokeReported().containsAll(List.of("role PUBLIC", "role dba")));
+    assertEquals(List.of(), blockers());
+    assertContains(db.queryRows("SHOW GRANTS FOR ann@'%'").toString(), "READ_ONLY ADMIN");
+  }
+
+  @Test
+  void revokeProcedureRefusesOwnAccountsAndOtherCallers() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
+      for (String user : List.of("mppfence", "root")) {
+        var own = new Grantee(user, "localhost");
+        assertThrows(SQLException.class, () -> own.revoke(session.connection()));
+        // Neither a padded name nor SQL text matches an account.
+        new Grantee(user + " ", "localhost").revoke(session.connection());
+        new Grantee(user + "`@`localhost", "").revoke(session.connection());
+        assertEquals(
+            "1",
+            db.queryValue(
+                "SELECT JSON_VALUE(Priv, '$.access') >> 33 & 1 FROM mysql.global_priv"
+                    + " WHERE Host = 'localhost' AND User = '"
+                    + user
+                    + "'"));
+      }
+    }
+    db.executeLocally("GRANT EXECUTE ON *.* TO app@'%'");
+    closeLater(() -> db.executeLocally("REVOKE EXECUTE ON *.* FROM app@'%'"));
+    Connection app = closeLater(db.connectAsApp());
+    assertEquals(
+        1370,
+        assertThrows(SQLException.class, () -> new Grantee("app", "%").revoke(app)).getErrorCode());
   }
 
   @Test

@@ -59,6 +59,9 @@ public final class ReadOnlyBypassCheck implements Check {
   /** Sessions that were seen while their account had the privilege. They keep it after a REVOKE. */
   private final Map<ClientSession, AccountUse> privilegedSessions = new HashMap<>();
 
+  private List<Map<String, String>> lastAccounts = List.of();
+  private final Set<String> reportedAccounts = new TreeSet<>();
+
   @Override
   public CheckId id() {
     return CheckId.READ_ONLY_BYPASS;
@@ -81,10 +84,12 @@ public final class ReadOnlyBypassCheck implements Check {
    */
   public synchronized List<Finding> check(
       Connection connection, List<String> adminAccounts, long nowNanos) throws SQLException {
+    reportedAccounts.clear();
     // Sessions first: one that connects after a REVOKE must not be matched with the old privileges.
     List<ClientSession> sessions = new ArrayList<>(readSessions(connection, false));
     List<Map<String, String>> accounts =
         StoredProcedures.call(connection, "CALL mpp.describe_read_only_bypass()").getFirst();
+    lastAccounts = accounts;
     Predicate<String> isExempt = name -> isExempt(name, adminAccounts);
     List<Map<String, String>> privileged =
         accounts.stream()
@@ -128,6 +133,7 @@ public final class ReadOnlyBypassCheck implements Check {
       if (connected.remove(account)
           || recentSessions >= REPEATED_SESSIONS
           || Rows.isOn(row, "has_data_grants")) {
+        reportedAccounts.add(account);
         findings.add(
             Finding.error(
                 CheckId.READ_ONLY_BYPASS,
@@ -149,8 +155,39 @@ public final class ReadOnlyBypassCheck implements Check {
     return findings;
   }
 
+  /** Returns the accounts, as {@code user@host}, that had the privilege in the last findings. */
+  public synchronized Set<String> reportedAccounts() {
+    return Set.copyOf(reportedAccounts);
+  }
+
+  /**
+   * Kills the accounts' sessions on a read-only server, because sessions keep a revoked privilege.
+   * On a writable server they do no harm, and a fence kills them.
+   *
+   * @param accounts as {@code user@host}; those that lacked the privilege in the last check are
+   *     ignored
+   */
+  public synchronized void killSessionsIfReadOnly(ServerSession session, Set<String> accounts)
+      throws SQLException {
+    Connection connection = session.connection();
+    String query = "SELECT %s AS read_only".formatted(session.dialect().readOnlyExpression());
+    if (!Rows.isOn(Rows.queryRow(connection, query), "read_only")) {
+      return;
+    }
+    Predicate<Map<String, String>> wasPrivileged =
+        row -> accounts.contains(nameOf(row)) && !Rows.text(row, "grantees").isEmpty();
+    StoredProcedures.killSessions(
+        connection,
+        readSessions(connection, false).stream()
+            .filter(
+                client ->
+                    findPossibleAccounts(client, lastAccounts).stream().anyMatch(wasPrivileged))
+            .map(ClientSession::id)
+            .toList());
+  }
+
   /** Returns whether the account, as {@code user@host}, is known to be an administrator's. */
-  static boolean isExempt(String account, List<String> adminAccounts) {
+  public static boolean isExempt(String account, List<String> adminAccounts) {
     return LOCAL_ROOT.contains(account)
         || adminAccounts.contains(account)
         || adminAccounts.contains(account.substring(0, account.lastIndexOf('@')));

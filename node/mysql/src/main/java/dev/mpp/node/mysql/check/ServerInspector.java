@@ -58,6 +58,15 @@ public final class ServerInspector {
    */
   record Inspection(Expectations expected, long nowNanos, boolean repeatLogins) {}
 
+  /** Returns the check that knows this server's application accounts and their sessions. */
+  public ReadOnlyBypassCheck bypassCheck() {
+    return checks.stream()
+        .filter(ReadOnlyBypassCheck.class::isInstance)
+        .map(ReadOnlyBypassCheck.class::cast)
+        .findFirst()
+        .orElseThrow();
+  }
+
   /** Makes the next inspection repeat the test logins that succeeded before. */
   public void repeatLogins() {
     repeatLogins = true;

@@ -1,0 +1,50 @@
+-- MariaDB: procedures that take READ ONLY ADMIN from application accounts (docs/concepts/status.md).
+
+-- REVOKE needs the grant option. No procedure grants anything.
+/*M! GRANT READ ONLY ADMIN ON *.* TO 'mppfence'@'localhost' WITH GRANT OPTION*/;
+
+DELIMITER ;;
+
+-- Lists each account with each source of its READ ONLY ADMIN: the account itself, a role, or PUBLIC. Roles and
+-- PUBLIC have an empty host. Bit 33 is the privilege; rows from before 10.5 have it as part of SUPER.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.list_read_only_admin_grants()
+READS SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: lists the grants of READ ONLY ADMIN'
+BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('list_read_only_admin_grants'); END IF;
+  WITH RECURSIVE holder (User, Host, grantee_user, grantee_host) AS (
+    SELECT User, Host, User, Host FROM mysql.global_priv
+    WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
+      OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
+    UNION SELECT r.User, r.Host, h.grantee_user, h.grantee_host
+    FROM mysql.roles_mapping AS r JOIN holder AS h ON r.Role = h.User AND h.Host = '')
+  SELECT DISTINCT a.User AS user, a.Host AS host, h.grantee_user, h.grantee_host
+  FROM mysql.global_priv AS a JOIN holder AS h ON (h.User, h.Host) IN ((a.User, a.Host), ('PUBLIC', ''))
+  WHERE a.Host <> '' ORDER BY 1, 2, 3, 4;
+END */;;
+
+-- Revokes READ ONLY ADMIN from one account, or from a role or PUBLIC if p_host is empty. The statement is not
+-- logged, so it is never an errant transaction, and never reaches a replica that lacks the account. The name in
+-- the statement comes from the grant table, not from the caller.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.revoke_read_only_admin(
+  IN p_user VARBINARY(512), IN p_host VARBINARY(1020))
+MODIFIES SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: revokes READ ONLY ADMIN from an application account'
+BEGIN
+  DECLARE grantee TEXT CHARACTER SET utf8mb4;
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('revoke_read_only_admin'); END IF;
+  IF p_host <> '' AND (p_user IN ('${manager.user}', 'mppfence', 'mpp_stop', 'mpp_probe')
+      OR (p_user = 'root' AND p_host IN ('localhost', '127.0.0.1', '::1'))) THEN
+    SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this account belongs to MPP or to the local root user';
+  END IF;
+  SELECT MAX(CONCAT('`', REPLACE(User, '`', '``'), '`', IF(Host = '', '', CONCAT('@`', REPLACE(Host, '`', '``'), '`'))))
+  INTO grantee FROM mysql.global_priv WHERE CAST(User AS BINARY) = p_user AND CAST(Host AS BINARY) = p_host;
+  IF grantee IS NOT NULL THEN
+    EXECUTE IMMEDIATE
+      CONCAT('SET STATEMENT sql_log_bin = 0, lock_wait_timeout = 1 FOR REVOKE READ_ONLY ADMIN ON *.* FROM ', grantee);
+  END IF;
+END */;;
+
+DELIMITER ;

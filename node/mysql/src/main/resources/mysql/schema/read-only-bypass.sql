@@ -6,20 +6,23 @@
 DELIMITER ;;
 
 -- Lists each account with each source of its READ ONLY ADMIN: the account itself, a role, or PUBLIC. Roles and
--- PUBLIC have an empty host. Bit 33 is the privilege; rows from before 10.5 have it as part of SUPER.
+-- PUBLIC have an empty host. Bit 33 is the privilege; rows from before 10.5 have it as part of SUPER. Bit 10 is
+-- the grant option.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.list_read_only_admin_grants()
 READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: lists the grants of READ ONLY ADMIN'
 BEGIN
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('list_read_only_admin_grants'); END IF;
-  WITH RECURSIVE holder (User, Host, grantee_user, grantee_host) AS (
-    SELECT User, Host, User, Host FROM mysql.global_priv
+  WITH RECURSIVE holder (User, Host, grantee_user, grantee_host, access) AS (
+    SELECT User, Host, User, Host, CAST(JSON_VALUE(Priv, '$.access') AS UNSIGNED) FROM mysql.global_priv
     WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
       OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
-    UNION SELECT r.User, r.Host, h.grantee_user, h.grantee_host
+    UNION SELECT r.User, r.Host, h.grantee_user, h.grantee_host, h.access
     FROM mysql.roles_mapping AS r JOIN holder AS h ON r.Role = h.User AND h.Host = '')
-  SELECT DISTINCT a.User AS user, a.Host AS host, h.grantee_user, h.grantee_host
+  SELECT DISTINCT a.User AS user, a.Host AS host, h.grantee_user, h.grantee_host,
+    COALESCE(JSON_VALUE(a.Priv, '$.account_locked'), 0) <> 0 AS is_locked,
+    (h.access | CAST(COALESCE(JSON_VALUE(a.Priv, '$.access'), 0) AS UNSIGNED)) >> 10 & 1 AS has_grant_option
   FROM mysql.global_priv AS a JOIN holder AS h ON (h.User, h.Host) IN ((a.User, a.Host), ('PUBLIC', ''))
   WHERE a.Host <> '' ORDER BY 1, 2, 3, 4;
 END */;;

@@ -126,6 +126,7 @@ final class LogicalCopy {
             "TRIGGER",
             "EVENT",
             "RELOAD",
+            "READ ONLY ADMIN",
             "SET USER")) {
       ServerReseeder.requirePrivilege(recipient, privilege);
     }

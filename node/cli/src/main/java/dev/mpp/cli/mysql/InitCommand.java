@@ -414,7 +414,7 @@ public final class InitCommand extends Subcommand {
               .promptIfUnknown(address, knownServers, store);
     }
     try {
-      return ServerSession.open(address, account.withEncryption(encryption), timeout);
+      return ServerSession.openProtected(address, account.withEncryption(encryption), timeout);
     } catch (IOException e) {
       if (e.getCause() instanceof ServerCallException cause
           && cause.failure() == PollFailure.UNENCRYPTED) {

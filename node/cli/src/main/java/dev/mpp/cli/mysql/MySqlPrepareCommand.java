@@ -2,6 +2,7 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.mysql.account.Credentials;
@@ -10,6 +11,7 @@ import dev.mpp.node.mysql.check.OptionFileLine.Urgency;
 import dev.mpp.node.mysql.check.PreparationExecutor;
 import dev.mpp.node.mysql.check.PreparationPlan;
 import dev.mpp.node.mysql.check.PreparationSummary;
+import dev.mpp.node.mysql.check.ReadOnlyAdminGrants;
 import dev.mpp.node.mysql.check.SchemaDowngradeException;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerPreparation;
@@ -437,8 +439,24 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
             "  Run mpp mysql check --admin USER for the remaining findings: %s",
             String.join(", ", names));
       }
+      printUnlistedAdministrators(server, session);
     } catch (IOException e) {
       printAndFlush("  the final check could not run: " + e.getMessage());
+    }
+  }
+
+  /** Announces revocations, which would surprise the owner of an administrative account. */
+  private void printUnlistedAdministrators(Server server, ServerSession session)
+      throws IOException {
+    List<String> accounts =
+        session
+            .query(ReadOnlyAdminGrants::read)
+            .findUnlistedAccounts(server.checkRequirements().adminAccounts());
+    if (!accounts.isEmpty()) {
+      printLine(
+          "  MPP revokes READ_ONLY ADMIN from these accounts once they connect over TCP: %s",
+          PlainText.sanitizeLine(String.join(", ", accounts), 400));
+      printLine("  List those of administrators and backup tools in readiness.admin-accounts.");
     }
   }
 

@@ -40,7 +40,6 @@ import org.slf4j.LoggerFactory;
 final class ReadOnlyAdminRevoker {
   private static final Logger LOG = LoggerFactory.getLogger(ReadOnlyAdminRevoker.class);
 
-  /** Well above the time after which a node warning is notified. */
   private static final long WARNING_NANOS = Duration.ofHours(1).toNanos();
 
   private record Revocation(String message, long atNanos) {}

@@ -319,9 +319,11 @@ final class NotificationPlanner {
         // Report immediately, because MPP may exit as a result.
         case DISK -> Duration.ofSeconds(problem.isPresent() ? 0 : 10);
         // Routine work, such as a rolling reload, raises warnings for a few minutes. A refused
-        // rejoin leaves the service without a standby until an operator acts.
+        // rejoin leaves the service without a standby until an operator acts, and a revoked
+        // privilege can break a backup.
         case WARNING ->
             topic.faultCode().equals(Optional.of(FaultCode.AUTO_REJOIN_REFUSED))
+ || topic.faultCode().equals(Optional.of(FaultCode.PRIVILEGE_REVOKED))
                 ? Duration.ofSeconds(10)
                 : Duration.ofMinutes(problem.isPresent() ? 10 : 1);
         // A failover takes less than this after the lease expires.

@@ -496,6 +496,13 @@ class NotificationPlannerTest {
   }
 
   @Test
+  void reportsRevokedPrivilegeWithoutTheDelayOfOtherWarnings() {
+    warningsOfA.add(new NodeWarning(FaultCode.PRIVILEGE_REVOKED, "db:3306", "MPP revoked"));
+    advanceSeconds(15);
+    assertEquals(List.of("a: a: MPP revoked"), headlines());
+  }
+
+  @Test
   void reportsEndOfWarningThatClearedDuringRestart() {
     warningsOfA.add(new NodeWarning(FaultCode.CERTIFICATE_EXPIRING, "expires"));
     advanceSeconds(15);

@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -446,6 +447,43 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     assertTrue(revokeReported().containsAll(List.of("role PUBLIC", "role dba")));
     assertEquals(List.of(), blockers());
     assertContains(db.queryRows("SHOW GRANTS FOR ann@'%'").toString(), "READ_ONLY ADMIN");
+  }
+
+  @Test
+  void keepsPrivilegeOfLastAccountThatCanGrantIt() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    db.executeLocally("CREATE USER dba@'%'; GRANT ALL ON *.* TO dba@'%' WITH GRANT OPTION");
+    closeLater(() -> db.executeLocally("DROP USER dba@'%'"));
+    Connection root = closeLater(db.connectAsRoot());
+    Set<String> reported = Set.of("dba@%");
+    assertEquals(
+        List.of(new Grantee("dba", "%")),
+        ReadOnlyAdminGrants.read(root).selectRevocable(reported, List.of()));
+
+    String others =
+        db.queryValue(
+            "SELECT GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host)) FROM mysql.user"
+                + " WHERE Grant_priv = 'Y' AND User NOT IN ('dba', 'mppfence')");
+    Rows.query(root, "SET sql_log_bin = 0; ALTER USER " + others + " ACCOUNT LOCK");
+    try {
+      assertEquals(List.of(), ReadOnlyAdminGrants.read(root).selectRevocable(reported, List.of()));
+    } finally {
+      Rows.query(root, "ALTER USER " + others + " ACCOUNT UNLOCK");
+    }
+  }
+
+  @Test
+  void ignoresCommandThatTakesItsLockLate() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    db.executeLocally("CREATE USER dba@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO dba@'%'");
+    closeLater(() -> db.executeLocally("DROP USER dba@'%'"));
+    Connection command = closeLater(db.connect("dba", "x"));
+    String lateLock = "DO SLEEP(1), GET_LOCK(CONCAT('mpp_command_', CONNECTION_ID()), 0)";
+    var login = new FutureTask<>(() -> Rows.query(command, lateLock));
+    Thread.startVirtualThread(login);
+
+    assertEquals(List.of(), revokeReported());
+    login.get();
   }
 
   @Test

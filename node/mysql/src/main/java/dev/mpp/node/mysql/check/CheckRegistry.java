@@ -18,7 +18,7 @@ final class CheckRegistry {
           register(InstalledSchemaCheck::new, Scope.READINESS),
           register(
               ServerSupportCheck::new, Scope.POOL_MEMBER, Scope.EXTERNAL_REPLICA, Scope.READINESS),
-          register(ReadOnlyBypassCheck::new, Scope.READINESS),
+          register(ReadOnlyBypassCheck::forInspection, Scope.READINESS),
           register(SchemaContentCheck::new, Scope.READINESS),
           register(DurabilityCheck::new, Scope.READINESS),
           register(ReplicationLoginCheck::new, Scope.READINESS),

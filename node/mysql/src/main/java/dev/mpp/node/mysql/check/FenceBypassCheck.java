@@ -104,7 +104,11 @@ final class FenceBypassCheck implements Check {
           Finding.warning(
               BYPASS,
               "these accounts %s: %s".formatted(consequence, String.join(", ", bypassAccounts)),
-              "administrators need no change; for any other account, run REVOKE "
+              (context.isMariaDb()
+                      ? "list administrators and backup tools in readiness.admin-accounts, or MPP"
+                          + " revokes the privilege once they connect over TCP"
+                      : "administrators need no change")
+                  + "; for any other account, run REVOKE "
                   + String.join(", ", bypassPrivileges)
                   + " ON *.* FROM … (affects new sessions only)"));
     }

@@ -8,15 +8,17 @@ import dev.mpp.node.mysql.sql.SqlQuoting;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -29,9 +31,10 @@ import java.util.function.Predicate;
 public final class ReadOnlyBypassCheck implements Check {
   private static final String SESSIONS =
       """
-    SELECT ID AS id, USER AS user, HOST AS host, IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID AS is_command
+    SELECT ID AS id, USER AS user, HOST AS host,
+      IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID OR COMMAND = 'Binlog Dump' AS is_exempt
     FROM information_schema.PROCESSLIST
-    WHERE HOST LIKE '%:%' AND COMMAND NOT IN ('Binlog Dump', 'Connect', 'Killed')
+    WHERE HOST LIKE '%:%' AND COMMAND NOT IN ('Connect', 'Killed')
     """;
 
   private static final Set<String> LOCAL_ROOT =
@@ -42,7 +45,7 @@ public final class ReadOnlyBypassCheck implements Check {
 
   private static final long HISTORY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private static final long COMMAND_LOGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long LOGIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private record ClientSession(long id, String user, String hostAndPort) {
     ClientSession(Map<String, String> row) {
@@ -54,13 +57,29 @@ public final class ReadOnlyBypassCheck implements Check {
     }
   }
 
-  private record AccountUse(String account, long seenNanos) {}
+  private record AccountUse(List<String> accounts, long seenNanos) {}
 
   /** Sessions that were seen while their account had the privilege. They keep it after a REVOKE. */
   private final Map<ClientSession, AccountUse> privilegedSessions = new HashMap<>();
 
   private List<Map<String, String>> lastAccounts = List.of();
   private final Set<String> reportedAccounts = new TreeSet<>();
+
+  private final long loginAllowanceNanos;
+
+  private ReadOnlyBypassCheck(Duration loginAllowance) {
+    this.loginAllowanceNanos = loginAllowance.toNanos();
+  }
+
+  /** Returns a check that is quick, because a mistaken finding only delays the adoption. */
+  public static ReadOnlyBypassCheck forAdoption() {
+    return new ReadOnlyBypassCheck(Duration.ofMillis(100));
+  }
+
+  /** Returns a check that allows for slow logins, because a finding leads to a revocation. */
+  static ReadOnlyBypassCheck forInspection() {
+    return new ReadOnlyBypassCheck(Duration.ofSeconds(2));
+  }
 
   @Override
   public CheckId id() {
@@ -84,9 +103,10 @@ public final class ReadOnlyBypassCheck implements Check {
    */
   public synchronized List<Finding> check(
       Connection connection, List<String> adminAccounts, long nowNanos) throws SQLException {
+    Set<String> reportedBefore = Set.copyOf(reportedAccounts);
     reportedAccounts.clear();
     // Sessions first: one that connects after a REVOKE must not be matched with the old privileges.
-    List<ClientSession> sessions = new ArrayList<>(readSessions(connection, false));
+    List<ClientSession> sessions = new ArrayList<>(readClientSessions(connection));
     List<Map<String, String>> accounts =
         StoredProcedures.call(connection, "CALL mpp.describe_read_only_bypass()").getFirst();
     lastAccounts = accounts;
@@ -96,31 +116,28 @@ public final class ReadOnlyBypassCheck implements Check {
             .filter(row -> !Rows.text(row, "grantees").isEmpty() && !isExempt.test(nameOf(row)))
             .toList();
 
-    if (sessions.stream()
-        .anyMatch(
-            session ->
-                !privilegedSessions.containsKey(session)
-                    && findPossibleAccounts(session, accounts).stream()
-                        .anyMatch(privileged::contains))) {
-      // An mpp command may have logged in and not yet have taken its lock.
-      LockSupport.parkNanos(COMMAND_LOGIN_NANOS);
-      sessions.removeAll(readSessions(connection, true));
-    }
+    Function<ClientSession, List<String>> findPrivilegedAccounts =
+        session ->
+            findPossibleAccounts(session, accounts).stream()
+                .filter(privileged::contains)
+                .map(ReadOnlyBypassCheck::nameOf)
+                .toList();
+    sessions.removeAll(
+        awaitExemptSessions(
+            connection,
+            sessions.stream()
+                .filter(session -> !privilegedSessions.containsKey(session))
+                .filter(session -> !reportedBefore.containsAll(findPrivilegedAccounts.apply(session)))
+                .toList()));
     Set<String> connected = new TreeSet<>();
     for (ClientSession session : sessions) {
-      Optional<String> account =
-          Optional.ofNullable(privilegedSessions.get(session))
-              .map(AccountUse::account)
-              .or(
-                  () ->
-                      findPossibleAccounts(session, accounts).stream()
-                          .filter(privileged::contains)
-                          .map(ReadOnlyBypassCheck::nameOf)
-                          .findFirst())
-              .filter(isExempt.negate());
-      if (account.isPresent()) {
-        connected.add(account.get());
-        privilegedSessions.put(session, new AccountUse(account.get(), nowNanos));
+      AccountUse earlier = privilegedSessions.get(session);
+      List<String> used =
+          (earlier == null ? findPrivilegedAccounts.apply(session) : earlier.accounts())
+              .stream().filter(isExempt.negate()).toList();
+      if (!used.isEmpty()) {
+        connected.addAll(used);
+        privilegedSessions.put(session, new AccountUse(used, nowNanos));
       }
     }
     privilegedSessions.values().removeIf(use -> nowNanos - use.seenNanos() > HISTORY_NANOS);
@@ -129,7 +146,7 @@ public final class ReadOnlyBypassCheck implements Check {
     for (Map<String, String> row : privileged) {
       String account = nameOf(row);
       long recentSessions =
-          privilegedSessions.values().stream().filter(use -> use.account().equals(account)).count();
+          privilegedSessions.values().stream().filter(use -> use.accounts().contains(account)).count();
       if (connected.remove(account)
           || recentSessions >= REPEATED_SESSIONS
           || Rows.isOn(row, "has_data_grants")) {
@@ -178,7 +195,7 @@ public final class ReadOnlyBypassCheck implements Check {
         row -> accounts.contains(nameOf(row)) && !Rows.text(row, "grantees").isEmpty();
     StoredProcedures.killSessions(
         connection,
-        readSessions(connection, false).stream()
+        readClientSessions(connection).stream()
             .filter(
                 client ->
                     findPossibleAccounts(client, lastAccounts).stream().anyMatch(wasPrivileged))
@@ -193,23 +210,45 @@ public final class ReadOnlyBypassCheck implements Check {
         || adminAccounts.contains(account.substring(0, account.lastIndexOf('@')));
   }
 
-  private static List<ClientSession> readSessions(Connection connection, boolean ofCommands)
-      throws SQLException {
+  /**
+   * Returns the sessions that turn out to be an mpp command's or a replica's. Both look like any
+   * client from their login until they take the command lock or request the binary log.
+   */
+  private Set<ClientSession> awaitExemptSessions(
+      Connection connection, List<ClientSession> newSessions) throws SQLException {
+    Set<ClientSession> exempt = new HashSet<>();
+    Set<ClientSession> undecided = new HashSet<>(newSessions);
+    long startNanos = System.nanoTime();
+    while (!undecided.isEmpty() && System.nanoTime() - startNanos < loginAllowanceNanos) {
+      LockSupport.parkNanos(LOGIN_POLL_NANOS);
+      Set<ClientSession> clients = new HashSet<>();
+      for (Map<String, String> row : Rows.queryRows(connection, SESSIONS)) {
+        (Rows.isOn(row, "is_exempt") ? exempt : clients).add(new ClientSession(row));
+      }
+      undecided.retainAll(clients);
+    }
+    return exempt;
+  }
+
+  private static List<ClientSession> readClientSessions(Connection connection) throws SQLException {
     return Rows.queryRows(connection, SESSIONS).stream()
-        .filter(row -> Rows.isOn(row, "is_command") == ofCommands)
+        .filter(row -> !Rows.isOn(row, "is_exempt"))
         .map(ClientSession::new)
         .toList();
   }
 
   /**
    * The process list may show a host name that matches no account; then any account of the user is
-   * possible.
+   * possible, except the one for {@code localhost}.
    */
   private static List<Map<String, String>> findPossibleAccounts(
       ClientSession session, List<Map<String, String>> accounts) {
     List<Map<String, String>> ofUser =
         accounts.stream().filter(row -> Rows.text(row, "user").equals(session.user())).toList();
-    return ServerAccounts.findAccountFor(ofUser, session.host()).map(List::of).orElse(ofUser);
+    return ServerAccounts.findAccountFor(ofUser, session.host())
+        .map(List::of)
+        .orElseGet(
+            () -> ofUser.stream().filter(row -> !Rows.text(row, "host").equals("localhost")).toList());
   }
 
   /** Returns the account as unquoted {@code user@host}. */

@@ -130,7 +130,7 @@ final class ServerPromoter {
   private final ManagedServerContext context;
   private final ApplicationLoginBlocker loginBlocker;
   private final ServerFencer fence;
-  private final ReadOnlyBypassCheck bypass = new ReadOnlyBypassCheck();
+  private final ReadOnlyBypassCheck bypass = ReadOnlyBypassCheck.forAdoption();
 
   ServerPromoter(
       ManagedServerContext context, ApplicationLoginBlocker loginBlocker, ServerFencer fence) {

@@ -7,7 +7,7 @@ DELIMITER ;;
 
 -- Lists each account with each source of its READ ONLY ADMIN: the account itself, a role, or PUBLIC. Roles and
 -- PUBLIC have an empty host. Bit 33 is the privilege; rows from before 10.5 have it as part of SUPER. Bit 10 is
--- the grant option.
+-- the grant option. An account for a host name counts as locked if the server does not resolve names.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.list_read_only_admin_grants()
 READS SQL DATA
 SQL SECURITY DEFINER
@@ -21,7 +21,8 @@ BEGIN
     UNION SELECT r.User, r.Host, h.grantee_user, h.grantee_host, h.access
     FROM mysql.roles_mapping AS r JOIN holder AS h ON r.Role = h.User AND h.Host = '')
   SELECT DISTINCT a.User AS user, a.Host AS host, h.grantee_user, h.grantee_host,
-    COALESCE(JSON_VALUE(a.Priv, '$.account_locked'), 0) <> 0 AS is_locked,
+    COALESCE(JSON_VALUE(a.Priv, '$.account_locked'), 0) <> 0
+      OR (@@skip_name_resolve AND a.Host <> 'localhost' AND a.Host REGEXP '^[^:]*[a-z][^:]*$') AS is_locked,
     (h.access | CAST(COALESCE(JSON_VALUE(a.Priv, '$.access'), 0) AS UNSIGNED)) >> 10 & 1 AS has_grant_option
   FROM mysql.global_priv AS a JOIN holder AS h ON (h.User, h.Host) IN ((a.User, a.Host), ('PUBLIC', ''))
   WHERE a.Host <> '' ORDER BY 1, 2, 3, 4;

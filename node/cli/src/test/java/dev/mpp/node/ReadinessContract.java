@@ -216,6 +216,7 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
       assertEquals("1", active.queryValue(hasPrivilege));
 
       mpp("resume").assertExit(0);
+      mpp("ready"); // Starts an inspection.
       eventually(() -> assertEquals("0", active.queryValue(hasPrivilege)));
       eventually(() -> assertEquals("0", standby.queryValue(hasPrivilege)));
     }

@@ -138,7 +138,7 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     CliResult prepared = cli.prepare(db)
         .assertExit(0)
         .assertOutContains("before and after", "for the remaining findings: ", "BYPASS");
-    assertEquals(mariaDb, prepared.out().contains("once they connect over TCP: batch@%\n"), prepared.out());
+    assertEquals(mariaDb, prepared.out().contains("once they connect over TCP: batch@%"), prepared.out());
     db.executeLocally("DROP USER batch@'%'; DROP ROLE dba");
     cli.prepare(db).assertOutContains("nothing to do");
     CliResult repaired = cli.check(db).assertExit(0);

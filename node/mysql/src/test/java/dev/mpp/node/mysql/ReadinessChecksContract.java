@@ -463,9 +463,9 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     String others =
         db.queryValue(
             "SELECT GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host)) FROM mysql.user"
-                + " WHERE Grant_priv = 'Y' AND User NOT IN ('dba', 'mppfence')");
-    Rows.query(root, "SET sql_log_bin = 0; ALTER USER " + others + " ACCOUNT LOCK");
+                + " WHERE Grant_priv = 'Y' AND User <> 'mppfence'" + " AND Host IN ('localhost', '127.0.0.1', '::1')");
     try {
+      Rows.query(root, "SET sql_log_bin = 0; ALTER USER " + others + " ACCOUNT LOCK");
       assertEquals(List.of(), ReadOnlyAdminGrants.read(root).selectRevocable(reported, List.of()));
     } finally {
       Rows.query(root, "ALTER USER " + others + " ACCOUNT UNLOCK");

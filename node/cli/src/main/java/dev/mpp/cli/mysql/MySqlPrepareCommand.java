@@ -2,9 +2,9 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.check.Finding;
-import dev.mpp.core.text.PlainText;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.OptionFileLine;
 import dev.mpp.node.mysql.check.OptionFileLine.Urgency;

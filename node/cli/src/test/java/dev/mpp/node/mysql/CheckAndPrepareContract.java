@@ -135,10 +135,12 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     db.executeInDialect("RESET SLAVE ALL");
     db.executeLocally("ALTER USER mppfence@localhost ACCOUNT LOCK");
 
-    CliResult prepared = cli.prepare(db)
-        .assertExit(0)
-        .assertOutContains("before and after", "for the remaining findings: ", "BYPASS");
-    assertEquals(mariaDb, prepared.out().contains("once they connect over TCP: batch@%"), prepared.out());
+    CliResult prepared =
+        cli.prepare(db)
+            .assertExit(0)
+            .assertOutContains("before and after", "for the remaining findings: ", "BYPASS");
+    assertEquals(
+        mariaDb, prepared.out().contains("once they connect over TCP: batch@%"), prepared.out());
     db.executeLocally("DROP USER batch@'%'; DROP ROLE dba");
     cli.prepare(db).assertOutContains("nothing to do");
     CliResult repaired = cli.check(db).assertExit(0);

@@ -422,7 +422,9 @@ abstract class InitContract extends RealServerTestBase {
     var sent =
         s.queryRows(
             "SELECT CONVERT(argument USING utf8mb4) AS sql_text FROM mysql.general_log"
-                + " WHERE user_host LIKE '%looker%' AND command_type = 'Query'");
+                + " WHERE user_host LIKE '%looker%' AND command_type = 'Query'"
+                // The lock that marks a command's own session blocks no other session.
+                + " AND argument <> CONCAT('SELECT GET_LOCK(''mpp_command_', thread_id, ''', 0)')");
     assertTrue(sent.size() > 10, sent.toString());
     for (var row : sent) {
       String sql = Rows.text(row, "sql_text").replaceFirst("^/\\*.*?\\*/\\s*", "");

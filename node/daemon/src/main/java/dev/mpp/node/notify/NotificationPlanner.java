@@ -323,7 +323,7 @@ final class NotificationPlanner {
         // privilege can break a backup.
         case WARNING ->
             topic.faultCode().equals(Optional.of(FaultCode.AUTO_REJOIN_REFUSED))
- || topic.faultCode().equals(Optional.of(FaultCode.PRIVILEGE_REVOKED))
+                    || topic.faultCode().equals(Optional.of(FaultCode.PRIVILEGE_REVOKED))
                 ? Duration.ofSeconds(10)
                 : Duration.ofMinutes(problem.isPresent() ? 10 : 1);
         // A failover takes less than this after the lease expires.

@@ -31,10 +31,10 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.concurrent.FutureTask;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -463,7 +463,8 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     String others =
         db.queryValue(
             "SELECT GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host)) FROM mysql.user"
-                + " WHERE Grant_priv = 'Y' AND User <> 'mppfence'" + " AND Host IN ('localhost', '127.0.0.1', '::1')");
+                + " WHERE Grant_priv = 'Y' AND User <> 'mppfence'"
+                + " AND Host IN ('localhost', '127.0.0.1', '::1')");
     try {
       Rows.query(root, "SET sql_log_bin = 0; ALTER USER " + others + " ACCOUNT LOCK");
       assertEquals(List.of(), ReadOnlyAdminGrants.read(root).selectRevocable(reported, List.of()));

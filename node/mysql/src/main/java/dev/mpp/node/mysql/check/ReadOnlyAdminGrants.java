@@ -12,8 +12,8 @@ import java.util.Set;
 
 /**
  * The grants of {@code READ_ONLY ADMIN} on one MariaDB server. Selects those that MPP may revoke:
- * every grant that an application account has, unless a listed administrator depends on it or
- * no account could grant it again. Immutable.
+ * every grant that an application account has, unless a listed administrator depends on it or no
+ * account could grant it again. Immutable.
  */
 public final class ReadOnlyAdminGrants {
   /** An account, or a role or {@code PUBLIC} if the host is empty. The names are unquoted. */
@@ -94,8 +94,8 @@ public final class ReadOnlyAdminGrants {
   }
 
   /**
-   * Returns the unlocked accounts, as {@code user@host}, that can lose the privilege once they connect
-   * over TCP.
+   * Returns the unlocked accounts, as {@code user@host}, that can lose the privilege once they
+   * connect over TCP.
    */
   public List<String> findUnlistedAccounts(List<String> adminAccounts) {
     return grants.stream()

@@ -127,7 +127,8 @@ public final class ReadOnlyBypassCheck implements Check {
             connection,
             sessions.stream()
                 .filter(session -> !privilegedSessions.containsKey(session))
-                .filter(session -> !reportedBefore.containsAll(findPrivilegedAccounts.apply(session)))
+                .filter(
+                    session -> !reportedBefore.containsAll(findPrivilegedAccounts.apply(session)))
                 .toList()));
     Set<String> connected = new TreeSet<>();
     for (ClientSession session : sessions) {
@@ -146,7 +147,9 @@ public final class ReadOnlyBypassCheck implements Check {
     for (Map<String, String> row : privileged) {
       String account = nameOf(row);
       long recentSessions =
-          privilegedSessions.values().stream().filter(use -> use.accounts().contains(account)).count();
+          privilegedSessions.values().stream()
+              .filter(use -> use.accounts().contains(account))
+              .count();
       if (connected.remove(account)
           || recentSessions >= REPEATED_SESSIONS
           || Rows.isOn(row, "has_data_grants")) {
@@ -248,7 +251,10 @@ public final class ReadOnlyBypassCheck implements Check {
     return ServerAccounts.findAccountFor(ofUser, session.host())
         .map(List::of)
         .orElseGet(
-            () -> ofUser.stream().filter(row -> !Rows.text(row, "host").equals("localhost")).toList());
+            () ->
+                ofUser.stream()
+                    .filter(row -> !Rows.text(row, "host").equals("localhost"))
+                    .toList());
   }
 
   /** Returns the account as unquoted {@code user@host}. */

@@ -8,7 +8,9 @@
       --server {{ mpp_host.server }} --unit {{ mpp_host.unit }} --option-dir {{ mpp_host.option_dir | quote }}
       {{ '--managed' if not mpp_is_node and mpp_is_service_managed | bool else '' }}
   register: mpp_installed
-  changed_when: mpp_installed.rc == 0 and (mpp_installed.stdout | from_json).changed
+  # If only the service's mode is unknown, the command prints its result and fails. The next task decides that case.
+  failed_when: mpp_installed.rc | default(1) != 0 and not (mpp_installed.stdout | default('')).startswith('{')
+  changed_when: (mpp_installed.stdout | default('')).startswith('{') and (mpp_installed.stdout | from_json).changed
   check_mode: false
 
 - name: Require the fragment that makes the server start read-only

@@ -39,6 +39,11 @@ public final class DataDirectory {
 
   private DataDirectory() {}
 
+  /** Returns whether a node has run with this directory. */
+  public static boolean hasData(Path dataDir) {
+    return Files.exists(dataDir.resolve(FORMAT_FILE));
+  }
+
   static Path leaseStore(Path dataDir) {
     return dataDir.resolve(LEASE_STORE);
   }

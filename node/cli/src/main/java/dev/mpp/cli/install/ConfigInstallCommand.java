@@ -10,6 +10,7 @@ import dev.mpp.cli.install.FragmentInstaller.Mode;
 import dev.mpp.cli.install.InstallPlan.Ownership;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.DataDirectory;
 import dev.mpp.node.config.BundleLayout;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -17,12 +18,12 @@ import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.mysql.check.LocalHost;
-import dev.mpp.proto.v1.StatusReply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -58,6 +59,9 @@ import picocli.CommandLine.Parameters;
         Exit status: 0 done, 1 a check or a change failed, 2 usage error.""")
 public final class ConfigInstallCommand extends Subcommand {
   private static final Path PING_GROUP_RANGE = Path.of("/proc/sys/net/ipv4/ping_group_range");
+
+  /** Covers the start of a node, or the election of a Raft leader. */
+  private static final Duration NODE_WAIT = Duration.ofSeconds(15);
 
   /** The range from which useradd takes the group of a system user. */
   private static final List<Integer> SYSTEM_GROUP_LIMITS = List.of(100, 999);
@@ -104,7 +108,7 @@ public final class ConfigInstallCommand extends Subcommand {
   @Option(
       names = "--managed",
       negatable = true,
-      description = "On a host without a node: state whether MPP manages the service.")
+      description = "State whether MPP manages the service, if this host has no working node.")
   private Optional<Boolean> managed = Optional.empty();
 
   @Option(
@@ -130,6 +134,9 @@ public final class ConfigInstallCommand extends Subcommand {
   private final InstallPlan plan = new InstallPlan();
   private final List<InstalledServer> installedServers = new ArrayList<>();
   private final List<String> nextSteps = new ArrayList<>();
+
+  /** What the command could not do. The other changes are made, but the command fails. */
+  private final List<String> omissions = new ArrayList<>();
 
   /** The server for which each fragment is planned, to detect servers that share their files. */
   private final Map<Path, ServerAddress> fragmentOwners = new HashMap<>();
@@ -166,7 +173,8 @@ public final class ConfigInstallCommand extends Subcommand {
       printText();
     }
     out().flush();
-    return 0;
+    omissions.forEach(this::printError);
+    return omissions.isEmpty() ? 0 : CliFailure.REFUSED;
   }
 
   private Path directory() {
@@ -243,9 +251,6 @@ public final class ConfigInstallCommand extends Subcommand {
     Path file = files.getOrDefault("mpp.yml", configFile);
     if (!Files.exists(file)) {
       return Optional.empty();
-    }
-    if (managed.isPresent()) {
-      throw CliFailure.usage("omit --managed: on this host, the node knows the service's mode");
     }
     try {
       return Optional.of(ConfigFile.load(file, Optional.empty()).config());
@@ -332,18 +337,41 @@ public final class ConfigInstallCommand extends Subcommand {
               .formatted(local.size()));
       return;
     }
-    Optional<StatusReply> status = local.isEmpty() ? Optional.empty() : cli().findLocalStatus();
+    boolean hasNodeRun =
+        config.map(this::findDataDirectory).filter(DataDirectory::hasData).isPresent();
+    ServiceModeReader modes =
+        new ServiceModeReader(
+            cli()::findLocalStatus,
+            System::nanoTime,
+            ConfigInstallCommand::sleepBeforeRetry,
+            hasNodeRun && !monitoringOnly && managed.isEmpty() ? NODE_WAIT : Duration.ZERO);
     for (Map.Entry<ServerAddress, Map<OptionFileFragment, String>> entry : fragments.entrySet()) {
       ServerAddress server = entry.getKey();
       if (local.contains(server)) {
         Optional<ServiceConfig> service = config.flatMap(c -> findService(c, server));
-        planServer(server, entry.getValue(), service, findMode(service, status));
+        // The first installation precedes the node's start, so it cannot know the mode.
+        boolean needsMode =
+            config.isPresent()
+                ? hasNodeRun
+                : bundle.isEmpty()
+                    && Files.exists(directory().resolve(BundleLayout.pendingMarkerOf(server)));
+        planServer(server, entry.getValue(), service, findMode(service, modes), needsMode);
       } else if (bundle.isPresent() && LocalHost.findLocalAddresses(server.host()).isEmpty()) {
         nextSteps.add(
             "%s is not an address of this host. Copy %s to that server's host, and run mpp config install on the copy. If the server runs here behind NAT, add --server %1$s."
                 .formatted(server, directory().resolve(BundleLayout.directoryOf(server))));
       }
     }
+  }
+
+  /** A relative {@code data-dir} in a bundle's file will refer to the configuration directory. */
+  private Path findDataDirectory(MppConfig config) {
+    Path dataDir = config.dataDir().toAbsolutePath().normalize();
+    return bundle
+        .map(path -> path.toAbsolutePath().normalize())
+        .filter(dataDir::startsWith)
+        .map(path -> directory().resolve(path.relativize(dataDir)))
+        .orElse(dataDir);
   }
 
   private List<ServerAddress> selectLocalServers(List<ServerAddress> known) {
@@ -374,26 +402,27 @@ public final class ConfigInstallCommand extends Subcommand {
         .findFirst();
   }
 
-  private Mode findMode(Optional<ServiceConfig> service, Optional<StatusReply> status) {
-    if (service.isEmpty()) {
-      return managed.map(is -> is ? Mode.MANAGED : Mode.OBSERVED).orElse(Mode.UNKNOWN);
+  /** Returns the node's answer, or else what the operator has stated. */
+  private Mode findMode(Optional<ServiceConfig> service, ServiceModeReader modes) {
+    Mode stated = managed.map(is -> is ? Mode.MANAGED : Mode.OBSERVED).orElse(Mode.UNKNOWN);
+    Mode reported = service.map(s -> modes.read(s.name().name())).orElse(Mode.UNKNOWN);
+    if (reported == Mode.UNKNOWN) {
+      return stated;
     }
-    // A node that has not yet heard from the lease store may have missed a change of the mode.
-    return status.stream()
-        .filter(reply -> reply.getLeaseStore().hasStalenessMillis())
-        .flatMap(reply -> reply.getServicesList().stream())
-        .filter(s -> s.getService().equals(service.get().name().name()))
-        .filter(s -> s.getReleasingSite().isEmpty())
-        .map(s -> s.getObserved() ? Mode.OBSERVED : Mode.MANAGED)
-        .findFirst()
-        .orElse(Mode.UNKNOWN);
+    if (stated != Mode.UNKNOWN && stated != reported) {
+      throw CliFailure.usage(
+          "omit --%smanaged: this host's node reports the opposite"
+              .formatted(stated == Mode.MANAGED ? "" : "no-"));
+    }
+    return reported;
   }
 
   private void planServer(
       ServerAddress server,
       Map<OptionFileFragment, String> fragments,
       Optional<ServiceConfig> service,
-      Mode mode)
+      Mode mode,
+      boolean needsMode)
       throws IOException {
     Optional<ServerProcess> process = ServerProcess.find(server);
     Optional<String> unit = findUnit(server, process);
@@ -439,7 +468,25 @@ public final class ConfigInstallCommand extends Subcommand {
       return;
     }
     planPendingMarker(server, !afterAdoption);
-    if (!afterAdoption) {
+    boolean lacksMode = needsMode && mode == Mode.UNKNOWN && !monitoringOnly;
+    String reason =
+        service.isPresent()
+            ? "this host's node is down or has no current lease data"
+            : "this host has no node to ask for the service's mode";
+    if (lacksMode && afterAdoption) {
+      plan.warnings.add(
+          "%s still starts read-only, because %s; after mpp service release, add --no-managed"
+              .formatted(server, reason));
+    } else if (lacksMode) {
+      omissions.add(
+          ("%s can restart writable: %s was not installed, because %s. Run the command again%s"
+                  + " with --managed if MPP manages the service, and with --no-managed if not")
+              .formatted(
+                  server,
+                  OptionFileFragment.AFTER_ADOPTION.fileName(),
+                  reason,
+                  service.isPresent() ? " once mpp status works here, or" : ""));
+    } else if (!afterAdoption) {
       nextSteps.add(
           "Once mpp service manage has run, run mpp config install%s on this host again%s, so that %s starts read-only."
               .formatted(

@@ -658,7 +658,7 @@ public final class InSyncSetController {
         proposer.proposeReplicaAddition(replica.orElseThrow(), replicaMonitor.relayLog(), step);
       }
       case RemoveReplica removal -> removeReplica(removal, step);
-      case CompletePhaseOut _ -> enabledByMpp = false;
+      case CompletePhaseOut _ -> completePhaseOut(active, step);
       case ReleaseCommits release -> {
         prepareRelease(release, active, step);
         send(release instanceof RestartSemiSync ? Action.RESTART : Action.OFF, active, step);
@@ -684,19 +684,17 @@ public final class InSyncSetController {
         dropAssignedReplica(abandon.cause(), step);
         recordFailedAttempt(abandon.cause(), step.nowNanos());
       }
-      case PhaseOutSemiSync _ -> {
-        if (!commands.isPending()) {
-          journal.append(
-              step,
-              JournalKind.IN_SYNC,
-              active.address,
-              "",
-              "commits no longer wait for semi-sync ACKs: "
-                  + SemiSyncProblem.NOT_REQUIRED.message());
-        }
-        enabledByMpp = true; // Stays set until a poll shows semi-sync off.
-      }
+      case PhaseOutSemiSync _ -> enabledByMpp = true; // Stays set until a poll shows semi-sync off.
     }
+  }
+
+  private void completePhaseOut(LocalServerState active, StepContext step) {
+    if (enabledByMpp) {
+      String reason =
+          "commits no longer wait for semi-sync ACKs: " + SemiSyncProblem.NOT_REQUIRED.message();
+      journal.append(step, JournalKind.IN_SYNC, active.address, "", reason);
+    }
+    enabledByMpp = false;
   }
 
   private void recordFailedAttempt(SemiSyncProblem cause, long nowNanos) {
@@ -750,14 +748,14 @@ public final class InSyncSetController {
     commitsBlockedDuringAssignment = false;
   }
 
-  /** Sends a semi-sync command unless one is pending. */
+  /** Sends a semi-sync command unless one is pending or the same one has just failed. */
   private void send(Action action, LocalServerState active, StepContext step) {
     send(action, Optional.empty(), active, step);
   }
 
   private void send(
       Action action, Optional<GtidSet> replicaPosition, LocalServerState active, StepContext step) {
-    if (commands.canSend(step.nowNanos())) {
+    if (commands.canSend(step.nowNanos()) && !commands.isBackingOff(action, step.nowNanos())) {
       long commandId = commands.begin(action, step);
       step.emit(
           new SiteCommand.SetSemiSync(

@@ -44,6 +44,11 @@ final class SemiSyncCommandTracker {
     return !isPending() || nowNanos >= command.sentAtNanos() + COMMAND_TIMEOUT_NANOS;
   }
 
+  /** Returns whether the same action has just failed. A different action is never delayed. */
+  boolean isBackingOff(Action action, long nowNanos) {
+    return action == lastAction && !command.isDue(nowNanos);
+  }
+
   /** Starts to await a command, and returns the ID with which the caller must emit it. */
   long begin(Action action, StepContext step) {
     if (isPending() && lastAction.changesSetting()) {
@@ -60,6 +65,7 @@ final class SemiSyncCommandTracker {
     ackSessionsKilled = lastAction == Action.DISCONNECT_REPLICAS && ok;
     ackSessionsKilledAtNanos = ackSessionsKilled ? nowNanos : ackSessionsKilledAtNanos;
     pollsValidFromNanos = nowNanos;
+    command.scheduleWithBackoff(ok, nowNanos);
     if (!ok && lastAction.changesSetting()) {
       recordUnknownResult(nowNanos);
     }

@@ -91,4 +91,18 @@ final class SemiSyncCommandTrackerTest {
     answer(2, true, SECOND);
     assertTrue(commands.areAckSessionsKilled());
   }
+
+  @Test
+  void delaysOnlyRepetitionOfFailedAction() {
+    for (int id = 1; id <= 10; id++) {
+      commands.begin(Action.UNBLOCK_COMMITS, at(0));
+      answer(id, false, 0);
+    }
+    assertTrue(commands.isBackingOff(Action.UNBLOCK_COMMITS, SECOND - 1));
+    assertFalse(commands.isBackingOff(Action.UNBLOCK_COMMITS, SECOND));
+    assertFalse(commands.isBackingOff(Action.OFF, 0));
+    commands.begin(Action.OFF, at(0));
+    answer(11, true, 0);
+    assertFalse(commands.isBackingOff(Action.OFF, 0));
+  }
 }

@@ -36,6 +36,11 @@ final class SimCommandExecutor {
   private final SimSite site;
   private final Map<ServerAddress, SimDeadManLock> locks = new LinkedHashMap<>();
 
+  private final CommandRateChecker commandRates = new CommandRateChecker();
+
+  /** Whether every change except a fence fails at once, while polls still succeed. */
+  boolean rejectsChanges;
+
   SimCommandExecutor(SimWorld world, SimSite site) {
     this.world = world;
     this.random = world.randomStream("statements");
@@ -70,6 +75,9 @@ final class SimCommandExecutor {
    * @return whether the site's view should be sent to its peers immediately
    */
   boolean perform(SiteCommand command) {
+    commandRates
+        .findViolation(command, world.time.now())
+        .ifPresent(world.checker::recordClientViolation);
     switch (command) {
       case SiteCommand.Propose p -> propose(p.command());
       case SiteCommand.PollWithin p ->
@@ -232,7 +240,11 @@ final class SimCommandExecutor {
         random.nanosBetweenMillis(1, 12)
             + (random.oneIn(20) ? random.nanosBetweenMillis(0, 400) : 0),
         () -> {
-          if (neverArrives || !server.up || server.rejectsMpp || server.bootCount != bootCount) {
+          if (neverArrives
+              || rejectsChanges
+              || !server.up
+              || server.rejectsMpp
+              || server.bootCount != bootCount) {
             reply(random.nanosBetweenMillis(1, neverArrives ? 700 : 5), false, answer);
           } else if (server.frozen || site.losesPacketsTo(server)) {
             reply(timeoutNanos, false, answer);

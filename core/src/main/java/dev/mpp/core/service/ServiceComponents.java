@@ -46,6 +46,7 @@ import dev.mpp.core.service.operator.ServiceRequestHandler;
 import dev.mpp.core.service.operator.ServiceViewBuilder;
 import dev.mpp.core.service.promotion.AdoptionCoordinator;
 import dev.mpp.core.service.promotion.DeadManLockRenewer;
+import dev.mpp.core.service.promotion.GiveBackController;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.promotion.PromotionCoordinator;
 import dev.mpp.core.service.promotion.PromotionFactory;
@@ -99,6 +100,7 @@ final class ServiceComponents {
   final PromotionCandidates candidates;
   final EligibilityRule eligibility;
   final PromotionGate promotionGate;
+  final GiveBackController giveBack;
   final PromotionQueue promotionQueue;
   final PoolDriver poolDriver;
   final PromotionCoordinator promotionCoordinator;
@@ -216,6 +218,7 @@ final class ServiceComponents {
     var riskRecorder =
         new PromotionRiskRecorder(context, unsentWrites, lossEstimator, lossReporter);
     unloggedWrites = new UnloggedWriteInspector(context, unsentWrites);
+    giveBack = new GiveBackController(context, promotionState, riskTracker, poolDriver);
     promotionCoordinator =
         new PromotionCoordinator(
             context,
@@ -229,6 +232,7 @@ final class ServiceComponents {
             discovery,
             permitExpiry,
             unloggedWrites,
+            giveBack,
             promotionQueue,
             poolDriver,
             riskRecorder);
@@ -254,7 +258,7 @@ final class ServiceComponents {
         new FencingCoordinator(
             context, promotionState, strictMode, continuity, unknownAcks, promotionCoordinator);
     formerWriterFencer = new FormerWriterFencer(context, permitExpiry);
-    holdDown = new HoldDownController(context, writeEvidence, lossEstimator, poolDriver);
+    holdDown = new HoldDownController(context, writeEvidence, lossEstimator, giveBack, poolDriver);
     stallFailover = new StallFailoverController(context, inSyncController, candidates, poolDriver);
     pollHandler =
         new PollResultHandler(

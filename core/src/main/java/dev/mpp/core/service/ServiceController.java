@@ -449,6 +449,7 @@ public final class ServiceController implements RunningService {
   /** Updates which server may be writable already, and which may become the first ACTIVE one. */
   private void reviewWriters(StepContext step) {
     components.forcedTakeover.expireForcedTakeover(step);
+    components.giveBack.update(step);
     components.failsafe.update(step);
     components.permitExpiry.update(step);
     components.processHandover.fenceAtStartupIfDue(step);
@@ -561,6 +562,7 @@ public final class ServiceController implements RunningService {
   private void reconcileReplicas(StepContext step) {
     components.replication.reconcile(step);
     components.holdDown.recoverProvenServers(step);
+    components.giveBack.recoverLastWriter(step);
   }
 
   /** Updates what routers, peers and operators see, and schedules the next evaluation. */

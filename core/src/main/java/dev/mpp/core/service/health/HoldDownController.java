@@ -14,6 +14,7 @@ import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
+import dev.mpp.core.service.promotion.GiveBackController;
 import dev.mpp.core.service.promotion.PoolDriver;
 import dev.mpp.core.service.server.EarlyAdmission;
 import dev.mpp.core.service.server.LocalServerState;
@@ -50,6 +51,7 @@ public final class HoldDownController {
   private final ServerDirectory directory;
   private final AcknowledgedWriteEvidence writeEvidence;
   private final DataAtRiskEstimator lossEstimator;
+  private final GiveBackController giveBack;
   private final PoolDriver poolDriver;
 
   private boolean poolFailed;
@@ -68,6 +70,7 @@ public final class HoldDownController {
       ServiceContext context,
       AcknowledgedWriteEvidence writeEvidence,
       DataAtRiskEstimator lossEstimator,
+      GiveBackController giveBack,
       PoolDriver poolDriver) {
     this.topology = context.topology();
     this.lease = context.lease();
@@ -76,6 +79,7 @@ public final class HoldDownController {
     this.directory = context.directory();
     this.writeEvidence = writeEvidence;
     this.lossEstimator = lossEstimator;
+    this.giveBack = giveBack;
     this.poolDriver = poolDriver;
   }
 
@@ -174,6 +178,7 @@ public final class HoldDownController {
       LocalServerState server = localPool.localServer(poolServer);
       if (!server.fence.isPending()
           && server.health.healthySinceNanos() != LeaseClock.NEVER
+          && !giveBack.mustStayFailed(server, step)
           && (step.nowNanos() - server.health.healthySinceNanos()
                   >= topology.service().holdDownNanos()
               || isNeededToEndOutage(server, step.nowNanos())

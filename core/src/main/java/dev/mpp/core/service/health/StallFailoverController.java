@@ -136,6 +136,7 @@ public final class StallFailoverController {
     String reason = "the server cannot commit: " + probeOrPollFailure(active).detail();
     active.health.recordDiagnosis(HealthCause.NONE);
     active.health.recordHealth(false, step.nowNanos());
+    active.health.markFailedForStall();
     lastFailoverAtNanos = step.nowNanos();
     // The stall has already been observed over many polls, so it counts up to the failure limit.
     var failedPoll =

@@ -226,6 +226,9 @@ public final class Promotion {
 
   private String failure = "";
 
+  /** The site of the server for which the promotion was abandoned (R38). */
+  private Optional<SiteId> givenBackTo = Optional.empty();
+
   Promotion(
       ServiceContext context,
       SemiSyncReplicaSelector replicaSelector,
@@ -290,6 +293,15 @@ public final class Promotion {
 
   Stage stage() {
     return stage;
+  }
+
+  /** Returns whether the promotion is still waiting for the relay log to be applied. */
+  boolean isApplyingRelayLog() {
+    return stage == Stage.OTHERS && !prepared;
+  }
+
+  Optional<SiteId> givenBackTo() {
+    return givenBackTo;
   }
 
   /** Describes what the applier is still working on; empty if it has finished or is quick. */
@@ -552,6 +564,12 @@ public final class Promotion {
     if (stage == Stage.OTHERS && handoverPosition.isEmpty()) {
       fail("the service was paused");
     }
+  }
+
+  /** Ends a promotion that is applying the relay log, for a server that is ready sooner (R38). */
+  void giveBack(SiteId site, String message) {
+    givenBackTo = Optional.of(site);
+    fail(message);
   }
 
   /** Records that the former writer can no longer accept writes, and may be replaced. */

@@ -76,6 +76,7 @@ public final class PromotionCoordinator implements FenceListener {
   private final WriterDiscovery discovery;
   private final FormerWriterMonitor formerWriter;
   private final UnloggedWriteInspector unloggedWrites;
+  private final GiveBackController giveBack;
   private final PromotionQueue promotionQueue;
   private final PoolDriver poolDriver;
   private final PromotionRiskRecorder riskRecorder;
@@ -101,6 +102,7 @@ public final class PromotionCoordinator implements FenceListener {
       WriterDiscovery discovery,
       FormerWriterMonitor formerWriter,
       UnloggedWriteInspector unloggedWrites,
+      GiveBackController giveBack,
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
       PromotionRiskRecorder riskRecorder) {
@@ -124,6 +126,7 @@ public final class PromotionCoordinator implements FenceListener {
     this.discovery = discovery;
     this.formerWriter = formerWriter;
     this.unloggedWrites = unloggedWrites;
+    this.giveBack = giveBack;
     this.promotionQueue = promotionQueue;
     this.poolDriver = poolDriver;
     this.riskRecorder = riskRecorder;
@@ -168,25 +171,10 @@ public final class PromotionCoordinator implements FenceListener {
           && !lossAcceptance.isLossAccepted(step.nowNanos())) {
         current.abort("it " + risks);
       }
-      boolean forced =
-          lossAcceptance.isLossAccepted(step.nowNanos()) || localPool.pool().hasPinnedServer();
-      if (!current.applierWork().isEmpty()
-          && !forced
-          // Yield only once, so that the role does not move back and forth.
-          && !promotionFailures.lastPromotionFailed()) {
-        findCaughtUpRemoteServer(server, step)
-            .ifPresent(
-                other ->
-                    current.abort(
-                        "it "
-                            + current.applierWork()
-                            + ", which "
-                            + other
-                            + " has already finished"));
-      }
       if (ownership.isExcludedByPause(server.address)) {
         current.abortForPause();
       }
+      giveBack.giveBackIfFaster(current, step);
       awaitFormerWriter(current, step);
       current.advance(step);
       if (server.writability.isMakeWritableInFlight()) {
@@ -332,30 +320,6 @@ public final class PromotionCoordinator implements FenceListener {
   }
 
   /**
-   * Returns a server at another eligible site that has already executed everything the given server
-   * has received.
-   */
-  private Optional<ServerObservation> findCaughtUpRemoteServer(
-      LocalServerState server, StepContext step) {
-    return topology
-        .otherSites()
-        .filter(site -> directory.peerPool(site, step).filter(PoolView::eligible).isPresent())
-        .flatMap(site -> directory.observationsAt(site, step).stream())
-        .filter(
-            other ->
-                other.isPotentialSuccessor()
-                    && other.isReachable()
-                    && server.polls.facts().isPresent())
-        .filter(
-            other ->
-                other
-                    .requireFacts()
-                    .executed()
-                    .contains(server.polls.requireFacts().significantTransactions()))
-        .findFirst();
-  }
-
-  /**
    * Handles the result of applying the relay log, and records the data at risk once the log is
    * applied.
    */
@@ -464,9 +428,14 @@ public final class PromotionCoordinator implements FenceListener {
       return;
     }
     if (current.stage() == Promotion.Stage.FAILED) {
-      promotionFailures.recordFailedPromotion(current.failure(), step.nowNanos());
-      failedPromotion = current;
-      journal.append(step, JournalKind.PROMOTION, server.address, "FAILED", current.failure());
+      // The backoff makes this site release the lease, which a local server would still need.
+      if (!current.givenBackTo().equals(Optional.of(topology.localSite()))) {
+        promotionFailures.recordFailedPromotion(current.failure(), step.nowNanos());
+        failedPromotion = current;
+      }
+      if (current.givenBackTo().isEmpty()) {
+        journal.append(step, JournalKind.PROMOTION, server.address, "FAILED", current.failure());
+      }
       poolDriver.applyPoolEvent(
           new PoolEvent.PromotionFailed(server.address, current.failure()), step);
       finishPromotion(step);

@@ -104,7 +104,7 @@ public final class LocalServerState {
   /** Records that the server is ACTIVE and clears its problems as a replica. */
   public void markPromoted(long nowNanos) {
     writability.recordPromotion(nowNanos);
-    health.clearPromotionFailure();
+    health.onPromoted();
     divergence.onPromoted();
     replicationRetry.reset(); // Its next start as a replica counts as a first attempt.
   }

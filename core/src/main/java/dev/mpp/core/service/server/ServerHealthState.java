@@ -20,6 +20,7 @@ public final class ServerHealthState {
   private long healthySinceNanos = LeaseClock.NEVER;
   private long notReplicatingSinceNanos = LeaseClock.NEVER;
   private boolean caughtUp;
+  private boolean failedForStall;
 
   /** The classification of the last poll. */
   private HealthCause cause = HealthCause.NONE;
@@ -111,6 +112,22 @@ public final class ServerHealthState {
             "%s; MPP forgets this timeout after %s"
                 .formatted(detail, ElapsedTime.formatWholeUnits(backoffNanos / 1_000_000)));
     promotionFailureExpiryNanos = nowNanos + backoffNanos;
+  }
+
+  /** Records that the ACTIVE server is failed because it cannot commit (R27). */
+  public void markFailedForStall() {
+    failedForStall = true;
+  }
+
+  /** Returns whether a stall or {@code mpp failover} ended the server's last period as ACTIVE. */
+  public boolean wasFailedForStall() {
+    return failedForStall;
+  }
+
+  /** Forgets the failures of earlier promotions and of earlier periods as the ACTIVE server. */
+  void onPromoted() {
+    clearPromotionFailure();
+    failedForStall = false;
   }
 
   /** Forgets why the server could not be made writable. */

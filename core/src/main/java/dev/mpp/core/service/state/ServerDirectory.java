@@ -128,6 +128,23 @@ public final class ServerDirectory {
   }
 
   /**
+   * Returns the writer that the lease store records at the last writer's site. With two servers,
+   * the sites may know that server under different addresses.
+   */
+  public Optional<ServerObservation> findLastWriter(StepContext step) {
+    LeaseEntry entry = lease.entry();
+    List<ServerObservation> servers =
+        entry.lastWriterSite().map(site -> observationsAt(site, step)).orElse(List.of());
+    for (ServerObservation server : servers) {
+      if (entry.writer().equals(Optional.of(server.address()))
+          || (!topology.hasMoreThanTwoServers() && servers.size() == 1)) {
+        return Optional.of(server);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
    * Returns whether another site has taken over, so that a local server can be ACTIVE only because
    * its fence has not completed.
    */

@@ -46,6 +46,7 @@ final class BugScript {
           case UNVERIFIED_FORCED_TAKEOVER -> BugScript::forceTakeoverAtThirdSite;
           case STOP_BEFORE_FENCE -> BugScript::loseActiveNode;
           case UNLOGGED_UNSEEN -> BugScript::loseBinlogWithoutNode;
+          case TRUNCATION_UNSEEN -> BugScript::restartActiveDuringBacklog;
           case LAN_TAKEOVER -> BugScript::isolateSiteWhoseLanIsCut;
           case HOOK_UNVERIFIED, HOOK_LIES -> BugScript::runHookBehindFirewall;
           case LONG_TOLERANCE -> BugScript::isolateDuringPlannedRestart;
@@ -77,6 +78,30 @@ final class BugScript {
     activeSite.kill(true);
     world.advance(3_000 * MS);
     active.loseBinlogUnattended();
+  }
+
+  private void restartActiveDuringBacklog() {
+    active.service.servers.stream()
+        .filter(server -> server != active)
+        .forEach(server -> server.startLargeTransaction(40_000 * MS));
+    world.advance(3_000 * MS);
+    crashBeforeAckArrives();
+    world.advance(2_000 * MS);
+    world.faults.boot(active);
+  }
+
+  /**
+   * Crashes the ACTIVE server while a replica has received a commit that still waits for its ACK.
+   * The server truncates that commit when it restarts.
+   */
+  void crashBeforeAckArrives() {
+    advanceUntil(
+        () -> {
+          active.service.catchUp();
+          return active.service.servers.stream()
+              .anyMatch(server -> server != active && server.log.total() > active.acked);
+        });
+    world.faults.crash(active);
   }
 
   private void killAndIsolateActiveNode() {

@@ -168,6 +168,13 @@ final class SimChecker {
         server, reportedAtNanos / 1e9, message);
   }
 
+  /** Records a finding of {@link GiveBackChecker}. */
+  void recordIncompleteGiveBack(ServerAddress successor, long nowNanos) {
+    recordViolation(
+        "%s gave the role back at %.3f s, although no other server had all its transactions",
+        successor, nowNanos / 1e9);
+  }
+
   /** Records a finding of {@link PauseChecker}. */
   void recordPromotionDuringPause(ServerAddress server, long nowNanos) {
     recordViolation("the role moved to %s at %.3f s during a pause", server, nowNanos / 1e9);

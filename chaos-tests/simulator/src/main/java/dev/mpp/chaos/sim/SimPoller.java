@@ -112,6 +112,7 @@ final class SimPoller {
     } else {
       delayNanos = random.nanosBetweenMillis(1, 12);
       ServerFacts facts = server.facts();
+      world.giveBacks.onPolled(server);
       ServerFacts before = lastFacts;
       lastFacts = facts;
       stateChanged = before == null || !hasSameState(before, facts);

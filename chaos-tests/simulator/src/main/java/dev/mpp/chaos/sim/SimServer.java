@@ -268,7 +268,7 @@ final class SimServer {
   /** The data before a backup was restored, or null if none was restored. */
   private @Nullable SimTransactionLog logBeforeRestore;
 
-  /** The GTIDs from before the restore, which the server keeps reporting under an injected bug. */
+  /** The GTIDs from before a restore or a crash, which an injected bug keeps reporting. */
   private @Nullable GtidSet falselyReportedGtids;
 
   /** When an unknown replica began sending ACKs; {@code Long.MAX_VALUE} if there is none. */
@@ -395,6 +395,9 @@ final class SimServer {
         world.bugs.isEnabled(InjectedBug.BOOTS_WRITABLE) && !readOnly && deadManArmed;
     readOnly = true;
     writableByAdministrators = false;
+    if (world.bugs.isEnabled(InjectedBug.TRUNCATION_UNSEEN)) {
+      falselyReportedGtids = executed();
+    }
     log.truncate(acked);
     applied = log.total();
     if (writable) {

@@ -590,6 +590,7 @@ final class SimSite {
         .findViolation(event, commands)
         .ifPresent(server -> world.checker.recordPromotionDuringPause(server, world.time.now()));
     FenceReportChecker.check(world, event, commands);
+    world.giveBacks.check(world, commands);
     world.listener.onStep(
         new DecisionListener.Step(index, localServices, current, event, commands, at));
     for (SiteCommand c : commands) {

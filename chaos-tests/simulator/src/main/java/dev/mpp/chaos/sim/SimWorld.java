@@ -62,6 +62,7 @@ final class SimWorld {
   final SimChecker checker;
   final SimAnswerObserver answerObserver = new SimAnswerObserver(this);
   final NeedlessFenceCounter needlessFences = new NeedlessFenceCounter();
+  final GiveBackChecker giveBacks = new GiveBackChecker();
 
   /**
    * The node in control of each site, to which operators send their commands. Of two instances,
@@ -428,7 +429,9 @@ final class SimWorld {
         source = s;
       }
     }
-    if (source != null) {
+    if (source == replica.source && replica.isApplyingLargeTransaction()) {
+      replica.startReplication(); // Unlike a change of source, this does not wait for the applier.
+    } else if (source != null) {
       replica.replicateFrom(source);
     }
   }

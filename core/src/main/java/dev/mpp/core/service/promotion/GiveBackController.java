@@ -69,7 +69,10 @@ public final class GiveBackController {
   private long journaledRefusalEpoch = -1;
 
   public GiveBackController(
-      ServiceContext context, PromotionState promotionState, ConsistencyRiskTracker riskTracker, PoolDriver poolDriver) {
+      ServiceContext context,
+      PromotionState promotionState,
+      ConsistencyRiskTracker riskTracker,
+      PoolDriver poolDriver) {
     this.topology = context.topology();
     this.lease = context.lease();
     this.journal = context.journal();
@@ -125,7 +128,8 @@ public final class GiveBackController {
         && !server.fence.isPending()
         && !server.divergence.isErrant()
         && findSuccessors(step)
-            .map(other -> GiveBackRule.decide(other, assess(returned), holdDownSkipped || givenBack))
+            .map(
+                other -> GiveBackRule.decide(other, assess(returned), holdDownSkipped || givenBack))
             .anyMatch(Verdict.GIVE_BACK::equals)) {
       String proof = "it has restarted with every transaction that its successor is still applying";
       poolDriver.applyPoolEvent(new PoolEvent.ProvenClean(server.address, proof), step);

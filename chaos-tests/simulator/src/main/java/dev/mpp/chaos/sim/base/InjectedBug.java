@@ -103,6 +103,7 @@ public enum InjectedBug {
   STOP_BEFORE_FENCE("R34", "a takeover stops the I/O thread before it has fenced a running writer"),
   FENCE_WITHOUT_LEASE("R34", "a site keeps fencing a former writer after it has lost the lease"),
   UNLOGGED_UNSEEN("R37", "a takeover does not read the old server's record of unlogged writes"),
+  TRUNCATION_UNSEEN("R38", "a restarted server reports the position that it had before its crash"),
   EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
@@ -207,6 +208,7 @@ public enum InjectedBug {
       case STOP_BEFORE_FENCE -> "stop-before-fence";
       case FENCE_WITHOUT_LEASE -> "fence-without-lease";
       case UNLOGGED_UNSEEN -> "unlogged-unseen";
+      case TRUNCATION_UNSEEN -> "truncation-unseen";
       case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
       case LONG_TTL -> "long-ttl";
@@ -262,6 +264,7 @@ public enum InjectedBug {
           OLDER_UNSEEN,
           UNKNOWN_REPLICA_UNSEEN,
           LOST_RELAY_UNSEEN,
+          TRUNCATION_UNSEEN,
           PENDING_FENCE_LEAKS ->
           sites == 2 || sites == 3;
       case PAIR_FALSE_EVIDENCE,

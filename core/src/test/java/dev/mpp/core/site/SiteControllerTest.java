@@ -314,6 +314,8 @@ final class SiteControllerTest extends ControllerFixture {
       dispatch(
           new SiteEvent.PrepareDone(
               SERVICE, FIRST_SERVER, id, false, Optional.empty(), "not yet", "", activity));
+      assertNo(PreparePromotion.class, "an attempt that failed at once is not repeated at once");
+      advanceWithRenewals(200);
     }
     assertContains(lastDecision(), "is promoting " + FIRST_SERVER + " which " + activity);
     var waits =

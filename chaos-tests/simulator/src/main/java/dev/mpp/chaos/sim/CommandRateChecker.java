@@ -49,6 +49,7 @@ final class CommandRateChecker {
       case SiteCommand.FenceServer c -> subject(c, c.server(), FAILOVER_LIMIT);
       case SiteCommand.FenceRemoteServer c -> subject(c, c.server(), FAILOVER_LIMIT);
       case SiteCommand.CheckRemoteServer c -> subject(c, c.server(), FAILOVER_LIMIT);
+      case SiteCommand.PreparePromotion c -> subject(c, c.server(), FAILOVER_LIMIT);
       case SiteCommand.RunFenceHooks c -> subject(c, c.server(), LIMIT);
       case SiteCommand.MakeWritable c -> subject(c, c.server(), LIMIT);
       case SiteCommand.AdoptServer c -> subject(c, c.server(), LIMIT);
@@ -64,9 +65,7 @@ final class CommandRateChecker {
       case SiteCommand.RepeatHeartbeats c -> subject(c, c.server(), LIMIT);
       case SiteCommand.SetSemiSync c -> subject(c, c.server(), LIMIT);
       case SiteCommand.SetDeadManGrace c -> subject(c, c.server(), LIMIT);
-      // A real PreparePromotion waits for the applier, whereas the simulated one returns at once.
-      // The other commands run no statement whose failure is reported.
-      default -> Optional.empty();
+      default -> Optional.empty(); // The others run no statement whose failure is reported.
     };
   }
 

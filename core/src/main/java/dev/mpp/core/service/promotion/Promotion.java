@@ -75,6 +75,10 @@ import org.jspecify.annotations.Nullable;
 public final class Promotion {
   private static final long PREPARE_BUDGET_NANOS = 10_000_000_000L;
   private static final long HANDOVER_PREPARE_BUDGET_NANOS = 2_000_000_000L;
+
+  /** Delays only the repetition of an attempt that failed without waiting for the applier. */
+  private static final long PREPARE_SPACING_NANOS = 150_000_000L;
+
   private static final long WRITABLE_BUDGET_NANOS = 1_000_000_000L;
 
   /** The longer budget after a failed promotion, for slow hosts and servers. */
@@ -408,6 +412,15 @@ public final class Promotion {
     }
   }
 
+  private void repeatPrepareIfDue(StepContext step) {
+    if (stage == Stage.OTHERS
+        && !applierWork.isEmpty()
+        && !prepareCommand.isPending()
+        && prepareCommand.isDue(step.nowNanos())) {
+      requestPrepare(step);
+    }
+  }
+
   private void requestPrepare(StepContext step) {
     long prepareId = prepareCommand.begin(commandIds, step.nowNanos());
     long budgetNanos =
@@ -448,7 +461,8 @@ public final class Promotion {
       }
     } else if (handoverPosition.isEmpty() && !result.applierWork().isEmpty()) {
       applierWork = result.applierWork();
-      requestPrepare(step);
+      prepareCommand.scheduleAt(prepareCommand.sentAtNanos() + PREPARE_SPACING_NANOS);
+      repeatPrepareIfDue(step);
     } else {
       fail("could not apply the whole relay log: " + result.detail());
     }
@@ -590,6 +604,7 @@ public final class Promotion {
       // Aborting before STATE keeps the other sites in the in-sync set.
       abort("the server is down");
     }
+    repeatPrepareIfDue(step);
     if (stage == Stage.OTHERS && prepared && formerWriterFenced) {
       stage = hasPartner() ? Stage.JOIN : Stage.STATE;
     }

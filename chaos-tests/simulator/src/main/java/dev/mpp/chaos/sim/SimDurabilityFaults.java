@@ -2,12 +2,15 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.Feature;
 import dev.mpp.chaos.sim.base.SimRandom;
+import dev.mpp.core.lease.LeaseEntry;
 import java.util.List;
 import java.util.Optional;
 
 /** Faults whose outcome is guaranteed only when they strike an otherwise healthy deployment. */
 final class SimDurabilityFaults {
   private static final long MS = SimWorld.MS;
+  private static final long SAMPLE_NANOS = 250 * MS;
+  private static final long PROTECTION_LIMIT_NANOS = 5_000 * MS;
 
   private final SimWorld world;
   private final SimRandom random;
@@ -48,6 +51,38 @@ final class SimDurabilityFaults {
                     "the healthy ACTIVE server "
                         + active.address
                         + " was fenced after a server or site returned"));
+  }
+
+  /**
+   * Advances the time, and records a violation if the ACTIVE server's commits stay unprotected
+   * although all replicas have caught up.
+   */
+  void expectPromptProtection(SimService service, long durationNanos) {
+    long unprotectedNanos = 0;
+    for (long elapsedNanos = 0; elapsedNanos < durationNanos; elapsedNanos += SAMPLE_NANOS) {
+      world.advance(SAMPLE_NANOS);
+      unprotectedNanos = isNeedlesslyUnprotected(service) ? unprotectedNanos + SAMPLE_NANOS : 0;
+      if (unprotectedNanos == PROTECTION_LIMIT_NANOS + SAMPLE_NANOS) {
+        world.checker.recordClientViolation(
+            service.name + " has had no in-sync replica for 5 s, although its replicas caught up");
+      }
+    }
+  }
+
+  private boolean isNeedlesslyUnprotected(SimService service) {
+    LeaseEntry lease = world.leaseStore.latestLease(service.name);
+    SimServer active = findHealthyActive(service).orElse(null);
+    return world.deployment.rpoZero()
+        && active != null
+        && lease.inSyncSites().size() < 2
+        && !lease.relayLog().isKnown()
+        && service.servers.stream()
+            .allMatch(
+                s ->
+                    s == active
+                        || (s.sqlThreadRunning
+                            && !s.lacksRows()
+                            && !s.isApplyingLargeTransaction()));
   }
 
   boolean isExemptFromFailback(SimServer active) {

@@ -89,6 +89,19 @@ final class HoldDownSimulationTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"2,1", "3,1"})
+  void protectionReturnsPromptlyWithLostSites(int sites, int servers) {
+    deploy(sites, servers);
+    replicas.forEach(world.faults::crash);
+    advance(5_000);
+    world.faults.loseSite(world.sites[replicas.getFirst().site], true);
+    advance(10_000);
+    world.faults.heal();
+    new SimDurabilityFaults(world).expectPromptProtection(service, 20_000 * MS);
+    assertTrue(replicas.stream().anyMatch(this::isInSync), this::trace);
+  }
+
   @Test
   void admittedReplicaSupportsFailsafeMode() {
     deploy(2, 1);

@@ -388,7 +388,10 @@ final class ServerPromoter {
         return allAppliedResult(connection);
       }
       channel = ReplicationChannel.readDefault(connection, dialect).orElse(channel);
-      if (!channel.isSqlThreadRunning() || context.clock.getAsLong() >= deadlineNanos) {
+      if (!channel.isSqlThreadRunning()
+          || context.clock.getAsLong() >= deadlineNanos
+          // A fence has ended the promotion, and restarting replication needs this session.
+          || !context.isPromoted()) {
         return unappliedResult(
             connection, channel, received.formatMissingFrom(dialect.readExecutedGtids(connection)));
       }

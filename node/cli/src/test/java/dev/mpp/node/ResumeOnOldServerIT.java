@@ -85,12 +85,12 @@ final class ResumeOnOldServerIT extends LoopbackSitesTestBase {
   }
 
   private boolean hasStandbyStoppedReceiving() {
- try {
-    var status = standby.queryRows(standby.toDialect("SHOW SLAVE STATUS")).getFirst();
-    return "No".equals(status.getOrDefault("Slave_IO_Running", status.get("Replica_IO_Running")));
- } catch (SQLException killed) {
- return false; // A fence kills every session except MPP's.
- }
+    try {
+      var status = standby.queryRows(standby.toDialect("SHOW SLAVE STATUS")).getFirst();
+      return "No".equals(status.getOrDefault("Slave_IO_Running", status.get("Replica_IO_Running")));
+    } catch (SQLException killed) {
+      return false; // A fence kills every session except MPP's.
+    }
   }
 
   private boolean tryCommit() {

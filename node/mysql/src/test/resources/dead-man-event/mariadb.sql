@@ -22,6 +22,7 @@ DO BEGIN
     DECLARE is_semi_sync INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled;
     DECLARE was_writable INT DEFAULT (CASE CONCAT(@@GLOBAL.read_only) WHEN '0' THEN 0 WHEN '1' THEN 1 WHEN 'OFF' THEN 0 WHEN 'ON' THEN 1 WHEN 'NO_LOCK' THEN 1 WHEN 'NO_LOCK_NO_ADMIN' THEN 1 ELSE -1 END) <> 1;
     DECLARE is_unlogged INT DEFAULT 0;
+    DECLARE logged_write_count BIGINT;
     DECLARE count_before_fence BIGINT UNSIGNED;
     DECLARE was_short_fence INT DEFAULT 1;
 
@@ -218,11 +219,30 @@ DO BEGIN
       END IF;
     END single_site;
     binlog_check: BEGIN
+      DECLARE write_count BIGINT;
       IF armed = 1 AND was_writable AND @@GLOBAL.log_bin THEN
         BEGIN
           DECLARE EXIT HANDLER FOR 1381 SET is_unlogged = 1, has_permit = 0, is_suspended = is_only_server;
           EXECUTE IMMEDIATE 'DO BINLOG_GTID_POS(NULL, NULL)';
         END;
+      END IF;
+      -- The run that holds the lock of write-baseline-mariadb.sql may end as soon as the server is fenced.
+      IF is_unlogged THEN
+        count_writes: BEGIN
+          SET write_count = NULL;
+          SET write_count = (
+            SELECT IF(SUM(LEFT(VARIABLE_NAME, 4) <> 'COM_') = 5,
+              SUM(CAST(VARIABLE_VALUE AS SIGNED) * IF(VARIABLE_NAME = 'EXECUTED_EVENTS', -1, 1)), NULL)
+            FROM information_schema.GLOBAL_STATUS
+            WHERE VARIABLE_NAME IN ('INNODB_MAX_TRX_ID', 'HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE', 'EXECUTED_EVENTS')
+              OR (LEFT(VARIABLE_NAME, 4) = 'COM_' AND LEFT(VARIABLE_NAME, 9) NOT IN ('COM_SHOW_', 'COM_STMT_')
+                AND SUBSTRING(VARIABLE_NAME, 5) NOT IN ('SELECT', 'DO', 'SET_OPTION', 'CALL_PROCEDURE', 'PREPARE_SQL',
+                  'EXECUTE_SQL', 'EXECUTE_IMMEDIATE', 'DEALLOC_SQL', 'BEGIN', 'ROLLBACK', 'KILL', 'CHANGE_DB',
+                  'ADMIN_COMMANDS', 'FLUSH', 'PURGE', 'PURGE_BEFORE_DATE')));
+        END count_writes;
+        SET logged_write_count = (SELECT write_count FROM information_schema.PROCESSLIST
+          WHERE ID = IS_USED_LOCK(CONCAT('mpp_logged_', write_count)) AND CAST(USER AS BINARY) = 'mppfence'
+            AND DB = 'mpp' AND COMMAND NOT IN ('Query', 'Execute', 'Change user'));
       END IF;
     END binlog_check;
 
@@ -340,7 +360,23 @@ DO BEGIN
       DO RELEASE_LOCK('mpp_lease');
     END IF;
     after_fence: BEGIN
+      DECLARE write_count BIGINT;
       IF is_unlogged THEN
+        IF (CASE CONCAT(@@GLOBAL.read_only) WHEN '0' THEN 0 WHEN '1' THEN 1 WHEN 'OFF' THEN 0 WHEN 'ON' THEN 1 WHEN 'NO_LOCK' THEN 1 WHEN 'NO_LOCK_NO_ADMIN' THEN 1 ELSE -1 END) = 1 THEN
+          count_writes: BEGIN
+            SET write_count = NULL;
+            SET write_count = (
+              SELECT IF(SUM(LEFT(VARIABLE_NAME, 4) <> 'COM_') = 5,
+                SUM(CAST(VARIABLE_VALUE AS SIGNED) * IF(VARIABLE_NAME = 'EXECUTED_EVENTS', -1, 1)), NULL)
+              FROM information_schema.GLOBAL_STATUS
+              WHERE VARIABLE_NAME IN ('INNODB_MAX_TRX_ID', 'HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE', 'EXECUTED_EVENTS')
+                OR (LEFT(VARIABLE_NAME, 4) = 'COM_' AND LEFT(VARIABLE_NAME, 9) NOT IN ('COM_SHOW_', 'COM_STMT_')
+                  AND SUBSTRING(VARIABLE_NAME, 5) NOT IN ('SELECT', 'DO', 'SET_OPTION', 'CALL_PROCEDURE', 'PREPARE_SQL',
+                    'EXECUTE_SQL', 'EXECUTE_IMMEDIATE', 'DEALLOC_SQL', 'BEGIN', 'ROLLBACK', 'KILL', 'CHANGE_DB',
+                    'ADMIN_COMMANDS', 'FLUSH', 'PURGE', 'PURGE_BEFORE_DATE')));
+          END count_writes;
+        END IF;
+        SET @mpp_was_idle = write_count = logged_write_count;
         SET SESSION lock_wait_timeout = 1;
         CALL mpp.record_binlog_failure();
       END IF;
@@ -381,6 +417,29 @@ DO BEGIN
         CALL mpp.renew_permit();
       END IF;
     END permit_renewal;
+    write_baseline: BEGIN
+      DECLARE write_count BIGINT;
+      DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
+      IF has_permit = 1 AND NOT is_held_by_mpp AND NOT is_repeat THEN
+        count_writes: BEGIN
+          SET write_count = NULL;
+          SET write_count = (
+            SELECT IF(SUM(LEFT(VARIABLE_NAME, 4) <> 'COM_') = 5,
+              SUM(CAST(VARIABLE_VALUE AS SIGNED) * IF(VARIABLE_NAME = 'EXECUTED_EVENTS', -1, 1)), NULL)
+            FROM information_schema.GLOBAL_STATUS
+            WHERE VARIABLE_NAME IN ('INNODB_MAX_TRX_ID', 'HANDLER_WRITE', 'HANDLER_UPDATE', 'HANDLER_DELETE', 'EXECUTED_EVENTS')
+              OR (LEFT(VARIABLE_NAME, 4) = 'COM_' AND LEFT(VARIABLE_NAME, 9) NOT IN ('COM_SHOW_', 'COM_STMT_')
+                AND SUBSTRING(VARIABLE_NAME, 5) NOT IN ('SELECT', 'DO', 'SET_OPTION', 'CALL_PROCEDURE', 'PREPARE_SQL',
+                  'EXECUTE_SQL', 'EXECUTE_IMMEDIATE', 'DEALLOC_SQL', 'BEGIN', 'ROLLBACK', 'KILL', 'CHANGE_DB',
+                  'ADMIN_COMMANDS', 'FLUSH', 'PURGE', 'PURGE_BEFORE_DATE')));
+        END count_writes;
+        IF NOT EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE USER NOT IN ('mppfence', 'mpp')
+            AND COMMAND NOT IN ('Sleep', 'Daemon', 'Binlog Dump')) THEN
+          EXECUTE IMMEDIATE 'DO BINLOG_GTID_POS(NULL, NULL)';
+          DO GET_LOCK(CONCAT('mpp_logged_', write_count), 0);
+        END IF;
+      END IF;
+    END write_baseline;
     eviction: BEGIN
       DECLARE should_stay, elapsed_seconds INT DEFAULT 0;
       SET should_stay = armed = 1 AND (may_fence OR @mpp_fence_query_id IS NOT NULL);

@@ -46,6 +46,7 @@ DO BEGIN
     /*M! SOURCE dead-man/pacing-mariadb.sql; */
     /*!80000 SOURCE dead-man/pacing-mysql.sql; */
     SOURCE dead-man/permit-renewal.sql;
+    /*M! SOURCE dead-man/write-baseline-mariadb.sql; */
     SOURCE dead-man/eviction.sql;
 
     -- Repeat the run if no later run can take over.

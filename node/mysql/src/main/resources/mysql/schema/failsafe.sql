@@ -214,6 +214,7 @@ END;;
 -- Internal: records that the server was writable although an error had disabled its binary log. Such a server
 -- acknowledges commits that no replica receives, and nothing else shows them after a restart. Also ends
 -- whatever suspends the dead-man switch, unless no other server could take over. See ADR 77.
+-- The dead-man event sets @mpp_was_idle if it has proved that nothing was written between the error and the fence.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.record_binlog_failure*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_binlog_failure()
 MODIFIES SQL DATA
@@ -226,7 +227,8 @@ BEGIN
   SET SESSION sql_log_bin = 0;
   SELECT CONCAT(MAX(epoch), '@', UNIX_TIMESTAMP(MAX(at))) INTO last_promotion FROM mpp.canary WHERE epoch > 0;
   IF @@GLOBAL.log_bin AND NOT EXISTS (SELECT 1 FROM mpp.binlog_failure WHERE promotion = last_promotion) THEN
-    REPLACE INTO mpp.binlog_failure (id, at, promotion) VALUES (1, UTC_TIMESTAMP(), last_promotion);
+    REPLACE INTO mpp.binlog_failure (id, at, promotion)
+    VALUES (1, UTC_TIMESTAMP(), CONCAT(IF(@mpp_was_idle, 'idle ', ''), last_promotion));
   END IF;
   UPDATE mpp.failsafe SET permit_from = NULL;
   UPDATE mpp.armed SET grace_until = NULL;

@@ -46,7 +46,8 @@ CREATE TABLE IF NOT EXISTS mpp.failsafe (
 -- Has a row once the server has been writable with its binary log disabled by an error (see
 -- mpp.record_binlog_failure). The row is valid only while mpp.canary shows the same last promotion, so it ends
 -- with a reseed or the next promotion. Not replicated.
---   promotion: the epoch and time of that promotion.
+--   promotion: the epoch and time of that promotion. The prefix 'idle ' says that nothing was written without the
+--      binary log. Nodes of 0.1.0 ignore such a row.
 CREATE TABLE IF NOT EXISTS mpp.binlog_failure (
   id TINYINT NOT NULL PRIMARY KEY,
   at DATETIME NOT NULL COMMENT 'UTC',

@@ -1,6 +1,11 @@
 -- Completes a fence, whichever run performed it. The run no longer holds mpp_lease here.
 after_fence: BEGIN
+  DECLARE write_count BIGINT;
   IF is_unlogged THEN
+    IF ${read-only} = 1 THEN
+      SOURCE write-count-mariadb.sql;
+    END IF;
+    SET @mpp_was_idle = write_count = logged_write_count;
     SET SESSION lock_wait_timeout = 1;
     CALL mpp.record_binlog_failure();
   END IF;

@@ -28,6 +28,8 @@ DECLARE may_fence INT DEFAULT 0;
 -- MariaDB: the state when the run began, and whether the server has been writable without its binary log.
 /*M! DECLARE was_writable INT DEFAULT ${read-only} <> 1; */
 /*M! DECLARE is_unlogged INT DEFAULT 0; */
+-- From binlog-check-mariadb.sql: a count of writes that were all logged, or NULL if none is known.
+/*M! DECLARE logged_write_count BIGINT; */
 -- From fence-mariadb.sql, for mpp.record_fence: the count of commits without an ACK before the first attempt,
 -- and whether at most one round of kills was needed.
 /*M! DECLARE count_before_fence BIGINT UNSIGNED; */

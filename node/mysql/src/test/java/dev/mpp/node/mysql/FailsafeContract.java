@@ -26,7 +26,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests when acknowledged heartbeats keep a server writable without MPP (R28). */
 abstract class FailsafeContract extends RealServerTestBase {
@@ -187,29 +190,10 @@ abstract class FailsafeContract extends RealServerTestBase {
     awaitFence();
   }
 
-  /** MySQL continues without its binary log only with IGNORE_ERROR. */
   @Test
   void fencesAndRemembersDisabledBinlogUntilNextPromotion() throws Exception {
-    awaitPermit();
-    stopManager();
-    source.execute("/*!80000 SET GLOBAL binlog_error_action = IGNORE_ERROR */ /*M! DO 0 */");
-    String index = source.queryValue("SELECT @@log_bin_index");
-    Path obstacle = Files.createDirectory(Path.of(index.replace(".index", ".~rec~")));
-    try {
-      assertThrows(SQLException.class, () -> source.execute("FLUSH LOCAL BINARY LOGS"));
-      await("the dead-man switch fences", source::isFenced);
-      await(
-          "the permit is void",
-          () -> source.evaluatesTrue("COUNT(permit_from) = 0 FROM mpp.failsafe"));
-      server = manageReplication(source);
-      assertTrue(showsUnloggedWritesToSuccessor());
-      stopManager();
-    } finally {
-      Files.deleteIfExists(obstacle);
-      source.restart();
-    }
+    assertTrue(blocksTakeoverAfterBinlogFailure("DO 0", "INSERT INTO app.t (v) VALUES (1)"));
 
-    server = manageReplication(source);
     server.awaitFacts("the record is seen", facts -> facts.integrity().hasUnloggedWrites());
     assertTrue(showsUnloggedWritesToSuccessor(), "the record survives the restart");
     server.setSemiSyncSource(false);
@@ -217,6 +201,83 @@ abstract class FailsafeContract extends RealServerTestBase {
     server.awaitFacts("the record is void", facts -> !facts.integrity().hasUnloggedWrites());
     server.fence();
     assertFalse(showsUnloggedWritesToSuccessor(), "a void record blocks no takeover");
+  }
+
+  /** MySQL offers no proof that the server was idle. */
+  @Test
+  void disabledBinlogBlocksNothingIfClientsOnlyRead() throws Exception {
+    assumeTrue(mariaDb);
+    // Opening a table for the first time counts as a transaction, so the client also reads before.
+    String read = "SELECT COUNT(*) FROM app.t";
+    assertFalse(blocksTakeoverAfterBinlogFailure(read, read));
+    assertFalse(showsUnloggedWritesToSuccessor(), "after the restart");
+  }
+
+  /** Each case changes only one of the counters that could prove that the server was idle. */
+  @Tag("nightly")
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          SET autocommit = 0; INSERT INTO app.t (v) VALUES (1) | SET autocommit = 1
+          DO 0                                                 | CREATE VIEW app.unlogged AS SELECT 1
+          CREATE SEQUENCE app.numbers NOCACHE ENGINE = MyISAM  | SELECT NEXTVAL(app.numbers)
+          CREATE USER unlogged                                 | SET PASSWORD FOR unlogged = PASSWORD('x')
+          """)
+  void disabledBinlogBlocksTakeoverAfterAnyKindOfWrite(String before, String after)
+      throws Exception {
+    assumeTrue(mariaDb);
+    assertTrue(blocksTakeoverAfterBinlogFailure(before, after));
+  }
+
+  /**
+   * Disables the binary log while no manager runs, and returns what a successor finds after the
+   * fence. Afterwards, the server has been restarted and has a manager again.
+   *
+   * @param before statements of a client, more than one run of the dead-man event before the error
+   * @param after a statement of the same client, between the error and the fence
+   */
+  private boolean blocksTakeoverAfterBinlogFailure(String before, String after) throws Exception {
+    awaitPermit();
+    stopManager();
+    // MySQL continues without its binary log only with IGNORE_ERROR.
+    source.execute("/*!80000 SET GLOBAL binlog_error_action = IGNORE_ERROR */ /*M! DO 0 */");
+    String index = source.queryValue("SELECT @@log_bin_index");
+    Path obstacle = Path.of(index.replace(".index", ".~rec~"));
+    try (Connection client = source.connectAsRoot();
+        Connection administrator = source.connectAsRoot()) {
+      for (String statement : before.split(";", -1)) {
+        Rows.query(client, statement);
+      }
+      Files.createDirectory(obstacle);
+      awaitHeartbeats(1);
+      awaitWriteBaseline();
+      assertThrows(SQLException.class, () -> Rows.query(administrator, "FLUSH LOCAL BINARY LOGS"));
+      Rows.query(client, after);
+      await("the dead-man switch fences", source::isFenced);
+      await(
+          "the permit is void",
+          () -> source.evaluatesTrue("COUNT(permit_from) = 0 FROM mpp.failsafe"));
+      server = manageReplication(source);
+      boolean blocksTakeover = showsUnloggedWritesToSuccessor();
+      stopManager();
+      return blocksTakeover;
+    } finally {
+      Files.deleteIfExists(obstacle);
+      source.restart();
+      server = manageReplication(source);
+    }
+  }
+
+  /**
+   * Returns early in the pause between two runs of MariaDB's dead-man event. A query would keep the
+   * run from taking its baseline, so the wait does not poll.
+   */
+  private void awaitWriteBaseline() throws Exception {
+    if (mariaDb) {
+      Thread.sleep(1_400 - System.currentTimeMillis() % 1_000);
+    }
   }
 
   private boolean showsUnloggedWritesToSuccessor() {

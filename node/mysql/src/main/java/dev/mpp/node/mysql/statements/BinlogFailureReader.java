@@ -14,8 +14,12 @@ public final class BinlogFailureReader {
   private static final String RECORD_SQL =
       """
       CONCAT(at, ' UTC') AS since FROM mpp.binlog_failure WHERE CAST(promotion AS BINARY) =
-        (SELECT CONCAT(MAX(epoch), '@', UNIX_TIMESTAMP(MAX(at))) FROM mpp.canary WHERE epoch > 0)\
+        (SELECT CONCAT('%s', MAX(epoch), '@', UNIX_TIMESTAMP(MAX(at)))
+         FROM mpp.canary WHERE epoch > 0)\
       """;
+
+  /** Marks a record whose server wrote nothing between the error and the fence. */
+  private static final String IDLE_PREFIX = "idle ";
 
   private final boolean mariaDb;
 
@@ -29,19 +33,25 @@ public final class BinlogFailureReader {
   }
 
   /**
-   * Returns the time of the failure for display, or an empty string if there is no valid record.
-   * Waits at most 200 ms for a lock.
+   * Returns the time of the failure for display, or an empty string if no valid record shows
+   * possible writes. Waits at most 200 ms for a lock.
    *
    * @return empty if MPP's tables are locked, missing or not accessible
    * @throws SQLException if the connection fails
    */
   public static Optional<String> read(Connection connection, boolean mariaDb) throws SQLException {
+    return readRecord(connection, mariaDb, "");
+  }
+
+  private static Optional<String> readRecord(Connection connection, boolean mariaDb, String prefix)
+      throws SQLException {
     String select =
         mariaDb
             ? "SET STATEMENT lock_wait_timeout = 0 FOR SELECT "
             : "SELECT /*+ MAX_EXECUTION_TIME(200) */ ";
     try {
-      return Optional.of(Rows.text(Rows.queryRow(connection, select + RECORD_SQL), "since"));
+      return Optional.of(
+          Rows.text(Rows.queryRow(connection, select + RECORD_SQL.formatted(prefix)), "since"));
     } catch (SQLException e) {
       if (ServerCallException.of(e).kind() != ServerCallException.Kind.SQL) {
         throw e;
@@ -52,15 +62,16 @@ public final class BinlogFailureReader {
 
   /**
    * Returns whether a fenced writer may hold commits that no binary log contains (R37). A disabled
-   * binary log counts even without a record, because the record follows the fence, and the fault
-   * that disabled the log can prevent it.
+   * binary log counts unless a record proves that the server was idle, because the record follows
+   * the fence, and the fault that disabled the log can prevent it.
    *
    * @throws SQLException if the connection fails
    */
   public static boolean mayHaveUnloggedWrites(Connection connection, Dialect dialect)
       throws SQLException {
     return !read(connection, dialect.mariaDb()).orElse("").isEmpty()
-        || isBinlogDisabledAfterError(connection, dialect);
+        || (isBinlogDisabledAfterError(connection, dialect)
+            && readRecord(connection, dialect.mariaDb(), IDLE_PREFIX).orElse("").isEmpty());
   }
 
   private static boolean isBinlogDisabledAfterError(Connection connection, Dialect dialect)

@@ -96,7 +96,10 @@ final class ClusterRequestHandler {
           List.of(
               OperatorResult.refused(
                   request.service() + " is a Galera cluster", "use mpp switchover"));
-      case SiteEvent.OperatorAllowAsync _, SiteEvent.RecordRevert _, SiteEvent.RecordInspection _ ->
+      case SiteEvent.OperatorAllowAsync _,
+          SiteEvent.RecordRevert _,
+          SiteEvent.RecordInspection _,
+          SiteEvent.RecordXaCompletions _ ->
           List.of(
               OperatorResult.refused(
                   request.service() + " is a Galera cluster and does not use semi-sync"));

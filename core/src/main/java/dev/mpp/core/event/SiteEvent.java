@@ -21,6 +21,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.OverrideView;
+import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.reachability.AddressHealth;
 import dev.mpp.core.reachability.AddressProbeResult;
@@ -507,6 +508,14 @@ public sealed interface SiteEvent {
   /** The node has inspected the errant transactions of a local server. */
   record RecordInspection(ServiceName service, ErrantInspection inspection)
       implements ServiceRequest {}
+
+  /** The XA completions that this site has found or repaired have changed. */
+  record RecordXaCompletions(ServiceName service, List<XaCompletion> completions)
+      implements ServiceRequest {
+    public RecordXaCompletions {
+      completions = List.copyOf(completions);
+    }
+  }
 
   /** Automatic rejoin has saved errant transactions and is about to revert their rows. */
   record RecordRevert(ServiceName service, LossEvidence.Revert revert) implements ServiceRequest {}

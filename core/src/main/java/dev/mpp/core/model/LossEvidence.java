@@ -7,13 +7,16 @@ import java.util.stream.Stream;
 
 /**
  * What a site knows about the data that past failovers may have lost. The site publishes all of it,
- * and stores everything except the reports and inspections, which it can derive again. See ADR 33.
+ * and stores everything except the reports, inspections and XA completions, which it can derive
+ * again. See ADR 33.
  *
  * @param audits of the site's own servers that are or were ACTIVE and do not replicate yet
  * @param replacements the site's promotions whose former ACTIVE servers have not rejoined yet
  * @param reports about servers of any site; only the ACTIVE site has any
  * @param inspections of the site's own servers that have errant transactions
  * @param reverts the latest automatic reverts on the site's servers, oldest first for each server
+ * @param xaCompletions the errant ones of the site's own servers, and those of any server that the
+ *     site has recently repaired
  */
 @Buildable
 public record LossEvidence(
@@ -21,10 +24,11 @@ public record LossEvidence(
     List<Replacement> replacements,
     List<LossReport> reports,
     List<ErrantInspection> inspections,
-    List<Revert> reverts)
+    List<Revert> reverts,
+    List<XaCompletion> xaCompletions)
     implements LossEvidenceBuilder.With {
   public static final LossEvidence NONE =
-      new LossEvidence(List.of(), List.of(), List.of(), List.of(), List.of());
+      new LossEvidence(List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
   public LossEvidence {
     audits = List.copyOf(audits);
@@ -32,6 +36,7 @@ public record LossEvidence(
     reports = List.copyOf(reports);
     inspections = List.copyOf(inspections);
     reverts = List.copyOf(reverts);
+    xaCompletions = List.copyOf(xaCompletions);
   }
 
   /** The promotion of a local server in place of a former ACTIVE server of any site. */
@@ -76,7 +81,8 @@ public record LossEvidence(
             .toList(),
         List.of(),
         List.of(),
-        reverts.stream().filter(revert -> revert.server().equals(server)).toList());
+        reverts.stream().filter(revert -> revert.server().equals(server)).toList(),
+        List.of());
   }
 
   /** Returns this evidence followed by the other. */
@@ -89,7 +95,8 @@ public record LossEvidence(
         concat(replacements, other.replacements),
         concat(reports, other.reports),
         concat(inspections, other.inspections),
-        concat(reverts, other.reverts));
+        concat(reverts, other.reverts),
+        concat(xaCompletions, other.xaCompletions));
   }
 
   private static <T> List<T> concat(List<T> first, List<T> second) {

@@ -1,14 +1,20 @@
 package dev.mpp.view.status;
 
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.WriteLoss;
+import dev.mpp.core.model.XaCompletion;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Keeps one service's outages of the last hour, and corrects their data loss as evidence about the
@@ -23,6 +29,9 @@ final class OutageLog {
 
   /** The possible losses that the previous correction saw. */
   private List<LossReport> reportedLosses = List.of();
+
+  /** The latest possible loss of each server, also after its report has ended. */
+  private final Map<ServerAddress, LossReport> lastLosses = new HashMap<>();
 
   /** Returns the outages, oldest first. */
   List<Outage> list() {
@@ -92,7 +101,38 @@ final class OutageLog {
       }
     }
     reportedLosses = evidence.snapshot().possibleLosses(evidence.service());
+    reportedLosses.forEach(report -> lastLosses.put(report.server(), report));
+    for (LossReport loss : lastLosses.values()) {
+      if (!reportedLosses.contains(loss) && isRepaired(loss, evidence)) {
+        outages.replaceAll(
+            outage ->
+                outage.writeLoss().equals(Optional.of(loss.writeLoss()))
+                    ? withLoss(outage, new WriteLoss.Unverified(WriteLoss.OldServer.REPLICATING))
+                    : outage);
+      }
+    }
     return newLosses;
+  }
+
+  /**
+   * Returns whether the loss consisted of XA commits that the ACTIVE server now has. The ACTIVE
+   * server's GTIDs cannot show that, because a rejoin also reserves the GTIDs that it discards.
+   */
+  private static boolean isRepaired(LossReport loss, ServiceEvidence evidence) {
+    String repaired =
+        evidence.entry().lastActiveSite().stream()
+            .flatMap(
+                site -> evidence.snapshot().lastKnownPool(site, evidence.service().name()).stream())
+            .flatMap(pool -> pool.losses().xaCompletions().stream())
+            .filter(XaCompletion::isRepaired)
+            .map(XaCompletion::gtid)
+            .collect(Collectors.joining(","));
+    if (repaired.isEmpty() || loss.verdict() == LossReport.Verdict.UNLOGGED) {
+      return false;
+    }
+    GtidSet errant = GtidSet.parse(loss.errant().gtids());
+    GtidSet present = GtidSet.parse(repaired);
+    return present.contains(errant) || !HeartbeatGtids.findIfOnlyMissing(errant, present).isEmpty();
   }
 
   /** Updates the last outage in which the report's server stopped being ACTIVE. */

@@ -18,6 +18,7 @@ import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.WriteLoss;
+import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.service.server.ErrantTransactionDetector;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
@@ -77,6 +78,7 @@ public final class LossReporter {
   private final Map<ServerAddress, GtidSet> firstReportedPositions = new LinkedHashMap<>();
 
   private final Map<ServerAddress, ErrantInspection> localInspections = new LinkedHashMap<>();
+  private List<XaCompletion> localXaCompletions = List.of();
 
   /** The latest revertible report. It also covers replicas with the same transactions. */
   private @Nullable LossReport reportForReplicas;
@@ -97,7 +99,8 @@ public final class LossReporter {
   public LossEvidence evidence() {
     return stored()
         .withReports(List.copyOf(reports.values()))
-        .withInspections(List.copyOf(localInspections.values()));
+        .withInspections(List.copyOf(localInspections.values()))
+        .withXaCompletions(localXaCompletions);
   }
 
   private LossEvidence stored() {
@@ -370,6 +373,15 @@ public final class LossReporter {
                       || previous.verdict() == Verdict.UNACKNOWLEDGED
                       || report.needsInspection()));
       if (lostEvidence || report.verdict() == previous.verdict()) {
+        if (previous.isPossibleLoss()
+            && localXaCompletions.stream()
+                .anyMatch(item -> item.isRepaired() && item.server().equals(report.server()))) {
+          // The ACTIVE server now has some of the transactions, which are therefore not lost.
+          previous =
+              new LossReport(
+                  report.server(), report.position(), report.errant(), previous.verdict());
+          reports.put(report.server(), previous);
+        }
         return previous;
       }
     } else if (previous != null
@@ -398,6 +410,17 @@ public final class LossReporter {
   public OperatorResult recordInspection(ErrantInspection inspection, boolean dryRun) {
     if (!dryRun) {
       localInspections.put(inspection.server(), inspection);
+    }
+    return OperatorResult.done("recorded");
+  }
+
+  /**
+   * Publishes the XA completions that this site has found or repaired, in place of the previous
+   * ones.
+   */
+  public OperatorResult recordXaCompletions(List<XaCompletion> completions, boolean dryRun) {
+    if (!dryRun) {
+      localXaCompletions = completions;
     }
     return OperatorResult.done("recorded");
   }

@@ -235,6 +235,8 @@ public final class ServiceRequestHandler {
           List.of(lossReporter.recordRevert(command.revert(), dryRun, step));
       case SiteEvent.RecordInspection command ->
           List.of(lossReporter.recordInspection(command.inspection(), dryRun));
+      case SiteEvent.RecordXaCompletions command ->
+          List.of(lossReporter.recordXaCompletions(command.completions(), dryRun));
       case SiteEvent.OperatorRecover command -> recover(command, dryRun, step);
     };
   }

@@ -230,7 +230,8 @@ public final class FrozenNodeStore {
             Stream.of(ErrantInspection.Finding.values())
                 .map(finding -> new ErrantInspection(server, POSITION, earlier, finding))
                 .toList(),
-            List.of(new LossEvidence.Revert(server, ERRANT, "errant/saved.sql", WALL_MILLIS)));
+            List.of(new LossEvidence.Revert(server, ERRANT, "errant/saved.sql", WALL_MILLIS)),
+            List.of());
     return new PersistentServerState(
         Stream.of(ConsistencyRisk.values())
             .collect(Collectors.toMap(risk -> risk, risk -> "cause " + risk.ordinal())),

@@ -7,6 +7,7 @@ import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.proto.v1.LossEvidenceRecord;
 import dev.mpp.proto.v1.ServerStateRecord;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -103,6 +104,7 @@ public final class PersistentStateCodec {
         losses.getReplacementsList().stream().map(ViewCodec::decode).toList(),
         losses.getReportsList().stream().map(ViewCodec::decode).toList(),
         losses.getInspectionsList().stream().map(ViewCodec::decode).toList(),
-        losses.getRevertsList().stream().map(ViewCodec::decode).toList());
+        losses.getRevertsList().stream().map(ViewCodec::decode).toList(),
+        List.of());
   }
 }

@@ -54,6 +54,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.SwitchoverPhase;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.Vitals;
+import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.proto.v1.ApplyBacklogState;
@@ -371,6 +372,7 @@ public final class ViewCodec {
     pool.losses().replacements().forEach(item -> builder.addReplacements(encode(item)));
     pool.losses().inspections().forEach(item -> builder.addInspections(encode(item)));
     pool.losses().reverts().forEach(revert -> builder.addReverts(encode(revert)));
+    pool.losses().xaCompletions().forEach(item -> builder.addXaCompletions(encode(item)));
     pool.stoppedReplicas().forEach(replica -> builder.addStoppedReplicas(replica.toString()));
     builder.setFailsafe(ProtoEnums.FAILSAFE_STATE.encode(pool.failsafe()));
     SiteView.SemiSyncAssignment assignment = pool.assignment().orElse(null);
@@ -411,7 +413,8 @@ public final class ViewCodec {
             pool.getReplacementsList().stream().map(ViewCodec::decode).toList(),
             pool.getLossReportsList().stream().map(ViewCodec::decode).toList(),
             pool.getInspectionsList().stream().map(ViewCodec::decode).toList(),
-            pool.getRevertsList().stream().map(ViewCodec::decode).toList()),
+            pool.getRevertsList().stream().map(ViewCodec::decode).toList(),
+            pool.getXaCompletionsList().stream().map(ViewCodec::decode).toList()),
         FailoverPhase.of(pool.getFailoverPhase()),
         pool.hasCluster() ? Optional.of(ClusterCodec.decode(pool.getCluster())) : Optional.empty(),
         pool.getStoppedReplicasList().stream().map(ServerAddress::parse).toList(),
@@ -502,6 +505,25 @@ public final class ViewCodec {
         decodeGtids(inspection.getPosition(), inspection.getPositionGapsList()),
         decodeGtids(inspection.getCommits(), inspection.getCommitsGapsList()),
         INSPECTION.decode(inspection.getFinding()));
+  }
+
+  private static dev.mpp.proto.v1.XaCompletion encode(XaCompletion completion) {
+    return dev.mpp.proto.v1.XaCompletion.newBuilder()
+        .setServer(completion.server().toString())
+        .setGtid(completion.gtid())
+        .setPrepareGtid(completion.prepareGtid())
+        .setCommit(completion.isCommit())
+        .setRepaired(completion.isRepaired())
+        .build();
+  }
+
+  private static XaCompletion decode(dev.mpp.proto.v1.XaCompletion completion) {
+    return new XaCompletion(
+        ServerAddress.parse(completion.getServer()),
+        completion.getGtid(),
+        completion.getPrepareGtid(),
+        completion.getCommit(),
+        completion.getRepaired());
   }
 
   static dev.mpp.proto.v1.LossReport encode(LossReport report) {

@@ -7,12 +7,14 @@ import static dev.mpp.node.wire.RandomRecords.withoutGaps;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.model.ClusterHistory;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.SemiSyncAssignment;
 import dev.mpp.core.readiness.ServerProfile;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -73,8 +75,10 @@ final class CodecCompletenessTest {
   void storedServerStateIsComplete() throws Exception {
     assertComplete(
         PersistentServerState.class,
-        new RandomRecords(),
-        state -> PersistentStateCodec.decodeServerState(PersistentStateCodec.encode(state)));
+        new RandomRecords()
+            .constrain(LossEvidence.class, losses -> losses.withXaCompletions(List.of())),
+        state -> PersistentStateCodec.decodeServerState(PersistentStateCodec.encode(state)),
+        "LossEvidence.xaCompletions");
   }
 
   @Test

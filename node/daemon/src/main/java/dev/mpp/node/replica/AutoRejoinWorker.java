@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,6 +87,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
   private final DivergedReplicaWarnings divergedReplicas;
   private final Map<Job, Attempt> attempts = new ConcurrentHashMap<>();
   private final PendingComparisons comparisons;
+  private final Map<ServiceName, XaRepair> xaRepairs = new HashMap<>();
   private int runsUntilCleanup;
 
   public AutoRejoinWorker(
@@ -122,6 +124,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
       }
     }
     resumeComparisons();
+    repairXaCommits();
     return INTERVAL;
   }
 
@@ -200,6 +203,14 @@ public final class AutoRejoinWorker extends PeriodicWorker {
     return node.config().services().stream()
         .flatMap(config -> RejoinJobs.find(snapshot, config, node.nanos()).stream())
         .toList();
+  }
+
+  private void repairXaCommits() {
+    for (ServiceConfig service : node.config().services()) {
+      if (service.autoRejoin().isPresent()) {
+        xaRepairs.computeIfAbsent(service.name(), _ -> new XaRepair(node, service)).run();
+      }
+    }
   }
 
   private void resumeComparisons() {

@@ -26,23 +26,30 @@ final class RejoinJobs {
 
   private RejoinJobs() {}
 
+  /** Returns the service's ACTIVE server, while its role is settled and this node may act. */
+  static Optional<StandbyReadiness.ActiveServer> findActiveServer(
+      NodeSnapshot snapshot, ServiceConfig config, long nowNanos) {
+    if (snapshot.localView().passive() || !snapshot.hasQuorum(nowNanos)) {
+      return Optional.empty();
+    }
+    NodeSnapshot.Service service = snapshot.findService(config.name()).orElse(null);
+    if (service == null
+        || snapshot.isObserveOnly(service)
+        || service.activeSite(nowNanos).isEmpty()
+        || service.entry().isChangingHolder()) {
+      return Optional.empty();
+    }
+    return snapshot
+        .activeServer(config.name(), nowNanos)
+        .filter(active -> snapshot.freshPool(active.site(), config.name(), nowNanos).isPresent());
+  }
+
   /** Returns this site's servers, while another server is ACTIVE and this node may act. */
   static Map<RejoinTarget, ServerView> findTargets(
       NodeSnapshot snapshot, ServiceConfig config, long nowNanos) {
-    if (snapshot.localView().passive() || !snapshot.hasQuorum(nowNanos)) {
-      return Map.of();
-    }
-    NodeSnapshot.Service service = snapshot.findService(config.name()).orElse(null);
-    if (service == null) {
-      return Map.of();
-    }
     StandbyReadiness.ActiveServer active =
-        snapshot.activeServer(config.name(), nowNanos).orElse(null);
-    if (active == null
-        || snapshot.isObserveOnly(service)
-        || service.activeSite(nowNanos).isEmpty()
-        || service.entry().isChangingHolder()
-        || snapshot.freshPool(active.site(), config.name(), nowNanos).isEmpty()) {
+        findActiveServer(snapshot, config, nowNanos).orElse(null);
+    if (active == null) {
       return Map.of();
     }
     Map<RejoinTarget, ServerView> targets = new LinkedHashMap<>();

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +87,7 @@ public final class BinlogReader {
 
   // State of the scan of one file.
   private final String file;
-  private final TransactionSearch search;
+  private final Predicate<String> isWanted;
   private final Consumer<Transaction> consumer;
   private final List<String> statements = new ArrayList<>();
   private String gtid = "";
@@ -103,9 +104,9 @@ public final class BinlogReader {
 
   private long eventsSinceAnchor;
 
-  private BinlogReader(String file, TransactionSearch search, Consumer<Transaction> consumer) {
+  private BinlogReader(String file, Predicate<String> isWanted, Consumer<Transaction> consumer) {
     this.file = file;
-    this.search = search;
+    this.isWanted = isWanted;
     this.consumer = consumer;
   }
 
@@ -164,12 +165,24 @@ public final class BinlogReader {
     try {
       var search = new TransactionSearch(connection, wanted, Optional.empty());
       for (String file : search.files()) {
-        new BinlogReader(file, search, consumer).scanFile(connection);
+        new BinlogReader(file, search::visit, consumer)
+            .scanFile(connection, TransactionSearch.FIRST_POSITION);
       }
       return search.incompleteReason();
     } catch (SQLException e) {
       throw readFailure(server, e);
     }
+  }
+
+  /**
+   * Passes all transactions of a file to the consumer, which must not use the connection.
+   *
+   * @param fromPosition the byte offset of the file's first event, or of a transaction
+   */
+  public static void readFile(
+      Connection connection, String file, long fromPosition, Consumer<Transaction> consumer)
+      throws SQLException {
+    new BinlogReader(file, _ -> true, consumer).scanFile(connection, fromPosition);
   }
 
   public static IOException readFailure(ServerSession server, SQLException e) {
@@ -278,8 +291,8 @@ public final class BinlogReader {
    * Reads the file in pages. Each page is addressed relative to an event already read, because not
    * every server reports where the next event starts.
    */
-  private void scanFile(Connection connection) throws SQLException {
-    anchorPosition = TransactionSearch.FIRST_POSITION;
+  private void scanFile(Connection connection, long fromPosition) throws SQLException {
+    anchorPosition = fromPosition;
     for (boolean more = true; more; ) {
       // The server decompresses the transaction again for each page.
       long limit = Math.clamp(eventsSinceAnchor, PAGE_SIZE, 50 * PAGE_SIZE);
@@ -308,7 +321,7 @@ public final class BinlogReader {
     if (startsTransaction) {
       finishTransaction();
       Matcher matcher = GTID.matcher(info);
-      gtid = matcher.find() && search.visit(matcher.group(1)) ? matcher.group(1) : "";
+      gtid = matcher.find() && isWanted.test(matcher.group(1)) ? matcher.group(1) : "";
       startPosition = Rows.number(event, "Pos");
       endPosition = startPosition;
     } else if (outsideTransaction) {

@@ -389,6 +389,7 @@ final class MultiServerSimulationTest {
     world.faults.crash(initialReplica);
     runUntil(30_000, () -> inSyncReplica().filter(s -> s.site == active.site).isPresent());
     SimServer localReplica = inSyncReplica().orElseThrow();
+    advanceMillis(100); // The standby site must have learned of that replica.
 
     standby.reload(
         service.name,

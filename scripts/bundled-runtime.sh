@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Adds a Java runtime for Linux on x86-64 to a distribution. Sourced by release.sh, which sets $parts. See ADR 56.
+# Adds a Java runtime for Linux on x86-64 to a distribution. Sourced by release.sh, which sets $parts. See docs/releasing.md.
 
 public_cas=/usr/share/ca-certificates/mozilla
 

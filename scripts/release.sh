@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the release. docs/releasing.md describes the procedure, and ADR 56 the design.
+# Builds the release. docs/releasing.md describes the procedure and the design.
 set -euo pipefail
 umask 022
 export LC_ALL=C.UTF-8 TZ=UTC

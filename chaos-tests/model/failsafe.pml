@@ -79,7 +79,7 @@
 #define REACH_RECORD_REMOVAL 308
 #define REACH_PROMOTION_AFTER_REMOTE_FENCE 309
 
-/* Variants 4xx combine two commits of a change of site, and must satisfy both properties (ADR 61). */
+/* Variants 4xx combine two commits of a change of site, and must satisfy both properties (R8). */
 #define CLAIM_BEFORE_RELEASE_COMMITS 401
 #define CLAIM_AFTER_HANDOVER_RECORDS_WRITER 402
 

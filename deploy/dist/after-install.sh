@@ -11,7 +11,7 @@ run_as_node() {
 }
 
 # A JVM opens jars and parts of its runtime long after it has started. MPP therefore runs from a snapshot of hard links,
-# which the next upgrade leaves intact. See ADR 56.
+# which the next upgrade leaves intact. See docs/releasing.md.
 activate_new_snapshot() {
   mkdir -p $home/snapshots
   snapshot=$(mktemp -d $home/snapshots/XXXXXX)

@@ -1,4 +1,4 @@
-"""Keeps a managed host from setting variables through the results of modules. See ADR 66."""
+"""Keeps a managed host from setting variables through the results of modules. See docs/concepts/security.md."""
 
 import base64
 

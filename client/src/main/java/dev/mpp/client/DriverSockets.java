@@ -16,7 +16,7 @@ import javax.net.SocketFactory;
  *
  * <p>Closing that socket wakes a blocked statement without waiting for the server. {@code
  * Connection.abort} can block while it closes TLS, and MariaDB Connector/J implements it with
- * {@code KILL}, which is unsafe for a commit that waits for a semi-sync ACK (ADR 52).
+ * {@code KILL}, which is unsafe for a commit that waits for a semi-sync ACK.
  */
 final class DriverSockets {
   private static final ThreadLocal<Consumer<Socket>> LISTENER =

@@ -1,4 +1,4 @@
--- Procedures that deal with sessions that hold MPP's locks or pose as MPP or a replica (ADR 65).
+-- Procedures that deal with sessions that hold MPP's locks or pose as MPP or a replica.
 
 DELIMITER ;;
 

@@ -213,7 +213,7 @@ END;;
 
 -- Internal: records that the server was writable although an error had disabled its binary log. Such a server
 -- acknowledges commits that no replica receives, and nothing else shows them after a restart. Also ends
--- whatever suspends the dead-man switch, unless no other server could take over. See ADR 77.
+-- whatever suspends the dead-man switch, unless no other server could take over. See rule R18.
 -- The dead-man event sets @mpp_was_idle if it has proved that nothing was written between the error and the fence.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.record_binlog_failure*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.record_binlog_failure()

@@ -1,4 +1,4 @@
--- Procedures for named replication channels, which bring data from a source outside the service (ADR 70).
+-- Procedures for named replication channels, which bring data from a source outside the service.
 -- The DBA defines these channels. No procedure changes their source or reads their credentials.
 
 DELIMITER ;;

@@ -1,4 +1,4 @@
--- Delays commits so that a standby can keep up (failover-budget, ADR 80).
+-- Delays commits so that a standby can keep up (failover-budget).
 --
 --            delay                            group size that ends the delay early
 --   MySQL    binlog_group_commit_sync_delay   binlog_group_commit_sync_no_delay_count

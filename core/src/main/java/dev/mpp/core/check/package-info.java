@@ -1,4 +1,4 @@
-/** The result model shared by the server, readiness, DNS and certificate checks (ADR 35). */
+/** The result model shared by the server, readiness, DNS and certificate checks. */
 @NullMarked
 package dev.mpp.core.check;
 

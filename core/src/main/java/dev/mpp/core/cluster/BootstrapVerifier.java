@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /**
  * Detects a Primary component that was bootstrapped from an outdated member. Galera accepts such a
- * bootstrap and keeps the cluster's UUID (ADR 53). Event-loop thread only.
+ * bootstrap and keeps the cluster's UUID. Event-loop thread only.
  *
  * <p>A verified member stays verified, however much it lags, until it restarts or becomes
  * non-Primary. When it is usable again, the first matching row decides:
@@ -33,6 +33,9 @@ import java.util.Optional;
  * has members that MPP cannot poll            BEHIND
  * otherwise                                   OUTDATED
  * </pre>
+ *
+ * <p>The positions are stored on disk and not in the lease store, so that a starting node can
+ * refuse an outdated member without a quorum.
  */
 final class BootstrapVerifier {
   private final ClusterHistoryStore store;

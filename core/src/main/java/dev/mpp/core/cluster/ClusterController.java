@@ -44,13 +44,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides to which members of a Galera cluster clients are sent (ADR 53). Galera protects the data,
- * so this controller never emits a command that changes a server. Event-loop thread only.
+ * Decides to which members of a Galera cluster clients are sent. Galera protects the data, so this
+ * controller never emits a command that changes a server. Event-loop thread only.
  *
  * <p>A <em>writer</em> is a member to which MPP routes writes; its state is ACTIVE. The first
  * writer is the <em>main writer</em>, which the lease store records. The site of the main writer
  * holds the service's lease. That site chooses all writers and lists them in its view, and the
  * other sites adopt that list.
+ *
+ * <p>The service has a lease only so that the sites agree on the routing. Setting read_only on the
+ * other members would make writes depend on MPP without protecting any data.
  */
 public final class ClusterController implements RunningService {
   private static final long EVALUATION_INTERVAL_NANOS = 250_000_000L;

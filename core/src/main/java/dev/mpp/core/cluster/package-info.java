@@ -1,4 +1,4 @@
-/** Routes clients to the members of a Galera cluster, without changing any server (ADR 53). */
+/** Routes clients to the members of a Galera cluster, without changing any server. */
 @NullMarked
 package dev.mpp.core.cluster;
 

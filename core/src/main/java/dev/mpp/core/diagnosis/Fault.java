@@ -102,7 +102,7 @@ public record Fault(
 
   /**
    * Returns the remedy for an operator at another site, naming the host on which server commands
-   * always work. From any other host, they require TLS and an operator certificate (ADR 49).
+   * always work. From any other host, they require TLS and an operator certificate.
    */
   public String remoteRemedy() {
     return needsLocalCommand ? "on the MPP host of " + site + ": " + remedy : remedy;

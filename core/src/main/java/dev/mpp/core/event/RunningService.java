@@ -64,7 +64,7 @@ public interface RunningService extends ServiceHandler {
     return false;
   }
 
-  /** Starts to reserve a held lease for the next process, if that is possible (ADR 16). */
+  /** Starts to reserve a held lease for the next process, if that is possible (R13). */
   default void beginRestart(SiteEvent.OperatorRestart request, StepContext step) {}
 
   /** Undoes {@link #beginRestart}. */

@@ -13,7 +13,7 @@ import java.util.Optional;
 /**
  * Tracks the local pool of one service, whatever its kind. The handler is a {@link RunningService}
  * while this process acts for the service, and otherwise a passive copy that decides nothing. All
- * times are monotonic nanoseconds. Event-loop thread only. See ADR 45.
+ * times are monotonic nanoseconds. Event-loop thread only. See docs/architecture.md.
  */
 public interface ServiceHandler {
   /** Returns the current settings of the service. */

@@ -37,7 +37,7 @@ public interface SiteConditions {
   /** Returns whether the deployment consists of two sites without a witness. */
   boolean isPairMode();
 
-  /** Returns whether steady services should defer their evaluations (ADR 55). */
+  /** Returns whether steady services should defer their evaluations. */
   boolean isEvaluationSelective();
 
   /** Returns whether the checkpoints show the reachability that the service requires. */

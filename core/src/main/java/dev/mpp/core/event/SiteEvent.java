@@ -447,7 +447,7 @@ public sealed interface SiteEvent {
   record OperatorFailover(ServiceName service, String requestedBy, String reason)
       implements ServiceRequest {}
 
-  /** A local server is about to be stopped, normally by systemd. See ADR 72. */
+  /** A local server is about to be stopped, normally by systemd. */
   record OperatorPrepareStop(
       ServiceName service, ServerAddress server, String requestedBy, String reason)
       implements ServiceRequest {}

@@ -20,7 +20,7 @@ import java.util.function.ToIntFunction;
 /**
  * Chooses the successor of an ACTIVE server among the eligible sites and servers. The controller,
  * {@code mpp ready}, {@code mpp status} and observe mode all use these pure functions, so that a
- * forecast names the successor that the controller would choose (ADR 63).
+ * forecast names the successor that the controller would choose.
  */
 public final class SuccessorRanking {
   private static final Comparator<Standing> BY_DATA_AND_REACH =

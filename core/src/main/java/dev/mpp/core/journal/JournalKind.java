@@ -63,7 +63,7 @@ public enum JournalKind {
   SWITCHOVER_COMPLETED("switchover-completed"),
   TIMING("timing"),
   TRAFFIC("traffic"),
-  /** A single site's server stays writable while its node is down (ADR 17). */
+  /** A single site's server stays writable while its node is down (R14). */
   UNATTENDED_WRITES("unattended-writes"),
   /** Summarizes an outage after which the same server is writable again. */
   WRITE_OUTAGE("write-outage");

@@ -4,7 +4,7 @@ import dev.mpp.core.text.PlainText;
 import java.util.List;
 
 /**
- * What one node's probes show about one service address that the node has reached before (ADR 58).
+ * What one node's probes show about one service address that the node has reached before (R26).
  *
  * @param site the site that publishes the address
  * @param host the IP literal

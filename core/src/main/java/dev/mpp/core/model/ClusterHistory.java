@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /**
  * The last known position of each member of a Galera cluster. Each site records its own members,
- * learns the others from its peers' views, and stores all of them on disk. See ADR 53.
+ * learns the others from its peers' views, and stores all of them on disk.
  *
  * @param uuid the cluster to which the positions belong; empty if none is known
  * @param acceptedLosses how often an operator has discarded the positions; a history replaces any

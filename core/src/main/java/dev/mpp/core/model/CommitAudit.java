@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * What a site observed about the acknowledged commits of one of its servers while that server was
- * ACTIVE. See ADR 33.
+ * ACTIVE. See docs/concepts/replication.md.
  *
  * @param unprotected contains every commit before the last writable poll that the server was seen
  *     to acknowledge without a semi-sync ACK, or may have

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * The delay that MPP adds to the ACTIVE server's commits because of {@code failover-budget}. It is
- * only displayed; no decision about fencing or promotion depends on it. See ADR 80.
+ * only displayed; no decision about fencing or promotion depends on it.
  *
  * @param delayMicros 0 if commits are not delayed
  * @param insufficient whether the budget has been exceeded for 10 s although commits are delayed;

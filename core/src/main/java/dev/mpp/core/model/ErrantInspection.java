@@ -1,7 +1,8 @@
 package dev.mpp.core.model;
 
 /**
- * What a server's binary log shows about the origin of its errant transactions. See ADR 76.
+ * What a server's binary log shows about the origin of its errant transactions. See
+ * docs/concepts/replication.md.
  *
  * @param position what the server had executed; the inspection covers no later transaction
  * @param commits the errant transactions that a client may have committed, which excludes MPP's

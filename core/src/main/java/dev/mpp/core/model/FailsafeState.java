@@ -1,6 +1,6 @@
 package dev.mpp.core.model;
 
-/** The state of failsafe mode according to a site's own servers (ADR 59). */
+/** The state of failsafe mode according to a site's own servers (R28). */
 public enum FailsafeState {
   /** Failsafe mode is not in force, or no local server shows fresh heartbeats. */
   NONE,

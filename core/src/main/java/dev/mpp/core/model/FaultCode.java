@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * The catalogue of the problems that MPP reports in status output, the APIs, metrics, the journal
- * and notifications. Each entry has a severity, a remedy and a runbook (ADR 63).
+ * and notifications. Each entry has a severity, a remedy and a runbook.
  *
  * <p>Problems share a code if they have the same severity and remedy. From {@link
  * #SITE_UNREACHABLE} on, the order is the order in which status lists simultaneous faults.

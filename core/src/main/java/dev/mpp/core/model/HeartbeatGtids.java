@@ -9,7 +9,7 @@ import java.util.TreeMap;
  * Identifies MPP's heartbeats by their GTIDs. Each server has one GTID stream for the heartbeats
  * that its node commits, and one for its failsafe heartbeats. A heartbeat leaves all data
  * unchanged, so one that never reached the replica can be repeated on the next ACTIVE server
- * without reading a binary log. See ADR 68.
+ * without reading a binary log. See docs/safety.md.
  *
  * <p>The SQL scripts derive the streams in the same way.
  */

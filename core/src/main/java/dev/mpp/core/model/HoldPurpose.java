@@ -2,7 +2,7 @@ package dev.mpp.core.model;
 
 /**
  * Why one of MPP's own commands holds a server in a failed state. The purpose is a field of the
- * override, independent of its free-text reason. Unrelated to a {@link TrafficHold}. See ADR 47.
+ * override, independent of its free-text reason. Unrelated to a {@link TrafficHold}.
  */
 public enum HoldPurpose {
   /** {@code mpp server add} has not touched the server's data. */

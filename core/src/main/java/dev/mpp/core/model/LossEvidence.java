@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /**
  * What a site knows about the data that past failovers may have lost. The site publishes all of it,
  * and stores everything except the reports, inspections and XA completions, which it can derive
- * again. See ADR 33.
+ * again. See docs/concepts/replication.md.
  *
  * @param audits of the site's own servers that are or were ACTIVE and do not replicate yet
  * @param replacements the site's promotions whose former ACTIVE servers have not rejoined yet

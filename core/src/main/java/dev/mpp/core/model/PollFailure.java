@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  */
 public enum PollFailure {
   REFUSED("connection refused", ": nothing is listening on the port", Liveness.UNKNOWN),
-  /** Refusals that are no evidence of a crash (ADR 32). */
+  /** Refusals that are no evidence of a crash (R25). */
   FIREWALLED("a firewall is probably rejecting MPP's connections", Liveness.UNKNOWN),
   UNRESOLVED("the host name cannot be resolved", Liveness.UNKNOWN),
   UNREACHABLE("no route to host", Liveness.UNKNOWN),

@@ -5,7 +5,7 @@ import dev.mpp.core.Buildable;
 /**
  * What clients are doing on a server, as far as a planned switchover or the status depends on it.
  * Each text is written for operators, contains no statement text, and is empty if there is nothing
- * to report. See ADR 73.
+ * to report.
  *
  * @param largeWrite a session on the writable server whose rollback would delay a fence by seconds
  * @param runningWork the running and recent DDL, bulk loads, backups, large open transactions,

@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The flavor and version of a database server, and its place in the range that MPP supports (ADR
- * 57). Keep the limits consistent with docs/reference/supported-versions.md. Immutable.
+ * The flavor and version of a database server, and its place in the range that MPP supports. Keep
+ * the limits consistent with docs/reference/supported-versions.md. Immutable.
  */
 public record ServerVersion(boolean mariaDb, int major, int minor, int patch) {
   /** Orders the versions of one flavor. */

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 public enum ServiceKind {
   /** One writable server and its replicas. MPP fences and promotes the servers. */
   FAILOVER,
-  /** A Galera cluster, for which MPP only routes clients (ADR 53). */
+  /** A Galera cluster, for which MPP only routes clients. */
   CLUSTER;
 
   /**

@@ -92,7 +92,7 @@ public record SiteView(
   }
 
   /**
-   * A request from the lease holder to one replica, executed by the replica's own site (ADR 25).
+   * A request from the lease holder to one replica, executed by the replica's own site (R19).
    *
    * @param acknowledges true if the replica is to send semi-sync ACKs to the ACTIVE server on one
    *     connection; false if it is to stop its I/O thread
@@ -150,7 +150,7 @@ public record SiteView(
    * @param failoverPhase the site's current part in a failover or switchover, if any
    * @param cluster present if the service is a Galera cluster
    * @param stoppedReplicas the replicas whose I/O threads must stay stopped while the lease holder
-   *     changes the semi-sync replica (ADR 25)
+   *     changes the semi-sync replica (R19)
    * @param failsafe what the site's own servers show about failsafe mode
    */
   @Buildable

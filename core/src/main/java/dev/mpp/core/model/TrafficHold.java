@@ -4,7 +4,7 @@ import dev.mpp.core.Buildable;
 import java.util.regex.Pattern;
 
 /**
- * A request that routers hold back new work for a service during a planned switchover (ADR 50). The
+ * A request that routers hold back new work for a service during a planned switchover. The
  * durations count from the creation of the view that contains the hold.
  *
  * @param id unique within the deployment; 1 to 160 ASCII letters, digits, dots, underscores or

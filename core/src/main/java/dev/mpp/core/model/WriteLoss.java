@@ -20,8 +20,8 @@ public sealed interface WriteLoss {
 
   /**
    * The promoted server has every commit that received a semi-sync ACK. That is no proof that
-   * nothing was lost, because both flavors can acknowledge a commit without an ACK (ADR 33). Only
-   * failover reports use this value.
+   * nothing was lost, because both flavors can acknowledge a commit without an ACK. Only failover
+   * reports use this value.
    */
   record Unverified(OldServer oldServer) implements WriteLoss {}
 

@@ -7,7 +7,7 @@ import java.util.OptionalDouble;
 
 /**
  * Derives the commit delay of the ACTIVE server from its successor's backlog. A pure function, to
- * be called every {@link #INTERVAL}. See ADR 80.
+ * be called every {@link #INTERVAL}.
  *
  * <p>The rule has two steps, because the backlog is known only a second or two late:
  *
@@ -19,6 +19,9 @@ import java.util.OptionalDouble;
  * </ol>
  *
  * <p>{@link PacingTrial} suspends a delay that does not reduce the backlog.
+ *
+ * <p>A fixed map from the predicted time to a delay would oscillate, because the backlog is known
+ * late and the effect of a millisecond depends on the number of clients.
  */
 public final class PacingRule {
   public static final Duration INTERVAL = Duration.ofMillis(250);

@@ -8,8 +8,8 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when one checkpoint is probed and which results count (ADR 60). The node and the
- * simulator both use it. Confined to one thread; all times are monotonic nanoseconds.
+ * Decides when one checkpoint is probed and which results count (R22). The node and the simulator
+ * both use it. Confined to one thread; all times are monotonic nanoseconds.
  *
  * <p>Regular probes start at a fixed rate, delayed by a jitter of up to 10% of the interval. Each
  * begins a <em>round</em>, which normally ends with that probe's result. If the probe is overdue,

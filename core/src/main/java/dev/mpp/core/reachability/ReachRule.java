@@ -20,7 +20,7 @@ import java.util.Optional;
  * </pre>
  *
  * <p>This table decides about fencing. A site that reaches its peers but lacks reach hands the role
- * over by a switchover instead (ADR 29).
+ * over by a switchover instead (R21).
  *
  * <p>In quorum mode and for a single site ({@code quorumDecides}), classes without checkpoints are
  * ignored in both the actual and the required reach. That is safe because a site without a quorum

@@ -26,7 +26,10 @@ import java.util.stream.Stream;
 /**
  * The readiness evaluation of one service. Status, {@code mpp ready}, switchover preconditions,
  * {@code /health} and metrics all use this result. Failovers and isolation handovers never wait for
- * it. Immutable. See ADR 35.
+ * it. Immutable.
+ *
+ * <p>Findings never block a failover. A check that cannot run blocks nothing and is never counted
+ * as passed, because some checks can never run in a correct deployment.
  *
  * @param activeFindings findings on the ACTIVE server, most severe first, and then the notes of all
  *     servers. A note is a finding that has passed, and affects no result.

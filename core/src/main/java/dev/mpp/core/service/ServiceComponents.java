@@ -74,8 +74,8 @@ import java.util.function.LongFunction;
  * Creates the components of one service in dependency order. Each component receives only the
  * {@link ServiceContext} and components that were created before it.
  *
- * <p>Only {@link ServiceController} holds this object; it is never passed to a component. See ADR
- * 45.
+ * <p>Only {@link ServiceController} holds this object; it is never passed to a component. See
+ * docs/architecture.md.
  */
 final class ServiceComponents {
   final PromotionState promotionState;

@@ -580,7 +580,7 @@ public final class ServiceController implements RunningService {
   /**
    * Defers the next time-driven evaluation by up to a second if the service is healthy and no
    * operation is in progress. Never defers it beyond the instant at which this site must fence or
-   * may claim. Call directly after {@link #runSteps}. See ADR 55.
+   * may claim. Call directly after {@link #runSteps}. See docs/architecture.md.
    */
   private void deferEvaluationIfSteady(long nowNanos) {
     LeaseClock lease = context.lease();

@@ -75,7 +75,7 @@ public record SiteSettings(
   /**
    * Returns whether a running site can switch to the new settings without fencing or restarting.
    * The lease timings must be unchanged, and a remaining service must keep its local pool. Other
-   * sites and their pools may be added or removed only in quorum mode (ADR 48).
+   * sites and their pools may be added or removed only in quorum mode.
    */
   public boolean canReloadTo(SiteSettings next) {
     return fixedSettings().equals(next.fixedSettings())
@@ -185,7 +185,7 @@ public record SiteSettings(
    *     automatically
    * @param pollIntervalNanos the poll interval of a healthy server
    * @param retryIntervalNanos the poll interval while polls fail
-   * @param fastCrashDetection whether evidence of a crash shortens the retry interval (ADR 54)
+   * @param fastCrashDetection whether evidence of a crash shortens the retry interval (R25)
    * @param siteFailback whether the ACTIVE role switches over automatically to the preferred or
    *     highest-priority site once that site has been ready for the whole hold-down
    * @param maxSwitchoverPauseNanos how long this site stays fenced for a switchover before it takes
@@ -198,7 +198,7 @@ public record SiteSettings(
    * @param managedReplication whether MPP chooses each server's source; otherwise it only starts
    *     and stops what an administrator configured
    * @param failsafe whether the ACTIVE server stays writable without MPP while a replica at another
-   *     site acknowledges its heartbeats (ADR 59)
+   *     site acknowledges its heartbeats (R28)
    * @param failsafeTakeoverDelayNanos how long another site postpones its claim while those
    *     heartbeats arrive
    */

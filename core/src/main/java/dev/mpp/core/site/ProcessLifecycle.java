@@ -419,7 +419,7 @@ final class ProcessLifecycle {
 
   /**
    * During shutdown of a single-site deployment, exits without fencing if all held services can
-   * stay writable without MPP. This is safe because no other site can become ACTIVE (ADR 17).
+   * stay writable without MPP. This is safe because no other site can become ACTIVE (R14).
    */
   private void exitIfWritableUnattended(StepContext step) {
     if (stepDownReason.isEmpty()) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks this node's probes of the service addresses of all sites, and combines them with the
- * peers' reports (ADR 58). Event-loop thread only.
+ * peers' reports (R26). Event-loop thread only.
  */
 final class ServiceAddressTracker {
   private static final class ProbedService {

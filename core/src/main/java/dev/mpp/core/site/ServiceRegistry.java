@@ -88,10 +88,7 @@ final class ServiceRegistry {
    */
   final Map<ServiceName, RunningService> running = new LinkedHashMap<>();
 
-  /**
-   * The running services whose servers MPP fences and promotes. They are evaluated selectively (ADR
-   * 55).
-   */
+  /** The running services whose servers MPP fences and promotes. They are evaluated selectively. */
   final Map<ServiceName, ServiceController> managed = new LinkedHashMap<>();
 
   /** The other running services, whose deadlines are checked after every event. */

@@ -59,9 +59,9 @@ public final class SiteController {
   private static final long SWEEP_INTERVAL_NANOS = 5_000_000L;
 
   /**
-   * With more services than this, evaluation is selective (ADR 55): only ticks check deadlines, a
-   * peer's view affects only the services whose pool changed, and a lease renewal does not trigger
-   * the evaluation of a steady service.
+   * With more services than this, evaluation is selective: only ticks check deadlines, a peer's
+   * view affects only the services whose pool changed, and a lease renewal does not trigger the
+   * evaluation of a steady service.
    */
   private static final int FEW_SERVICES = 8;
 

@@ -16,7 +16,7 @@ import java.util.Set;
 /**
  * Checks whether a reload may remove another site or its pool. A node neither fences nor compares
  * the servers of a site that is no longer in its configuration, so that site must not be writable
- * or have the only copy of a commit. Stateless. See ADR 48.
+ * or have the only copy of a commit. Stateless.
  */
 final class SiteRemovalValidator {
   private SiteRemovalValidator() {}

@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /**
  * Decides which holds are in force at this node. Every node decides for itself, so a hold ends even
- * if its coordinator dies (ADR 50).
+ * if its coordinator dies.
  *
  * <pre>
  * Situation                        The hold lasts

@@ -37,10 +37,13 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The training run from which {@code lib/create-command-cache.sh} creates the JDK's ahead-of-time
- * cache for operator commands (JEP 514, ADR 28).
+ * cache for operator commands (JEP 514).
  *
  * <p>Runs {@code mpp status} against a sample reply on temporary loopback ports. This loads the
  * libraries that most commands need: picocli, gRPC, TLS, protobuf and Jackson.
+ *
+ * <p>The cache contains code that root runs, so it is stored beside the jars, where the user mpp
+ * cannot write.
  */
 @NullMarked
 public final class CacheTraining {

@@ -2,7 +2,7 @@ package dev.mpp.access;
 
 import java.nio.file.Path;
 
-/** The location of the Unix socket on which a node serves operators on its own host (ADR 49). */
+/** The location of the Unix socket on which a node serves operators on its own host. */
 public final class OperatorSocket {
   private OperatorSocket() {}
 

@@ -20,13 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which services start in observe mode, and remembers those that have left it (ADR 46).
+ * Decides which services start in observe mode, and remembers those that have left it.
  *
  * <p>The lease store is authoritative for a service's mode. It is not available at startup,
  * however, and is empty after recovery from quorum loss. This class therefore keeps a copy in the
  * node's own store, so that {@code observe: true} can stay in {@code mpp.yml}.
  *
  * <p>{@link #onSnapshot} runs on the event loop; {@link #startsObserved} is thread-safe.
+ *
+ * <p>Servers are never managed merely because MPP managed them before, since they may be a restored
+ * copy that an operator only wants to observe.
  */
 public final class ObserveModeTracker {
   private static final Logger LOG = LoggerFactory.getLogger(ObserveModeTracker.class);

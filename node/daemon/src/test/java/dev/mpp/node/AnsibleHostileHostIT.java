@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the Ansible playbooks against hosts that forge their results (ADR 66).
+ * Runs the Ansible playbooks against hosts that forge their results.
  *
  * <p>A stand-in host runs Ansible's real modules in a mount namespace with its own {@code /etc},
  * {@code /run} and {@code /var}. A script takes the place of {@code mpp}, whose output the attacker

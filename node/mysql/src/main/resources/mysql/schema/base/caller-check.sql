@@ -1,4 +1,4 @@
--- Procedures that tell MPP and administrators from other accounts (ADR 65).
+-- Procedures that tell MPP and administrators from other accounts.
 --
 -- EXECUTE ON *.* includes this schema, so the first statement of every SQL SECURITY DEFINER procedure checks
 -- its caller. The comparison with MPP's own user name is inline, so that a fence needs no other procedure.

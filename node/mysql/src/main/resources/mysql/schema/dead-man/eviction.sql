@@ -1,5 +1,5 @@
 -- Connection pools reconnect to a fenced server until DNS has changed. While no node uses the server, the run
--- that fenced it therefore stays for three minutes, and kills idle clients every 10 s (ADR 24). On MariaDB, the
+-- that fenced it therefore stays for three minutes, and kills idle clients every 10 s. On MariaDB, the
 -- run that killed the waiting commits stays too, because the other run may be stopping a channel.
 eviction: BEGIN
   DECLARE should_stay, elapsed_seconds INT DEFAULT 0;

@@ -46,7 +46,7 @@ import java.util.function.Supplier;
  *
  * <p>A load balancer closes sessions on DOWN and keeps its routing on UNKNOWN. A server that is not
  * UP is therefore DOWN only if current evidence rules it out. A problem of MPP itself, such as a
- * restart, a lost quorum or an expired lease, is no such evidence (ADR 51).
+ * restart, a lost quorum or an expired lease, is no such evidence.
  *
  * @param lease the maximum usable age of the snapshot and the lease state
  * @param readLagLimit the current {@code read-lag-limit}; a STANDBY that lags by more does not

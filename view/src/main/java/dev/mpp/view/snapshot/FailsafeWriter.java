@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /**
  * The last confirmed writer of a service, while failsafe heartbeats show that it accepts writes
- * (ADR 59). This evidence needs neither a valid lease nor a quorum. Immutable.
+ * (R28). This evidence needs neither a valid lease nor a quorum. Immutable.
  *
  * @param site the writer's site
  * @param replica the in-sync replica whose ACKs keep the writer writable

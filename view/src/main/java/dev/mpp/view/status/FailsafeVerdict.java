@@ -12,7 +12,7 @@ import dev.mpp.view.snapshot.FailsafeWriter;
 import java.util.List;
 import java.util.Optional;
 
-/** Describes a service whose recorded writer needs no lease to stay writable (ADR 59). */
+/** Describes a service whose recorded writer needs no lease to stay writable (R28). */
 record FailsafeVerdict(ServiceEvidence evidence, ServiceProblems problems, FailsafeWriter writer) {
   /**
    * Returns a warning for a service without an ACTIVE site whose last writer may still have a

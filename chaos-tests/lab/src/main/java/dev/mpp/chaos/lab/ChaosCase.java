@@ -66,7 +66,7 @@ public final class ChaosCase implements ListedCase {
     SERVER_FROZEN,
     /**
      * MPP cannot distinguish the fault from a crash, so read_only stays off until the dead-man
-     * switch acts (ADR 32). Meanwhile, the old ACTIVE server must acknowledge no commit, but its
+     * switch acts (R25). Meanwhile, the old ACTIVE server must acknowledge no commit, but its
      * read_only flag alone does not count as a split brain.
      */
     LOOKS_CRASHED,

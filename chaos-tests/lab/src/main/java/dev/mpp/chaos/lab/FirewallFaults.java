@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Cases in which a firewall on the ACTIVE server's host blocks MPP but still admits clients. See
- * R25 in docs/safety.md, and ADR 54.
+ * R25 in docs/safety.md.
  */
 final class FirewallFaults {
   /**

@@ -17,11 +17,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Interrupts the demo's connections without root, using TCP relays (ADR 31). Thread-safe.
+ * Interrupts the demo's connections without root, using TCP relays. Thread-safe.
  *
  * <p>Each server and node listens at a backend address, and a relay occupies its configured address
  * while the process runs. During a fault, the relay finds the process that opened each connection
  * and stalls those that cross a failed link. The demo's own monitoring connections always pass.
+ *
+ * <p>User namespaces could drop real packets, but Ubuntu and container runtimes restrict them by
+ * default. A relay accepts every connection, so an unreachable server looks frozen.
  */
 final class LoopbackNetwork implements AutoCloseable {
   /** The source of a connection. */

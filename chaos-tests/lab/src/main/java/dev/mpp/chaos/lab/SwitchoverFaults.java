@@ -17,7 +17,7 @@ final class SwitchoverFaults {
   private static final Duration PHASE_LIMIT = Duration.ofSeconds(45);
   private static final int MAX_DELAY_MILLIS = 400;
 
-  /** The switchover's progress according to the data sites' journals (ADR 11). */
+  /** The switchover's progress according to the data sites' journals (R7). */
   enum Phase {
     CATCH_UP("switchover (?:\\S+ )?(?:\\S+ -> )?CATCH_UP"),
     /** Requires a router, which only the runs that inject a fault in this phase register. */

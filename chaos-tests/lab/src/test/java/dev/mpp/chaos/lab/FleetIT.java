@@ -16,8 +16,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the fleet benchmark with real servers and enough services for selective evaluation (ADR 55).
- * Does not check performance.
+ * Runs the fleet benchmark with real servers and enough services for selective evaluation. Does not
+ * check performance.
  */
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")

@@ -188,7 +188,7 @@ class InstancePartitionIT {
   /**
    * Asserts, over ten seconds, that both instances never claim to be acting for three seconds in a
    * row. A superseded instance learns of a takeover with a delay, but its stale status enables no
-   * writes (ADR 10).
+   * writes (R32).
    */
   private void assertNoLastingDualActing(String description, String first) {
     long longestOverlapNanos = 0;

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The network of one of a site's two instances (ADR 10): its membership of the LAN group, and the
+ * The network of one of a site's two instances (R32): its membership of the LAN group, and the
  * partitions that affect only its host. Simulation thread only.
  */
 final class SimInstance {

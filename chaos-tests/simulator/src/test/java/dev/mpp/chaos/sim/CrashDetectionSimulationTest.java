@@ -88,7 +88,7 @@ final class CrashDetectionSimulationTest {
     assertFalse(trace().contains("CRASH SUSPECTED"), this::trace);
   }
 
-  /** This firewall looks like a crash, so only the missing ACKs protect the data (ADR 32). */
+  /** This firewall looks like a crash, so only the missing ACKs protect the data (R25). */
   @ParameterizedTest
   @CsvSource({"2,1", "2,2", "3,1"})
   void oldServerAcknowledgesNothingAfterFirewallAdmittedOnlyClients(int sites, int servers) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulates individual scenarios of semi-sync replica selection and promotion with several servers.
- * See ADR 25.
+ * See rule R19.
  */
 @SuppressWarnings("NullAway.Init")
 final class MultiServerSimulationTest {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests, on simulated time, that faults which need no fence cause none (ADR 78). */
+/** Tests, on simulated time, that faults which need no fence cause none. */
 @SuppressWarnings("NullAway.Init")
 final class NeedlessFenceSimulationTest {
   private static final long MS = SimWorld.MS;

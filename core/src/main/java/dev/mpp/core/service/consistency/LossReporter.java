@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise                                                           UNKNOWN
  * </pre>
  *
- * <p>Event-loop thread only. See ADRs 33, 76 and 77.
+ * <p>Event-loop thread only. See docs/concepts/replication.md.
  */
 public final class LossReporter {
 

@@ -88,7 +88,7 @@ public final class UnsentWriteDetector {
 
   /**
    * Marks all other servers as inconsistent if the read-only last writer has recorded unlogged
-   * writes, and no other site has claimed the role. That server then has the only copy (ADR 77).
+   * writes, and no other site has claimed the role. That server then has the only copy (R18).
    */
   void detectUnloggedWrites(ServerObservation server, StepContext step) {
     LeaseEntry entry = lease.entry();

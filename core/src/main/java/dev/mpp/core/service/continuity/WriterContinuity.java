@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * How the ACTIVE server continues while its node is down or has no lease. A single site uses the
- * replica check (ADR 17), and every other deployment uses permits (ADR 59).
+ * replica check (R14), and every other deployment uses permits (R28).
  *
  * <p>The answers serve availability. Safety rests on {@link WritabilityRule}. Event-loop thread
  * only.

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defers the startup fence while this process looks for a server that the previous process left
- * writable, so that the server can continue as the ACTIVE server without a fence (ADR 17, R30). No
+ * writable, so that the server can continue as the ACTIVE server without a fence (R14, R30). No
  * server is promoted during the discovery. Event-loop thread only.
  */
 public final class WriterDiscovery {

@@ -1,6 +1,6 @@
 /**
  * Failsafe mode, in which the ACTIVE server stays writable without MPP while the in-sync replica
- * acknowledges its heartbeats. See ADR 59.
+ * acknowledges its heartbeats. See rule R28.
  */
 @NullMarked
 package dev.mpp.core.service.failsafe;

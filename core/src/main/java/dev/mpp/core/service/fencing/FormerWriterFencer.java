@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fences another site's former ACTIVE server in place of that site's node (R34, ADR 74).
+ * Fences another site's former ACTIVE server in place of that site's node (R34).
  *
  * <ul>
  *   <li>After a claim, a writer that is still running is fenced first, and a local replica receives

@@ -20,7 +20,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shortens the detection of a crashed ACTIVE server (ADR 54). Event-loop thread only.
+ * Shortens the detection of a crashed ACTIVE server (R25). Event-loop thread only.
  *
  * <p>When the server's connections are reset or refused, every site polls its replicas immediately.
  * If they have all lost their connections too, the ACTIVE site repeats its own poll without the
@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * evidence, so the evidence never replaces the fence or the stop of the semi-sync replica (safety
  * rule R25). The evidence is used only while the server cannot acknowledge a commit without that
  * replica.
+ *
+ * <p>Only the interval between polls changes. A lower failure count would also apply to timeouts
+ * and to asynchronous replication.
  */
 public final class CrashDetector {
   private static final long REPLICA_POLL_NANOS = 20_000_000L;

@@ -15,8 +15,8 @@ import java.util.List;
 
 /**
  * Decides whether timed-out polls leave the ACTIVE server unfenced, because no other server could
- * take over (ADR 78). The dead-man switch and all other reasons to fence still apply. Event-loop
- * thread only.
+ * take over. The dead-man switch and all other reasons to fence still apply. Event-loop thread
+ * only.
  */
 final class FutileFenceRule {
   /** How long a fence is withheld if it could help in another way than by a failover. */

@@ -164,7 +164,7 @@ public final class HoldDownController {
   /**
    * Re-evaluates failed servers whose hold-down has passed and whose data is proven clean. While no
    * server is ACTIVE, a server with every acknowledged commit skips the hold-down, which would only
-   * prolong the outage instead of preventing flapping (ADR 7).
+   * prolong the outage instead of preventing flapping.
    */
   public void recoverProvenServers(StepContext step) {
     localPool.pool().servers().forEach(poolServer -> updateAdmission(poolServer, step));

@@ -16,11 +16,14 @@ import dev.mpp.core.text.PlainText;
 import java.util.Optional;
 
 /**
- * Decides what the health of this site's service address means for one service (R26, ADR 58).
+ * Decides what the health of this site's service address means for one service (R26).
  *
  * <p>A failing address never fences a server, prevents a failover or makes the pool FAIL. It
  * permits a switchover away from this site, and prevents switchovers to this site until the address
  * has answered for the whole hold-down. Event-loop thread only.
+ *
+ * <p>A failing address does not make the pool FAIL. The health checks would then remove the read
+ * port's server, and the address could never prove its recovery.
  */
 public final class ServiceAddressMonitor {
   private final SiteId localSite;

@@ -14,13 +14,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tracks whether this site is isolated from the clients of one service (ADR 29).
+ * Tracks whether this site is isolated from the clients of one service (R21).
  *
  * <p>Isolation never fences a server and never prevents a failover. It starts a switchover away
  * from this site, prevents switchovers to this site, and makes the pool FAIL while another site
  * serves. The last two effects outlast the isolation by the hold-down, so that a flapping uplink
  * moves the role only once. A failing service address also separates the site from its clients; see
  * {@link #address}. Event-loop thread only.
+ *
+ * <p>Isolation alone never fences a server, because a writable server that only some clients reach
+ * is better than none.
  */
 public final class SiteIsolation {
   private static final String REMEDY =

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports a split brain at the site that lost the role, until its data is reconciled (ADR 30).
+ * Reports a split brain at the site that lost the role, until its data is reconciled (P11).
  *
  * <p>The record belongs to the server that was ACTIVE here, and survives a restart of MPP. It ends
  * when that server replicates without errant transactions, or is ACTIVE again. Event-loop thread

@@ -246,7 +246,7 @@ public final class ServiceRequestHandler {
     return overrides.find(server).flatMap(OverrideView::holdPurpose).filter(HoldPurpose::isCopying);
   }
 
-  /** Only {@code mpp recover --reseeded} ends the hold of a copy (ADR 47). */
+  /** Only {@code mpp recover --reseeded} ends the hold of a copy. */
   private Optional<OperatorResult> refuseDuringCopy(ServerAddress server) {
     return findCopyHold(server)
         .map(

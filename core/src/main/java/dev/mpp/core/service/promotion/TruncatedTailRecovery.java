@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@code init-rpl-role=SLAVE}, MariaDB's crash recovery removes the commits that were
  * waiting for a semi-sync ACK. Replicas may already have applied them, and would all become errant
  * if a server without them were promoted. No client saw these commits succeed, so the recovery is
- * best effort: after its timeout the promotion proceeds. Event-loop thread only. See ADR 32.
+ * best effort: after its timeout the promotion proceeds. Event-loop thread only. See rule R25.
  */
 public final class TruncatedTailRecovery {
   /** How much later than the last ACTIVE server a replica may restart and still be considered. */

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class only stops I/O threads and orders the candidates. Each assignment still takes all
  * steps of R19, so no acknowledged commit depends on this state, which is not stored. Event-loop
- * thread only. See ADR 25.
+ * thread only. See rule R19.
  */
 final class PlannedReplacement {
   /** Covers stopping the successor and removing the current replica from the in-sync set. */

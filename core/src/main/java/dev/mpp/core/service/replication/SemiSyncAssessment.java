@@ -3,7 +3,7 @@ package dev.mpp.core.service.replication;
 /**
  * The values, apart from the phase, on which the next semi-sync step depends.
  *
- * @param usesAssignments whether the service has more than two servers (ADR 25)
+ * @param usesAssignments whether the service has more than two servers (R19)
  * @param semiSyncOn whether the ACTIVE server's last poll showed that commits wait for ACKs
  * @param readyToEnable whether the replica is healthy and has nearly caught up, and no backoff is
  *     running; used while semi-sync is off
@@ -34,7 +34,7 @@ record SemiSyncAssessment(
     }
   }
 
-  /** What {@code semi-sync-strict} demands at present (ADR 34). */
+  /** What {@code semi-sync-strict} demands at present. */
   enum Strictness {
     /** Strict mode is off or overridden, or writes are suspended. */
     ASYNC_ALLOWED,

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the single replica that sends semi-sync ACKs to the local ACTIVE server when the service
- * has more than two servers (ADR 25).
+ * has more than two servers (R19).
  *
  * <p>A commit completes on the first ACK, so only one replica may acknowledge. This site publishes
  * the assignment in its view, and the replica's site enables ACKs for one connection. No replica

@@ -34,7 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Where MPP would otherwise release waiting commits, the server is fenced, which fails them. The
  * following promotion stops before its last step and leaves the server ACTIVE but read-only.
  * Replicas connect to that server as usual, and writes resume once one of them is in the in-sync
- * set. Event-loop thread only. See ADR 34.
+ * set. Event-loop thread only.
+ *
+ * <p>The server stays ACTIVE while it is read-only, so that replicas connect and DNS serves readers
+ * as usual. Commits must not wait indefinitely instead: they hold locks, and on MariaDB a client's
+ * timeout can complete them without an ACK.
  */
 public final class StrictSemiSync {
   /**

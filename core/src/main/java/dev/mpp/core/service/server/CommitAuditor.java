@@ -24,7 +24,11 @@ import org.jspecify.annotations.Nullable;
  * server's count of commits without an ACK did not change. A fence raises that count itself, so the
  * last observation is the value that MPP's fence or the dead-man switch read before. Polls that saw
  * a higher value than the server's record of the fence are discarded. The audit is stored with the
- * server's persistent state. Event-loop thread only. See ADR 33.
+ * server's persistent state. Event-loop thread only. See docs/concepts/replication.md.
+ *
+ * <p>Missing evidence never gives the verdict "none lost". The dead-man event records its count
+ * only after the kills, because an earlier write would queue behind the pending read_only statement
+ * and delay the fence.
  */
 public final class CommitAuditor {
   /** More than the attempts of one fence whose kills a poll is likely to see separately. */
@@ -182,7 +186,7 @@ public final class CommitAuditor {
 
   /**
    * Records that the read-only server may have acknowledged an {@code XA COMMIT}, which neither the
-   * fence nor semi-sync prevents (ADR 73).
+   * fence nor semi-sync prevents.
    */
   public void onXaCommit(ServerFacts facts) {
     boolean recorded =

@@ -89,7 +89,7 @@ public final class DeadManEvidence {
     lockExtension = Optional.empty();
   }
 
-  /** Records whether the server belongs to a single site's pool of several servers (ADR 17). */
+  /** Records whether the server belongs to a single site's pool of several servers (R14). */
   public void recordChecksReplicas(boolean checks) {
     checksReplicas = checks;
   }

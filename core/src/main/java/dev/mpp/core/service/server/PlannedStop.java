@@ -1,8 +1,8 @@
 package dev.mpp.core.service.server;
 
 /**
- * Whether a local server's supervisor has announced that it is about to stop the server (ADR 72).
- * Times are monotonic. Event-loop thread only.
+ * Whether a local server's supervisor has announced that it is about to stop the server. Times are
+ * monotonic. Event-loop thread only.
  */
 public final class PlannedStop {
   /** The message of a server that is withdrawn. */

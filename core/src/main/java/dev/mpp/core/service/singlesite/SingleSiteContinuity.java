@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the ACTIVE server of a single-site deployment writable while MPP is down, because no other
- * node could promote a replacement (ADR 17).
+ * node could promote a replacement (R14).
  *
  * <p>The server gets a <i>replica list</i> ({@link SiteCommand.KeepWritableUnattended}). Its
  * dead-man switch then checks whether one of these replicas is still connected:

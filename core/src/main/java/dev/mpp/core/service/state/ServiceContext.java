@@ -12,7 +12,8 @@ import dev.mpp.core.settings.SiteSettings;
  * The basic state that the components of one service share. Event-loop thread only.
  *
  * <p>The context contains no coordinator: none of its members fences, promotes or changes
- * replication. A component that needs another component names it in its constructor. See ADR 45.
+ * replication. A component that needs another component names it in its constructor. See
+ * docs/architecture.md.
  *
  * <p>The members are mutable but never replaced, not even by a reload, so a component may keep
  * references to them.

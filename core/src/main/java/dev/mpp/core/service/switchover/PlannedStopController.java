@@ -26,10 +26,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Prepares a local server for its stop, as in a reboot (ADR 72). An ACTIVE server gets one
- * switchover. Afterwards, or if none is possible, the server is withdrawn: it is fenced and counts
- * as failed until a poll has found it down. Nothing here makes a server writable. Event-loop thread
- * only.
+ * Prepares a local server for its stop, as in a reboot. An ACTIVE server gets one switchover.
+ * Afterwards, or if none is possible, the server is withdrawn: it is fenced and counts as failed
+ * until a poll has found it down. Nothing here makes a server writable. Event-loop thread only.
+ *
+ * <p>The state is kept in memory, because a stored override would outlive the reboot and conflict
+ * with an operator's override.
  */
 public final class PlannedStopController {
   private static final long HANDOVER_TIMEOUT_NANOS = 20_000_000_000L;

@@ -21,9 +21,9 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests a traffic hold for a planned switchover and waits for the routers to acknowledge it (ADR
- * 50). Routers can only postpone the fence of that switchover, by at most {@code switchover-drain};
- * no other fence and no promotion consults this class. Event-loop thread only.
+ * Requests a traffic hold for a planned switchover and waits for the routers to acknowledge it.
+ * Routers can only postpone the fence of that switchover, by at most {@code switchover-drain}; no
+ * other fence and no promotion consults this class. Event-loop thread only.
  */
 public final class TrafficDrain {
   /**

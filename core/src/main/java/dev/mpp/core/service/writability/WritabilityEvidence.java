@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param lockReleasedAtNanos when MPP stopped refreshing the dead-man lock; {@link
  *     LeaseClock#NEVER} if the lock is known to have ended long enough ago
  * @param lockExtension present if another process of the site may have extended the lock
- * @param replicaCheck present if the server stays writable while it has a replica (ADR 17)
+ * @param replicaCheck present if the server stays writable while it has a replica (R14)
  * @param permit present if the lease store records that the server can obtain permits (R28)
  */
 public record WritabilityEvidence(
@@ -58,7 +58,7 @@ public record WritabilityEvidence(
 
   /** Which process may have kept the dead-man switch from acting. */
   public enum ExtendedBy {
-    /** This process or its predecessor, for a planned restart (ADR 16). */
+    /** This process or its predecessor, for a planned restart (R13). */
     RESTART,
     /** The site's other instance, while it was in control. */
     OTHER_INSTANCE

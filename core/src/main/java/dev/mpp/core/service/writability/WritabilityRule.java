@@ -21,7 +21,7 @@ import java.util.Optional;
  * other instance, the replica check of a single site, and the permit.
  *
  * <p>The table is in docs/safety.md under "When a server may accept writes", and {@link #assess}
- * has its rows in the same order. The methods read no clock and change nothing. See ADR 62.
+ * has its rows in the same order. The methods read no clock and change nothing. See docs/safety.md.
  */
 public final class WritabilityRule {
   /**

@@ -1,6 +1,6 @@
 /**
  * The rule that tells until when a server may accept writes. It uses no other part of a service.
- * See ADR 62.
+ * See docs/safety.md.
  */
 @NullMarked
 package dev.mpp.core.service.writability;

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests the preparation of a server whose supervisor is about to stop it (ADR 72). */
+/** Tests the preparation of a server whose supervisor is about to stop it. */
 final class PlannedStopTest extends ControllerFixture {
   private static final SiteEvent STOP =
       new SiteEvent.OperatorPrepareStop(SERVICE, FIRST_SERVER, "systemd", "reboot");

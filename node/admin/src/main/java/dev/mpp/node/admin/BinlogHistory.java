@@ -29,7 +29,7 @@ import java.util.UUID;
 /**
  * Keeps point-in-time recovery possible when a rejoin or reseed deletes a server's binary logs. The
  * ACTIVE server's logs normally hold the same transactions. Files that they do not cover, or for
- * which this is in doubt, go to a {@link BinlogArchive}. Methods block. See ADR 69.
+ * which this is in doubt, go to a {@link BinlogArchive}. Methods block.
  *
  * <p>The archive omits the discarded transactions, because a recovery that replayed them would
  * differ from the service's data.

@@ -33,7 +33,7 @@ import java.util.Optional;
 
 /**
  * Searches a former ACTIVE server's binary log for evidence that clients saw its errant
- * transactions succeed. Changes nothing. See ADR 76.
+ * transactions succeed. Changes nothing. See docs/concepts/replication.md.
  *
  * <p>A file ends with a Rotate event if the server kept running, with a Stop event if it was shut
  * down, and with neither if it crashed. A promotion commits a transaction, so errant transactions

@@ -23,8 +23,7 @@ import java.util.TreeMap;
 
 /**
  * Makes the ACTIVE server use up discarded GTIDs, so that new data never gets one of them. A reader
- * that has seen the old transaction would skip the new one. Methods block and can be repeated. See
- * ADR 69.
+ * that has seen the old transaction would skip the new one. Methods block and can be repeated.
  *
  * <ul>
  *   <li>MySQL: the ACTIVE server commits an empty transaction for each GTID. This waits until no
@@ -32,6 +31,9 @@ import java.util.TreeMap;
  *   <li>MariaDB: the ACTIVE server skips past the sequence numbers, unless its promotion has done
  *       so. A server that has the rows still looks errant, because they have another server ID.
  * </ul>
+ *
+ * <p>A new UUID would need a restart, and would not protect GTIDs that the server had only
+ * replicated.
  *
  * @param active a session on the ACTIVE server, of an administrator or of automatic rejoin
  * @param otherServers the pool servers other than the ACTIVE server and the one that is repaired

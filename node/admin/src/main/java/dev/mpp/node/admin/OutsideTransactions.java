@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * The errant transactions that a server outside the service wrote, and that arrived through a named
  * replication channel. They must never be reverted, and their GTIDs must never be reserved: the
  * ACTIVE server would skip them when the source sends them, and no server would have the rows. See
- * ADR 70.
+ * docs/safety.md.
  *
  * <p>The origin of a GTID decides, so the result does not depend on {@code mpp.yml} naming the
  * channel. An origin that cannot be matched to a server of the service counts as outside. The

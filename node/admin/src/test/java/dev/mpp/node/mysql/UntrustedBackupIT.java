@@ -24,9 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs {@code mpp-seed-ssh} as root with real MariaDB programs, against a forged backup and data
- * directories whose owner is hostile (ADR 66). Scripts take the place of {@code ssh}, so that a
- * test can act between the steps, and of {@code systemctl}. {@link PhysicalCopyIT} uses a real
- * sshd.
+ * directories whose owner is hostile. Scripts take the place of {@code ssh}, so that a test can act
+ * between the steps, and of {@code systemctl}. {@link PhysicalCopyIT} uses a real sshd.
  */
 final class UntrustedBackupIT {
   private static final Path SCRIPT = Path.of("../../deploy/dist/mpp-seed-ssh").toAbsolutePath();

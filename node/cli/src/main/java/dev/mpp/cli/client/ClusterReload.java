@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Reloads {@code mpp.yml} on all nodes. No node applies its file until every node has validated its
- * own. The second phase is not atomic, but a repeated run completes it. See ADR 49.
+ * own. The second phase is not atomic, but a repeated run completes it.
  */
 public final class ClusterReload {
   /** Validation may run password commands, which can outlast the usual response timeout. */

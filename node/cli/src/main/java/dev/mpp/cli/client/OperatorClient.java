@@ -64,7 +64,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A gRPC client for the operator API that tries the configured nodes until one answers. Finds the
  * node of another site in a status reply, and connects to that node directly with the operator's
- * certificate (ADR 49). Supports one call at a time.
+ * certificate. Supports one call at a time.
+ *
+ * <p>The CLI routes commands itself. Forwarding would require nodes to trust a site certificate's
+ * claim about an operator.
  */
 public final class OperatorClient {
   static final int DEFAULT_PORT = 7402;

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Stages the output of {@code mpp init} (ADR 46). Not thread-safe.
+ * Stages the output of {@code mpp init}. Not thread-safe.
  *
  * <pre>
  * ca/          the CA and its key, which no host receives

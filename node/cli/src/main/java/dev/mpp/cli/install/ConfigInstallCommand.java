@@ -37,7 +37,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code mpp config install}, which sets up one host from its bundle (ADR 83). */
+/** Implements {@code mpp config install}, which sets up one host from its bundle. */
 @Command(
     name = "install",
     description = {

@@ -11,7 +11,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Plans the changes to this host's systemd units. Starts and stops nothing. Not thread-safe. */
+/**
+ * Plans the changes to this host's systemd units. Starts and stops nothing. Not thread-safe.
+ *
+ * <p>The database's unit is ordered after mpp-started.target. Ordering it after the node's own unit
+ * would delay the database for minutes while a node fails to start.
+ */
 final class SystemdUnits {
   static final String NODE_UNIT = "mpp.service";
 
@@ -91,7 +96,7 @@ final class SystemdUnits {
     }
   }
 
-  /** Plans the drop-in that runs the stop hook (ADR 72). An empty drop-in turns the hook off. */
+  /** Plans the drop-in that runs the stop hook. An empty drop-in turns the hook off. */
   void planStopHook(String unit, ServerAddress server) throws IOException {
     Path dropIn = UNIT_DIRECTORY.resolve(unit + ".d/mpp.conf");
     boolean needsAddress = LocalHost.findLocalAddresses(server.host()).isEmpty();

@@ -1,4 +1,4 @@
-/** Installs a bundle of {@code mpp init} on a host: {@code mpp config install} (ADR 83). */
+/** Installs a bundle of {@code mpp init} on a host: {@code mpp config install}. */
 @NullMarked
 package dev.mpp.cli.install;
 

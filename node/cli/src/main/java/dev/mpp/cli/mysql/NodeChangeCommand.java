@@ -32,7 +32,10 @@ import picocli.CommandLine.Parameters;
 /**
  * Brings the running nodes, the database accounts and the Raft voters in line with one site's entry
  * in {@code mpp.yml}. Every step starts from the observed state, so an interrupted command can be
- * run again. See ADR 48.
+ * run again.
+ *
+ * <p>The accounts of the old address are dropped before the voters change, because the Raft
+ * membership is the only record of that address.
  */
 public abstract class NodeChangeCommand extends DirectSqlCommand {
   private static final String COMMON_HELP =

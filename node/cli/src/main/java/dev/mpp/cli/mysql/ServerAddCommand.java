@@ -45,7 +45,11 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code mpp server add}. The server is held out of service from before it joins the
- * pool until it replicates. The hold also tells a later run where to resume. See ADR 47.
+ * pool until it replicates. The hold also tells a later run where to resume.
+ *
+ * <p>A logical copy fails on DDL instead of blocking it, which would stall the application. A
+ * physical copy's command comes from the command line, so that a configuration file cannot make
+ * root run it.
  */
 @Command(
     name = "add",

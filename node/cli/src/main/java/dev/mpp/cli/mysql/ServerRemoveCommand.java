@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
 /**
  * Implements {@code mpp server remove}. The server keeps the transactions that it has acknowledged
  * until its node accepts the reload, which shows that no commit depends on the server. The node's
- * record of the server is deleted last, so that a later run can resume. See ADR 47.
+ * record of the server is deleted last, so that a later run can resume.
  */
 @Command(
     name = "remove",

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code mpp server prepare-stop}, which the database's systemd unit runs (ADR 72). */
+/** Implements {@code mpp server prepare-stop}, which the database's systemd unit runs. */
 @Command(
     name = "prepare-stop",
     description = {

@@ -11,7 +11,11 @@ import java.util.Optional;
 
 /**
  * Generates {@code proxysql.sql}. Unlike the other integration files, its statements depend on the
- * servers' version and on whether a service has a ProxySQL publisher. See ADR 71.
+ * servers' version and on whether a service has a ProxySQL publisher. See
+ * docs/concepts/publishers.md.
+ *
+ * <p>With a publisher, ProxySQL's monitor must select no servers: a server whose disk hangs keeps
+ * read_only off, so the two would undo each other's changes.
  *
  * @param version the oldest version of the services' servers; empty if unknown
  */

@@ -7,8 +7,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 
 /**
  * Creates and parses Raft member IDs. A site's first storage uses the site name. A replacement uses
- * {@code name~xxxxxxxx}, so that its votes are never confused with those of the lost storage (ADR
- * 12). A site's second instance uses {@code name.instance}, which never changes because it does not
+ * {@code name~xxxxxxxx}, so that its votes are never confused with those of the lost storage (A2).
+ * A site's second instance uses {@code name.instance}, which never changes because it does not
  * vote.
  */
 public final class RaftMemberIds {

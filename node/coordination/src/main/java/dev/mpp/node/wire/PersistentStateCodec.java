@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * Converts the state that the controller persists to and from protobuf. Decoding never drops a part
  * that it cannot interpret: that part counts against the server, or the record is rejected.
- * Stateless. See ADR 64.
+ * Stateless. See docs/architecture.md.
  */
 public final class PersistentStateCodec {
   private static final String UNKNOWN_FIELDS_CAUSE =

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves the operator API on a Unix socket. File permissions admit root, the node's user and, if
- * the node runs in the group {@code mpp}, that group. See ADR 49.
+ * the node runs in the group {@code mpp}, that group.
  */
 public final class LocalOperatorServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalOperatorServer.class);

@@ -14,7 +14,10 @@ import java.util.Set;
 /**
  * The DNS names of a service at one site whose addresses do not depend on any role. SRV records
  * point only to these names, so a client that caches addresses, as the JVM does, still follows a
- * failover (ADR 52). Immutable.
+ * failover. Immutable.
+ *
+ * <p>Names derive from addresses. With numbered servers, removing one would change the address
+ * behind a cached name.
  */
 final class StableNames {
   private final SiteAddress site;

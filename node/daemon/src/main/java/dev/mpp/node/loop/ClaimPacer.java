@@ -12,12 +12,14 @@ import java.util.function.Consumer;
 /**
  * Delays lease claims while many other services wait for their Raft proposals to commit. A granted
  * lease must be used within seconds, so a node that claims more leases than it can handle loses
- * them and has to start again. Failovers that have begun therefore take precedence over new ones
- * (ADR 55).
+ * them and has to start again. Failovers that have begun therefore take precedence over new ones.
  *
  * <p>Delaying or dropping a claim is safe, because the network may do the same: the lease counts
  * from the creation of the claim (safety rule R1), and the service repeats the claim. Times are
  * monotonic. Event-loop thread only.
+ *
+ * <p>A fixed limit on concurrent failovers would slow down a fast machine, because a promotion
+ * mostly waits for servers.
  */
 final class ClaimPacer {
   /** Claims are sent at once while fewer services than this wait for a proposal. */

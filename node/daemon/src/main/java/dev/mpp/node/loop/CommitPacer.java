@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies {@link PacingRule} to the ACTIVE servers of this site whose service has a {@code
  * failover-budget}. It only reads the snapshot, so fencing and promotion cannot depend on it. While
- * the successor keeps up, it sends nothing to the server. See ADR 80.
+ * the successor keeps up, it sends nothing to the server.
  */
 public final class CommitPacer extends PeriodicWorker {
   /** Shorter breaks do not end a period of pacing in the journal. */

@@ -52,6 +52,9 @@ import org.slf4j.LoggerFactory;
  * on the lease store alone. If isolated from that too, it assumes a failover after two lease
  * durations and, not knowing when, keeps repeating the last round. State is confined to this task's
  * thread.
+ *
+ * <p>Safety does not depend on this class, because the server is already read-only. Locking the
+ * accounts instead would also keep them from reading.
  */
 public final class StaleClientEvictor extends PeriodicWorker {
   private static final Logger LOG = LoggerFactory.getLogger(StaleClientEvictor.class);

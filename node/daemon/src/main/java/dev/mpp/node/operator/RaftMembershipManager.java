@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 
 /**
  * Adds, removes and replaces Raft voters on an operator's command, with checks that preserve a
- * quorum. The change itself is one committed entry (ADR 12).
+ * quorum. The change itself is one committed entry (A2).
  *
  * <pre>
  * Command  Refused if

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the probes of every site's service addresses, and posts the results to the event loop
- * (ADR 58). Only the worker thread posts, so that a result cannot overtake a configuration change.
+ * (R26). Only the worker thread posts, so that a result cannot overtake a configuration change.
  */
 public final class ServiceAddressProber extends PeriodicWorker {
   private static final Duration TICK = Duration.ofMillis(100);

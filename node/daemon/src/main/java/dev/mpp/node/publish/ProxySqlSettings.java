@@ -13,7 +13,9 @@ import java.util.Optional;
 /**
  * Finds the runtime settings with which ProxySQL repeats or loses writes, or stops carrying them.
  * Changes nothing, because most of these settings also apply to other services. Not thread-safe.
- * See ADR 71.
+ * See docs/concepts/publishers.md.
+ *
+ * <p>Unsafe settings are reported and not changed, because the instance may serve other databases.
  */
 final class ProxySqlSettings {
   private static final String RETRIES = "mysql-query_retries_on_failure";

@@ -1,4 +1,7 @@
-/** Publishes each service's routing to proxies and key-value stores. See ADR 51. */
+/**
+ * Publishes each service's routing to proxies and key-value stores. See
+ * docs/concepts/publishers.md.
+ */
 @NullMarked
 package dev.mpp.node.publish;
 

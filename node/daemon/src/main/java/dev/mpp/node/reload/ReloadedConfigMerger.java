@@ -80,8 +80,8 @@ record ReloadedConfigMerger(MppConfig running, MppConfig fromFile, boolean pairM
   }
 
   /**
-   * Returns whether other sites can be added, moved and removed now (ADR 48). If this site's own
-   * endpoints change too, as with new top-level ports, all such changes wait for the restart.
+   * Returns whether other sites can be added, moved and removed now. If this site's own endpoints
+   * change too, as with new top-level ports, all such changes wait for the restart.
    */
   private boolean canChangeOtherSites() {
     return running.mode() == MppConfig.Mode.QUORUM

@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * Inspects the errant transactions of this site's servers for the ACTIVE site's loss report, and
  * implements {@code auto-rejoin}: reverts them if that report expects no loss, and clears errant
  * transactions that change no rows at any time. The controller then restarts replication as it does
- * after {@code mpp rejoin}. Handles one server at a time, on its own thread. See ADRs 75 and 76.
+ * after {@code mpp rejoin}. Handles one server at a time, on its own thread.
  */
 public final class AutoRejoinWorker extends PeriodicWorker {
   private static final Logger LOG = LoggerFactory.getLogger(AutoRejoinWorker.class);

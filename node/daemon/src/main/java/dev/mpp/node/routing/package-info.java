@@ -1,4 +1,4 @@
-/** Tells proxies and applications where to send traffic and when to hold it (ADR 50). */
+/** Tells proxies and applications where to send traffic and when to hold it. */
 @NullMarked
 package dev.mpp.node.routing;
 

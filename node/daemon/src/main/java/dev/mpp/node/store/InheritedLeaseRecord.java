@@ -5,7 +5,7 @@ import dev.mpp.core.model.ServiceName;
 import java.util.List;
 
 /**
- * A lease that a process passes to its successor in a planned restart (ADR 16).
+ * A lease that a process passes to its successor in a planned restart (R13).
  *
  * @param graceNanos the restart grace period
  * @param activeServers the local servers that were ACTIVE when the process exited

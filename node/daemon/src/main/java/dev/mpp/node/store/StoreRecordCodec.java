@@ -17,7 +17,8 @@ import java.util.Optional;
 
 /**
  * Converts this package's records to and from the messages of {@code node_store.proto}. The
- * decoders throw {@link IllegalArgumentException} for a malformed record. Stateless. See ADR 64.
+ * decoders throw {@link IllegalArgumentException} for a malformed record. Stateless. See
+ * docs/architecture.md.
  */
 public final class StoreRecordCodec {
   private StoreRecordCodec() {}

@@ -35,6 +35,9 @@ import org.slf4j.LoggerFactory;
  * <p>Only the announcement of a connected node can activate a level, because a disconnected node
  * may have been downgraded. An outdated node stays outdated until it announces otherwise or is no
  * longer a member.
+ *
+ * <p>A silent node counts as old. Whatever the previous release can do stays in that release's
+ * format and never waits for the gate, so that a downgrade is possible while the gate is closed.
  */
 public final class FeatureGate {
   private static final Logger LOG = LoggerFactory.getLogger(FeatureGate.class);

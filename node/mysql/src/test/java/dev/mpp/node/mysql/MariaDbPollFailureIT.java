@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs {@link PollFailureContract} against MariaDB. */
 class MariaDbPollFailureIT extends PollFailureContract {
-  /** Every poll of MariaDB calls {@code mpp.show_status}, which the test makes slow (ADR 78). */
+  /** Every poll of MariaDB calls {@code mpp.show_status}, which the test makes slow. */
   @Test
   void extendsPollWhileActiveServerAnswersSimpleStatements() throws Exception {
     ServerProcess db = startPrepared(76);

@@ -253,7 +253,7 @@ final class ConfigReader {
         && !selectsSemiSyncReplica) {
       service.setDefault("rpo", ServiceConfig.Rpo.AVAILABILITY);
     }
-    // A permit needs the ACKs of another site, and a lease store with a quorum (ADR 59).
+    // A permit needs the ACKs of another site, and a lease store with a quorum (R28).
     service.setDefault(
         "failsafe",
         !cluster

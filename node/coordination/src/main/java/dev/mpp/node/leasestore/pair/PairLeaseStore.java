@@ -434,9 +434,9 @@ public final class PairLeaseStore implements LeaseStore {
   }
 
   /**
-   * Returns whether the peer acknowledges a message that this process has not sent yet (ADR 67).
-   * The peer would never repeat the registers that the process has forgotten. It sends all of them
-   * to a new process, which is why a rollback of the disk alone needs no detection.
+   * Returns whether the peer acknowledges a message that this process has not sent yet. The peer
+   * would never repeat the registers that the process has forgotten. It sends all of them to a new
+   * process, which is why a rollback of the disk alone needs no detection.
    */
   private boolean provesMemoryRollback(PairMessage message) {
     return message.receiverIncarnation().equals(config.incarnation())

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * append queue enabled, queued entries are invisible to votes and commits, and any request with the
  * same first index counts as a duplicate. With the queue disabled, as here, a duplicate is
  * acknowledged from memory. This proxy therefore admits requests one at a time and keeps
- * acknowledgements in order. It also reconciles the log with a received snapshot. See ADR 37.
+ * acknowledgements in order. It also reconciles the log with a received snapshot. See
+ * docs/safety.md.
  */
 final class DurableAppendProxy implements InvocationHandler {
   private static final long DISK_TIMEOUT_MILLIS = 500;

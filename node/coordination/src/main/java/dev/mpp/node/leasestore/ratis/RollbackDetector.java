@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Detects that the local voter's storage has gone back in time, and then keeps the voter out of
- * elections and commits (assumption A2 of safety.md, ADR 67). Thread-safe.
+ * elections and commits (assumption A2 of safety.md). Thread-safe.
  *
  * <p>Every vote, append and probe, and every reply, carries all progress marks that its sender
  * knows. The receiver checks the marks that it issued itself ({@link StorageHistory}) before it

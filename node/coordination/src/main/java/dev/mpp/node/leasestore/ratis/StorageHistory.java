@@ -26,7 +26,7 @@ import org.apache.ratis.io.CorruptedFileException;
 
 /**
  * Issues the local member's progress marks, and recognizes a mark that the storage has forgotten.
- * Thread-safe. See ADR 67.
+ * Thread-safe. See docs/safety.md.
  *
  * <p>A mark states only what is on disk and cannot be undone within its term, so no crash can leave
  * the storage behind a mark. A mark is compared with the run that issued it instead of the current

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Restores old copies of the storage of real Raft members (ADR 67). */
+/** Restores old copies of the storage of real Raft members. */
 class RollbackDetectionIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String SEND_POINT = "GrpcServicesImpl.sendRequest";

@@ -24,7 +24,7 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests single votes and acknowledgements of a real member around a rollback (ADR 67). */
+/** Tests single votes and acknowledgements of a real member around a rollback. */
 class RolledBackVoteIT extends ScriptedPeersTestBase {
   private static final SiteId SITE = new SiteId("site1");
 

@@ -3,7 +3,7 @@ package dev.mpp.node.mysql.account;
 import java.util.List;
 
 /**
- * The named replication channels that follow the ACTIVE role, and the role of one server (ADR 70).
+ * The named replication channels that follow the ACTIVE role, and the role of one server.
  *
  * @param names the channels in {@code outside-channels}; empty if this process must not control any
  * @param active whether the lease store confirms the server as ACTIVE, even if strict mode keeps it

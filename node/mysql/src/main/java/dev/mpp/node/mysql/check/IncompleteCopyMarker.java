@@ -7,8 +7,7 @@ import java.util.List;
 /**
  * An empty schema that marks a MariaDB server's data as an unverified copy. MPP does not install
  * its procedures on such a server, and cannot promote a server without them. Unlike a hold, the
- * marker survives the replacement of the node (ADR 47). Methods block and need an administrator's
- * session.
+ * marker survives the replacement of the node. Methods block and need an administrator's session.
  */
 public final class IncompleteCopyMarker {
   public static final String SCHEMA = "mpp_incomplete_copy";

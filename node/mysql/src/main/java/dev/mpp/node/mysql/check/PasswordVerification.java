@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Compares a password with a user's accounts on the servers of a service, and decides whether the
- * password or an account is wrong (ADR 83). Only an account that MPP created can be wrong, and only
- * if correcting it locks out no client. Immutable.
+ * password or an account is wrong. Only an account that MPP created can be wrong, and only if
+ * correcting it locks out no client. Immutable.
  */
 public final class PasswordVerification {
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);

@@ -20,13 +20,16 @@ import java.util.stream.Stream;
 /**
  * Plans the accounts of automatic rejoin on one server. Every account of the configured user has
  * all privileges, and admits only the server's own site. Every account of the {@link
- * RemoteRejoinUser} may only read, and reserve GTIDs through a procedure. Not thread-safe. See ADR
- * 75.
+ * RemoteRejoinUser} may only read, and reserve GTIDs through a procedure. Not thread-safe.
  *
  * <p>MPP 0.1.0 gave the limited accounts the configured user name, and its nodes log in with them
  * during an upgrade. These legacy accounts stay until an administrator narrows the accounts. They
  * are dropped at once if the server shows MPP's hosts by name, because the procedures then refuse
  * the configured user for as long as it has a limited account.
+ *
+ * <p>Reverting rows is as powerful as root, and a definer procedure cannot narrow that, because the
+ * caller chooses the row events. The accounts differ between servers and are never written to the
+ * binary log.
  */
 final class RejoinAccountPlanner {
   static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(5);

@@ -16,7 +16,10 @@ import java.util.Map;
 /**
  * Applies the policy for untested release series, and finds features of those series that MPP
  * cannot work with. {@code mpp init}, {@code mpp mysql check}, {@code mpp mysql prepare} and the
- * readiness checks share these findings (ADR 57).
+ * readiness checks share these findings.
+ *
+ * <p>A series that was not accepted is still polled, fenced and promoted, because a refusal would
+ * turn an unattended package upgrade into an outage.
  */
 final class ServerSupportCheck implements Check {
   private static final CheckId READ_ONLY_MODE = new CheckId("READ_ONLY_MODE");

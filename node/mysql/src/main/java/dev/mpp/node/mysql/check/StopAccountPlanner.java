@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Plans the account with which the stop hook disconnects MySQL's clients (ADR 72). It has no
- * password: the server admits only root, and only through its Unix socket.
+ * Plans the account with which the stop hook disconnects MySQL's clients. It has no password: the
+ * server admits only root, and only through its Unix socket.
  */
 public final class StopAccountPlanner {
   private StopAccountPlanner() {}

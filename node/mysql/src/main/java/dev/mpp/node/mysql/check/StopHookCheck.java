@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * Warns if stopping a server's systemd unit would not run MPP's stop hook, or if the hook could not
- * log in (ADR 72). It applies only if the node itself runs under systemd, and sees only the units
- * of the node's host. One instance per server, confined to one thread.
+ * log in. It applies only if the node itself runs under systemd, and sees only the units of the
+ * node's host. One instance per server, confined to one thread.
  */
 final class StopHookCheck implements Check {
   /** The MySQL account of the stop hook. Only root on the server's host can log in to it. */

@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * The accounts of one user on one server, with their password hashes. A hash can be verified even
  * if the account does not admit this host. Immutable.
  *
+ * <p>A table of created accounts would outlive a dropped account, and would not exist on a server
+ * that is only monitored.
+ *
  * @param accounts empty if the user has none, or if the session may not read them
  * @param isChannelUser whether the server's own replication channel logs in as this user
  */
@@ -59,7 +62,7 @@ public record UserAccounts(
 
     /**
      * The {@code MAX_USER_CONNECTIONS} of the accounts that MPP creates. The limit identifies them,
-     * because MariaDB has no account comments, and it stays with an account in every copy (ADR 83).
+     * because MariaDB has no account comments, and it stays with an account in every copy.
      */
     final int connectionLimit;
 

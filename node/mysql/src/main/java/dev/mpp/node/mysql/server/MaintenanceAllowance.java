@@ -10,7 +10,7 @@ import java.time.Duration;
  * MySQL server. The time starts again whenever the session's open transaction has changed or rolled
  * back further rows, so that a revert of any size can finish, but a stalled one is fenced. Time
  * that has run out starts again only after the server was fully read-only. Used by one poll at a
- * time. See ADR 36.
+ * time.
  */
 public final class MaintenanceAllowance {
   public static final Duration LIMIT = Duration.ofMinutes(2);

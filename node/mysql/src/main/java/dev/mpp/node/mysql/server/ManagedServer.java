@@ -312,7 +312,7 @@ final class ManagedServer implements MySqlServer {
    * super_read_only} off, because a fence would leave the schema half installed. The dead-man
    * switch makes the same exception. {@code read_only} stays on, and the session holds the lock
    * that a promotion needs. The same applies when a rejoin commits empty transactions on an ACTIVE
-   * server that strict mode keeps read-only. See ADR 36.
+   * server that strict mode keeps read-only.
    */
   private ServerFacts allowMaintenance(Connection connection, ServerFacts facts, long nowNanos)
       throws SQLException {

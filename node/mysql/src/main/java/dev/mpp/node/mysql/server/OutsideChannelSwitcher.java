@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the configured channels from outside sources on the ACTIVE server, and stops them on a
  * standby. A round follows every poll, on its own thread and session, so it neither delays nor
- * fails a promotion. The methods are thread-safe. See ADR 70.
+ * fails a promotion. The methods are thread-safe. See docs/safety.md.
  *
  * <pre>
  * server                               channel

@@ -4,9 +4,11 @@ import dev.mpp.core.model.CommitProbe;
 import java.time.Duration;
 
 /**
- * Tells an overloaded ACTIVE server from a frozen one (ADR 78). A poll is expensive, so the refresh
- * of the dead-man lock, a {@code DO 1}, decides whether the server is alive. A poll may exceed its
- * timeout for as long as those refreshes are answered. Polls call this class one at a time.
+ * Tells an overloaded ACTIVE server from a frozen one. A poll is expensive, so the refresh of the
+ * dead-man lock, a {@code DO 1}, decides whether the server is alive. A poll may exceed its timeout
+ * for as long as those refreshes are answered. Polls call this class one at a time.
+ *
+ * <p>A slow poll is not aborted, because the next one would need a login and all infrequent checks.
  */
 final class OverloadDetector {
   /** How much longer than its timeout a poll may take. A hung disk can block it forever. */

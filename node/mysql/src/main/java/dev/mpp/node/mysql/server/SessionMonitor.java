@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Samples the client sessions of a writable server for work that a fence would interrupt, and for
- * lock queues (ADR 73). It runs beside the poll, so that a slow sample cannot fail the server. The
- * result may be read from any thread.
+ * lock queues. It runs beside the poll, so that a slow sample cannot fail the server. The result
+ * may be read from any thread.
  */
 final class SessionMonitor {
   private static final Duration INTERVAL = Duration.ofSeconds(1);

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Derives the cause of a stalled commit from successive samples. The functions read no clock and
- * change nothing. See ADR 27.
+ * change nothing. See rule R27.
  *
  * <p>A disk counts as hung only on positive evidence that lasts for {@link #WINDOW_NANOS}. Missing
  * samples or counters never prove a hung disk.

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Watches the XA transactions of a read-only MySQL server, because {@code super_read_only} does not
- * refuse {@code XA COMMIT} (ADR 73). Does nothing on MariaDB. Polls call it one at a time.
+ * refuse {@code XA COMMIT}. Does nothing on MariaDB. Polls call it one at a time.
+ *
+ * <p>The counter does not identify transactions. {@code offline_mode} is no remedy, because it also
+ * disconnects replicas and ends at a restart.
  */
 final class XaMonitor {
   private static final long UNUSED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);

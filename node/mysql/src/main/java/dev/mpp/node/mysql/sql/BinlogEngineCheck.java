@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * Detects a binary log that is stored in a storage engine, which MariaDB offers from 12.3. Such a
  * server supports neither semi-sync with AFTER_SYNC nor {@code init-rpl-role}, and has no binary
- * log file positions. No setting makes MPP accept it (ADR 57).
+ * log file positions. No setting makes MPP accept it.
  */
 public final class BinlogEngineCheck {
   private static final CheckId BINLOG_STORAGE_ENGINE = new CheckId("BINLOG_STORAGE_ENGINE");

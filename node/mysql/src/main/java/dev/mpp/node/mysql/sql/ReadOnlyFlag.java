@@ -8,7 +8,7 @@ import java.util.Map;
 /**
  * The meaning of a server's {@code read_only} variable, which is a number on MySQL and up to
  * MariaDB 11, and an enumeration from MariaDB 12 (MDEV-36425). All checks of the variable use this
- * class. An unrecognized value proves neither a fence nor a promotion (ADR 57).
+ * class. An unrecognized value proves neither a fence nor a promotion.
  */
 public enum ReadOnlyFlag {
   /** Applications can write. */

@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * Reads a server's own record that it was writable with its binary log disabled by an error (ADR
- * 77). An instance belongs to one server's polls and is not thread-safe.
+ * Reads a server's own record that it was writable with its binary log disabled by an error (R18).
+ * An instance belongs to one server's polls and is not thread-safe.
  */
 public final class BinlogFailureReader {
   private static final String RECORD_SQL =

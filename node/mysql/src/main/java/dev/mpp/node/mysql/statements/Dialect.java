@@ -33,7 +33,7 @@ public record Dialect(String name, boolean mariaDb) {
 
   /**
    * Returns the dialect for a server version. An untested series gets a dialect too, because MPP
-   * must be able to poll and fence a server that was upgraded (ADR 57).
+   * must be able to poll and fence a server that was upgraded.
    *
    * @param version as in the server's greeting: {@code 8.0.33}, {@code 11.4.5-MariaDB-log}, {@code
    *     5.5.5-10.11.6-MariaDB}

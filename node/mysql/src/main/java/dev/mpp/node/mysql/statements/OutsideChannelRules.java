@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * Decides whether a channel from an outside source can follow the ACTIVE role without losing or
  * repeating transactions. The server checks report a rejected channel, and MPP does not start it.
- * See ADR 70.
+ * See docs/safety.md.
  */
 public final class OutsideChannelRules {
   /** The remedy for a MariaDB source that shares the application's GTID domain. */

@@ -110,7 +110,7 @@ final class ConnectionOptions {
       paramLabel = "FILE",
       scope = ScopeType.INHERIT,
       defaultValue = "${env:MPP_TLS_KEY}",
-      description = "Client private key in PKCS #8 PEM format (default: MPP_TLS_KEY).")
+      description = "Client private key in PEM format (default: MPP_TLS_KEY).")
   private Optional<Path> key = Optional.empty();
 
   @Option(

@@ -68,10 +68,6 @@ final class AdminAccountOptions {
     return isSpecified() ? credentialsFor(server, terminal) : server.mppCredentials();
   }
 
-  static String readFirstLine(String option, Path passwordFile) throws IOException {
-    return SecretSource.readPlainPassword(option, passwordFile);
-  }
-
   /**
    * Reads the password from the configured file or environment variable, or prompts for it. Returns
    * an empty string at the end of input.

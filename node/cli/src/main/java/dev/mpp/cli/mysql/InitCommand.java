@@ -15,6 +15,7 @@ import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceKind;
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.KnownServers;
@@ -281,7 +282,7 @@ public final class InitCommand extends Subcommand {
     if (given.isEmpty()) {
       return bundles.findPassword(bundleFile);
     }
-    String password = AdminAccountOptions.readFirstLine(option, given.get());
+    String password = SecretSource.readPlainPassword(option, given.get());
     if (password.isEmpty()) {
       throw new IOException(option + ": " + given.get() + " has no password on its first line");
     }

@@ -374,7 +374,7 @@ public enum FaultCode {
       new Condition(
           "reports that too many nodes have lost their lease store",
           "has reported that too many nodes have lost their lease store"),
-      "restore the original data directories, or bootstrap a new lease store"),
+      "reattach the original disks (never a backup), or bootstrap a new lease store"),
   DATA_ROLLED_BACK(
       "data-rolled-back",
       ERROR,

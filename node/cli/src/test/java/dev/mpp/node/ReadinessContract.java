@@ -225,6 +225,23 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     eventually(() -> assertNotContains(mpp("ready").out(), "ERROR"));
   }
 
+  /** The account's first write makes the server errant, so that its polls fail. */
+  @Test
+  @Tag("nightly")
+  void revokesReadOnlyAdminOnErrantServer() throws Exception {
+    assumeTrue(active instanceof MariaDbProcess, "no account bypasses super_read_only");
+    String hasPrivilege =
+        "SELECT MAX(JSON_VALUE(Priv, '$.access') >> 33 & 1) FROM mysql.global_priv WHERE User = 'late'";
+    active.execute("CREATE USER late@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO late@'%'");
+    eventually(() -> assertEquals("1", standby.queryValue(hasPrivilege)));
+    standby.execute("CREATE DATABASE stray");
+    eventually(() -> mpp("list").assertOutContains("FAILED_ONLINE"));
+    try (var _ = standby.connect("late", "x")) {
+      eventually(() -> assertEquals("0", standby.queryValue(hasPrivilege)));
+      eventually(() -> assertEquals("0", active.queryValue(hasPrivilege)));
+    }
+  }
+
   @Test
   @Tag("nightly")
   void repairsIncompleteSchemaOnRunningStandbyWithoutFencingIt() throws Exception {

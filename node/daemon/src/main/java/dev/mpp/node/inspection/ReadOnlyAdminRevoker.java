@@ -16,6 +16,7 @@ import dev.mpp.node.mysql.check.ReadOnlyAdminGrants.Grantee;
 import dev.mpp.node.mysql.check.ReadOnlyBypassCheck;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.view.snapshot.NodeSnapshot;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -51,6 +52,19 @@ final class ReadOnlyAdminRevoker {
   ReadOnlyAdminRevoker(RunningNode node, ServerProfileRegistry profiles) {
     this.node = node;
     this.profiles = profiles;
+  }
+
+  /** Runs {@code check} without the rest of an inspection, and then calls {@link #revoke}. */
+  ServerProfile checkAndRevoke(
+      ServerSession session, ServerProfile profile, ReadOnlyBypassCheck check) throws IOException {
+    if (!session.dialect().mariaDb()) {
+      return profile;
+    }
+    ServiceConfig service = node.config().service(profile.service()).orElseThrow();
+    session.query(
+        connection ->
+            check.check(connection, service.accountsAllowedToBypassReadOnly(), node.nanos()));
+    return revoke(session, profile, check);
   }
 
   /**

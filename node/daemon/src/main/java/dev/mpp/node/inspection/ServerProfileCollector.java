@@ -96,6 +96,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     final CachedReseedForecast reseedForecast;
     final DailyMaxLag lag = new DailyMaxLag();
     long dueNanos;
+    long revocationDueNanos;
     long lastDurationNanos;
 
     /**
@@ -114,6 +115,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
       this.logins = new ServerSession.Factory(address, mppCredentials, CONNECT_TIMEOUT);
       this.reseedForecast = new CachedReseedForecast(address, nanos);
       this.dueNanos = nanos.getAsLong();
+      this.revocationDueNanos = dueNanos;
     }
   }
 
@@ -257,8 +259,14 @@ public final class ServerProfileCollector extends PeriodicWorker {
     List<InspectedServer> dueServers = new ArrayList<>();
     for (InspectedServer inspected : servers.values()) {
       ServerView polled = views.get(inspected.service + " " + inspected.address);
-      if (polled == null || polled.consecutiveFailures() != 0 || polled.isSeeding()) {
-        continue; // The server does not answer polls, or its data is incomplete.
+      if (polled == null || polled.isSeeding()) {
+        continue; // The server's data is incomplete.
+      }
+      if (polled.consecutiveFailures() != 0) {
+        if (!postponed && !snapshot.isObserveOnly(snapshot.service(inspected.service))) {
+          revokeOnFailedServer(inspected, polled, nowNanos);
+        }
+        continue;
       }
       recordLag(inspected, polled, nowNanos);
       inspected.refusesLogins =
@@ -282,6 +290,38 @@ public final class ServerProfileCollector extends PeriodicWorker {
         return;
       }
       inspectAndPublish(inspected);
+    }
+  }
+
+  /**
+   * Revokes {@code READ_ONLY ADMIN} on a server that answers but fails its polls, and is therefore
+   * not inspected. A former ACTIVE server is in that state as soon as an application writes on it.
+   */
+  private void revokeOnFailedServer(InspectedServer inspected, ServerView polled, long nowNanos) {
+    boolean acceptsLogins =
+        polled.state() == ServerState.FAILED_ONLINE
+            && polled.facts().filter(f -> !f.vitals().login().refused()).isPresent();
+    if (!acceptsLogins || nowNanos - inspected.revocationDueNanos < 0) {
+      return;
+    }
+    inspected.revocationDueNanos = nowNanos + MIN_INTERVAL_NANOS;
+    ServerProfile last = inspected.lastProfile;
+    ServerProfile profile =
+        last != null
+            ? last
+            : new ServerProfile(inspected.service, inspected.address, "", Map.of(), List.of());
+    try {
+      ServerSession session = inspected.logins.open();
+      try {
+        profile = revoker.checkAndRevoke(session, profile, inspected.inspector.bypassCheck());
+      } finally {
+        session.session().quit();
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.info("cannot check the accounts of {}: {}", inspected.address, e.getMessage());
+    }
+    if (last != null) {
+      publish(inspected, profile); // The other servers lose the privilege too.
     }
   }
 

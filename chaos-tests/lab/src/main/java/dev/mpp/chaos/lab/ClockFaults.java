@@ -17,7 +17,7 @@ final class ClockFaults {
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
 
-  /** Less than any step. */
+  /** Smaller than every clock step that the scenario injects. */
   private static final long MIN_OFFSET_SECONDS = 300;
 
   private ClockFaults() {}

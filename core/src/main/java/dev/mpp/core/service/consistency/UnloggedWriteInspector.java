@@ -91,7 +91,7 @@ public final class UnloggedWriteInspector {
             topology.config().timing());
   }
 
-  /** Learns from any fence of the writer whether an answer is worth waiting for. */
+  /** Records from a fence result whether the former ACTIVE server is reachable. */
   public void onFenceDone(SiteEvent.FenceDone result, StepContext step) {
     if (!isWriter(result.server())
         || finding == Finding.FULLY_LOGGED

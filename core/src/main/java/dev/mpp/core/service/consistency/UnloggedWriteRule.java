@@ -19,7 +19,7 @@ import dev.mpp.core.lease.LeaseTiming;
  * <p>The verdict is always PROCEED if an operator has accepted the loss.
  */
 public final class UnloggedWriteRule {
-  /** What this site has learned about the former writer. */
+  /** The result of checking the former ACTIVE server for unlogged writes. */
   enum Finding {
     /** Neither a check nor a fence has shown whether the server is running. */
     UNKNOWN,

@@ -35,7 +35,7 @@ final class GiveBackRule {
     INCOMPLETE("it lacks transactions that its successor has received"),
     GIVE_BACK("");
 
-    /** Why the other server does not get the role, as a clause; empty unless this is a refusal. */
+    /** The reason for a refusal, as a clause for the journal; otherwise empty. */
     final String refusal;
 
     Verdict(String refusal) {

@@ -34,7 +34,7 @@ record SemiSyncAssessment(
     }
   }
 
-  /** What {@code semi-sync-strict} demands at present. */
+  /** The current effect of {@code semi-sync-strict}. */
   enum Strictness {
     /** Strict mode is off or overridden, or writes are suspended. */
     ASYNC_ALLOWED,

@@ -40,7 +40,9 @@ import java.util.stream.Collectors;
  * and cannot prepare XA statements. Not thread-safe.
  */
 public final class XaCompleter {
-  /** What became of a completion. Only the first two results change a server. */
+  /**
+   * The result of repeating an XA commit or rollback. Only the first two results change a server.
+   */
   public enum Result {
     /** The ACTIVE server has committed the transaction under the errant GTID. */
     COMMITTED,

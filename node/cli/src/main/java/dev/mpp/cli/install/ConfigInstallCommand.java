@@ -135,7 +135,9 @@ public final class ConfigInstallCommand extends Subcommand {
   private final List<InstalledServer> installedServers = new ArrayList<>();
   private final List<String> nextSteps = new ArrayList<>();
 
-  /** What the command could not do. The other changes are made, but the command fails. */
+  /**
+   * Descriptions of the skipped changes. If there are any, the command applies the rest and fails.
+   */
   private final List<String> omissions = new ArrayList<>();
 
   /** The server for which each fragment is planned, to detect servers that share their files. */

@@ -148,7 +148,7 @@ public record RaftMembershipManager(
     String text =
         String.join(" and ", lost)
             + " lost their lease store, so there is no quorum and no site can be ACTIVE."
-            + " Restore their original data directories or, if those are lost, see"
+            + " Reattach their original disks (never a backup) or, if those are lost, see"
             + " docs/runbooks/permanent-quorum-loss.md";
     boolean quorumLost = !lost.isEmpty() && 2 * lost.size() >= leaseStore.voters().size();
     return quorumLost ? Optional.of(text) : Optional.empty();

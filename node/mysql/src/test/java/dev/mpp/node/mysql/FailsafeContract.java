@@ -272,7 +272,8 @@ abstract class FailsafeContract extends RealServerTestBase {
 
   /**
    * Returns early in the pause between two runs of MariaDB's dead-man event. A query would keep the
-   * run from taking its baseline, so the wait does not poll.
+   * run from taking its baseline, so the wait does not poll. The scheduler starts each run on a
+   * whole second of the wall clock.
    */
   private void awaitWriteBaseline() throws Exception {
     if (mariaDb) {

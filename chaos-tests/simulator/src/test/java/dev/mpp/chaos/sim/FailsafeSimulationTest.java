@@ -91,6 +91,25 @@ final class FailsafeSimulationTest {
   }
 
   @Test
+  void doesNotRouteToFencedServerWhenItsBacklogArrivesAfterNodeStart() {
+    deploy(2, 1, Feature.FAILSAFE);
+    SimServer replica =
+        service.servers.stream().filter(server -> server != active).findFirst().orElseThrow();
+    world.sites[active.site].kill(false);
+    world.sites[replica.site].kill(false);
+    world.faults.changeLinks(() -> world.net.isolate(active.site, true));
+    world.advance(20 * SECOND_NANOS);
+    assertFalse(active.isWritable(), this::trace);
+
+    world.faults.changeLinks(() -> world.net.isolate(active.site, false));
+    world.net.degrade(active.site, 3_000, 0);
+    runUntil(replica::isConnectedToSource);
+    world.advance(SECOND_NANOS);
+    world.sites[replica.site].boot(false, false);
+    world.advance(15 * SECOND_NANOS);
+  }
+
+  @Test
   void postponesLocalFailbackUntilQuorumReturns() {
     deploy(2, 2, Feature.FAILSAFE);
     SimServer primary = active;

@@ -60,8 +60,8 @@ public final class FailsafeMonitor implements WriterContinuity {
   private final Map<ServerAddress, Heartbeat> heartbeats = new HashMap<>();
 
   /**
-   * The replicas whose heartbeats were interrupted. Their next ones may be the backlog of a server
-   * that has been fenced since, so only later ones are fresh.
+   * The replicas whose heartbeats were interrupted or not watched. Their next ones may be the backlog
+   * of a server that has been fenced since, so only later ones are fresh.
    */
   private final Set<ServerAddress> interrupted = new HashSet<>();
 
@@ -259,9 +259,6 @@ public final class FailsafeMonitor implements WriterContinuity {
         || !facts.isConnectedToSource()
         || (topology.hasMoreThanTwoServers() && !facts.hasSource(grant.server()))) {
       heartbeats.remove(replica.address);
-      if (facts != null) {
-        interrupted.add(replica.address);
-      }
       return;
     }
     long number = facts.failsafe().sourceHeartbeat();
@@ -269,6 +266,7 @@ public final class FailsafeMonitor implements WriterContinuity {
     Heartbeat last = heartbeats.get(replica.address);
     Heartbeat next;
     if (last == null) {
+      interrupted.add(replica.address);
       next = new Heartbeat(number, LeaseClock.NEVER, nowNanos, polledAtNanos);
     } else if (number > last.number()) {
       long receivedAfterNanos =

@@ -564,7 +564,7 @@ final class SimCommandExecutor {
                     && (!server.up
                         || server.isResponsive()
                             && server.bootCount == bootCount
-                            && server.readOnly)));
+                            && server.isReadOnlyForAll())));
   }
 
   private static void fenceUnlessRestarted(SimServer server, long bootCount) {

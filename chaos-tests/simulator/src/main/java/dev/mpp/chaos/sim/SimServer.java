@@ -898,6 +898,10 @@ final class SimServer {
     writableByAdministrators = true;
   }
 
+  boolean isReadOnlyForAll() {
+    return readOnly && !writableByAdministrators;
+  }
+
   void killLock() {
     lock(lockSession, world.time.now());
     notifyLockLost();
@@ -1507,7 +1511,7 @@ final class SimServer {
     var replication = Optional.of(replication());
     return ServerFactsBuilder.builder()
         .version("sim")
-        .access(WriteAccess.ofReadOnly(readOnly && !writableByAdministrators))
+        .access(WriteAccess.ofReadOnly(isReadOnlyForAll()))
         .executed(executed())
         .semiSync(semiSyncStatus())
         .deadMan(DeadManStatus.of(stalledMillis() < 5_000))

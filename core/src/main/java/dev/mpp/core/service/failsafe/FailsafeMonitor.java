@@ -60,8 +60,8 @@ public final class FailsafeMonitor implements WriterContinuity {
   private final Map<ServerAddress, Heartbeat> heartbeats = new HashMap<>();
 
   /**
-   * The replicas whose heartbeats were interrupted or not watched. Their next ones may be the backlog
-   * of a server that has been fenced since, so only later ones are fresh.
+   * The replicas whose heartbeats were interrupted or not watched. Their next ones may be the
+   * backlog of a server that has been fenced since, so only later ones are fresh.
    */
   private final Set<ServerAddress> interrupted = new HashSet<>();
 

@@ -163,7 +163,16 @@ public record SiteSettings(
   public record InstancePair(String instance, String otherInstance, boolean first) {}
 
   /** A site or witness of the deployment, including this site. */
-  public record Member(boolean witness, int priority) {}
+  public record Member(boolean witness, int priority, Optional<String> region) {
+    /** Creates a member that belongs to no region. */
+    public Member(boolean witness, int priority) {
+      this(witness, priority, Optional.empty());
+    }
+  }
+
+  public Regions regions() {
+    return new Regions(members);
+  }
 
   /** Returns the site's priority, or 0 if it is not a member. */
   public int priority(SiteId site) {

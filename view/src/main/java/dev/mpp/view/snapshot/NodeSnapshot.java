@@ -20,6 +20,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
+import dev.mpp.core.settings.Regions;
 import dev.mpp.core.settings.SiteSettings;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
 import java.util.LinkedHashMap;
@@ -127,6 +128,10 @@ public record NodeSnapshot(
       }
     }
     return Optional.empty();
+  }
+
+  public Regions regions() {
+    return new Regions(members);
   }
 
   /** Returns the local site followed by all peers. */

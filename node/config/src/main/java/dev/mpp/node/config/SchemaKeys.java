@@ -301,6 +301,13 @@ final class SchemaKeys {
             Restart.OWN_SITE,
             "the address at which other nodes reach this instance"),
         key(
+            "sites[].region",
+            Format.NAME,
+            NoDefault.OPTIONAL,
+            Restart.PAIR,
+            "a name shared by sites that are near each other; the semi-sync replica and the"
+                + " successor come from the ACTIVE site's region if possible"),
+        key(
             "sites[].priority",
             new Range(Unit.INTEGER, "0", "1000"),
             new Literal("100"),

@@ -4,12 +4,14 @@ import dev.mpp.core.Buildable;
 import dev.mpp.core.model.SiteId;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * A site or witness, which has one vote.
  *
  * @param address the IP literal or host name at which other sites reach it
+ * @param region the name that the site shares with the sites near it
  * @param priority 0 to 1000; the higher wins among equally advanced candidates
  * @param witness whether it only votes and has no database servers
  * @param paths additional addresses on other networks, for pair lease replication and view exchange
@@ -21,6 +23,7 @@ import java.util.stream.Stream;
 public record SiteConfig(
     @ConfigKey("name") SiteId id,
     @ConfigKey("address") String address,
+    @ConfigKey("region") Optional<String> region,
     @ConfigKey("priority") int priority,
     @ConfigKey("witness") boolean witness,
     @ConfigKey("ports") Ports ports,

@@ -47,6 +47,18 @@ public final class ConfigHashTest {
   }
 
   @Test
+  void regionChangesHash() throws Exception {
+    String text = ConfigFixtures.resource("hashed.yml");
+    MppConfig plain = ConfigFixtures.config(dir, text);
+    MppConfig regional =
+        ConfigFixtures.config(dir, text.replace("witness: true", "witness: true, region: west"));
+
+    assertEquals(Optional.empty(), plain.sites().getLast().region());
+    assertEquals(Optional.of("west"), regional.sites().getLast().region());
+    assertNotEquals(plain.configHash(), regional.configHash());
+  }
+
+  @Test
   void addedKeysChangeHashOnlyIfTheyDifferFromDefault() throws Exception {
     var hash =
         new ConfigHash(

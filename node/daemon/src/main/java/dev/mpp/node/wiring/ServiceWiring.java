@@ -135,7 +135,7 @@ public final class ServiceWiring {
   private static Map<SiteId, SiteSettings.Member> members(MppConfig config) {
     Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
     for (SiteConfig s : config.sites()) {
-      members.put(s.id(), new SiteSettings.Member(s.witness(), s.priority()));
+      members.put(s.id(), new SiteSettings.Member(s.witness(), s.priority(), s.region()));
     }
     return members;
   }

@@ -13,7 +13,6 @@ import dev.mpp.core.model.SiteView.PoolView;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -107,11 +106,7 @@ public final class FailoverPlanner {
         eligible.put(site, scenario.pool(site).orElseThrow());
       }
     }
-    return SuccessorRanking.forecastSites(
-            eligible,
-            known.entry(),
-            site -> Objects.requireNonNull(settings.members().get(site)).priority())
-        .stream()
+    return SuccessorRanking.forecastSites(eligible, known.entry(), settings.members()).stream()
         .findFirst();
   }
 

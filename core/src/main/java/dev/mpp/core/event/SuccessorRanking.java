@@ -6,16 +6,18 @@ import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
-import java.util.Collection;
+import dev.mpp.core.settings.Regions;
+import dev.mpp.core.settings.SiteSettings.Member;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.function.BiPredicate;
-import java.util.function.ToIntFunction;
+import java.util.function.Predicate;
 
 /**
  * Chooses the successor of an ACTIVE server among the eligible sites and servers. The controller,
@@ -25,6 +27,8 @@ import java.util.function.ToIntFunction;
 public final class SuccessorRanking {
   private static final Comparator<Standing> BY_DATA_AND_REACH =
       Comparator.comparingLong(Standing::progress).thenComparing(Standing::reachable);
+
+  private static final Member NON_MEMBER = new Member(false, 0);
 
   private SuccessorRanking() {}
 
@@ -84,35 +88,46 @@ public final class SuccessorRanking {
    * @param eligible the pools of the sites that could take over
    */
   public static List<SiteId> forecastSites(
-      Map<SiteId, PoolView> eligible, LeaseEntry entry, ToIntFunction<SiteId> priority) {
+      Map<SiteId, PoolView> eligible, LeaseEntry entry, Map<SiteId, Member> members) {
     Optional<SiteId> target = findHandoverTarget(entry);
     Map<SiteId, Standing> standings = new HashMap<>();
     eligible.forEach((site, pool) -> standings.put(site, Standing.of(pool)));
-    return rankSites(standings, entry, priority).stream()
+    return rankSites(standings, entry, members).stream()
         .sorted(Comparator.comparing(site -> !target.equals(Optional.of(site))))
         .toList();
   }
 
   /**
    * Returns the sites in the order in which they claim a lease that no handover has reserved: by
-   * replication progress, then reachability for clients, a clear difference in catch-up time,
-   * operator preference, priority (highest first) and finally name.
+   * replication progress, then reachability for clients, the last writer's region, a clear
+   * difference in catch-up time, operator preference, priority (highest first) and finally name.
+   *
+   * @param members the configured sites; an absent site has no region and the priority 0
    */
   public static List<SiteId> rankSites(
-      Map<SiteId, Standing> standings, LeaseEntry entry, ToIntFunction<SiteId> priority) {
+      Map<SiteId, Standing> standings, LeaseEntry entry, Map<SiteId, Member> members) {
+    Regions regions = new Regions(members);
+    Predicate<SiteId> inRegion =
+        site ->
+            entry.lastWriterSite().filter(last -> regions.areInSameRegion(last, site)).isPresent();
     Optional<SiteId> preferred = entry.settings().preferredSite();
     Comparator<Map.Entry<SiteId, Standing>> bestFirst =
         Map.Entry.<SiteId, Standing>comparingByValue(BY_DATA_AND_REACH)
-            .thenComparing(site -> !hasFasterEqual(site.getValue(), standings.values()))
+            .thenComparing(site -> inRegion.test(site.getKey()))
+            .thenComparing(site -> !hasFasterEqual(site.getKey(), standings, inRegion))
             .thenComparing(site -> preferred.equals(Optional.of(site.getKey())))
-            .thenComparingInt(site -> priority.applyAsInt(site.getKey()))
+            .thenComparingInt(site -> members.getOrDefault(site.getKey(), NON_MEMBER).priority())
             .reversed()
             .thenComparing(Map.Entry.comparingByKey());
     return standings.entrySet().stream().sorted(bestFirst).map(Map.Entry::getKey).toList();
   }
 
-  private static boolean hasFasterEqual(Standing standing, Collection<Standing> all) {
-    return all.stream()
+  private static boolean hasFasterEqual(
+      SiteId site, Map<SiteId, Standing> all, Predicate<SiteId> inRegion) {
+    Standing standing = Objects.requireNonNull(all.get(site));
+    return all.entrySet().stream()
+        .filter(other -> inRegion.test(other.getKey()) == inRegion.test(site))
+        .map(Map.Entry::getValue)
         .filter(other -> BY_DATA_AND_REACH.compare(standing, other) == 0)
         .anyMatch(other -> standing.backlog().isClearlySlowerThan(other.backlog()));
   }

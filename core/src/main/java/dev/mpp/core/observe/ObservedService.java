@@ -838,7 +838,7 @@ public final class ObservedService implements RunningService {
     }
     return candidateBySite.containsKey(previousWriter.site())
         ? Optional.ofNullable(candidateBySite.get(previousWriter.site()))
-        : SuccessorRanking.forecastSites(eligible, lease.entry(), siteSettings::priority).stream()
+        : SuccessorRanking.forecastSites(eligible, lease.entry(), siteSettings.members()).stream()
             .findFirst()
             .map(candidateBySite::get);
   }

@@ -8,7 +8,9 @@ import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.ApplyBacklog.State;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.settings.SiteSettings.Member;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class SuccessorRankingTest {
@@ -27,7 +29,7 @@ final class SuccessorRankingTest {
     return SuccessorRanking.rankSites(
             Map.of(OTHER, other, PREFERRED, new Standing(100, true, preferred)),
             LeaseEntry.unclaimed(new ServiceName("db.example.com")),
-            site -> site.equals(PREFERRED) ? 2 : 1)
+            Map.of(PREFERRED, new Member(false, 2), OTHER, new Member(false, 1)))
         .getFirst();
   }
 
@@ -42,6 +44,26 @@ final class SuccessorRankingTest {
   void dataAndReachabilityOutrankSpeed() {
     assertEquals(PREFERRED, best(seconds(60), new Standing(99, true, seconds(0))));
     assertEquals(PREFERRED, best(seconds(60), new Standing(100, false, seconds(0))));
+  }
+
+  @Test
+  void lastWritersRegionOutranksPriorityAndSpeedButNotData() {
+    SiteId last = new SiteId("last");
+    var members =
+        Map.of(
+            last, new Member(false, 3, Optional.of("a")),
+            PREFERRED, new Member(false, 2, Optional.of("b")),
+            OTHER, new Member(false, 1, Optional.of("a")));
+    LeaseEntry entry =
+        LeaseEntry.unclaimed(new ServiceName("db.example.com")).toBuilder()
+            .lastActiveSite(Optional.of(last))
+            .build();
+    Standing nearby = new Standing(100, true, seconds(60));
+
+    var equal = Map.of(OTHER, nearby, PREFERRED, new Standing(100, true, seconds(0)));
+    assertEquals(OTHER, SuccessorRanking.rankSites(equal, entry, members).getFirst());
+    var ahead = Map.of(OTHER, nearby, PREFERRED, new Standing(101, true, seconds(0)));
+    assertEquals(PREFERRED, SuccessorRanking.rankSites(ahead, entry, members).getFirst());
   }
 
   @Test

@@ -3,7 +3,6 @@ package dev.mpp.view.status;
 import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
-import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import java.util.HashMap;
@@ -22,9 +21,7 @@ public final class StandbySites {
   public static List<SiteId> findEligible(
       NodeSnapshot snapshot, Service service, Optional<SiteId> active, long nowNanos) {
     return SuccessorRanking.forecastSites(
-        eligiblePools(snapshot, service, active, nowNanos),
-        service.entry(),
-        site -> sitePriority(snapshot, site));
+        eligiblePools(snapshot, service, active, nowNanos), service.entry(), snapshot.members());
   }
 
   /**
@@ -38,8 +35,7 @@ public final class StandbySites {
         .forEach(
             (site, pool) ->
                 standings.put(site, SuccessorRanking.Standing.of(pool).withProgress(0)));
-    return SuccessorRanking.rankSites(
-        standings, service.entry(), site -> sitePriority(snapshot, site));
+    return SuccessorRanking.rankSites(standings, service.entry(), snapshot.members());
   }
 
   private static Map<SiteId, PoolView> eligiblePools(
@@ -52,11 +48,5 @@ public final class StandbySites {
           .ifPresent(pool -> eligible.put(site, pool));
     }
     return eligible;
-  }
-
-  private static int sitePriority(NodeSnapshot snapshot, SiteId site) {
-    return Optional.ofNullable(snapshot.members().get(site))
-        .map(SiteSettings.Member::priority)
-        .orElse(0);
   }
 }

@@ -21,6 +21,7 @@ import dev.mpp.core.service.state.ServerDirectory;
 import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.settings.Regions;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -40,10 +41,10 @@ import org.jspecify.annotations.Nullable;
  * acknowledges without an assignment or resumes by itself.
  *
  * <p>The selector picks a replica of the best {@link Suitability} that has nearly caught up and
- * whose site has just sent a view. It prefers replicas that are not in their hold-down, then direct
- * replicas of the ACTIVE server, then higher site priority, then a shorter round trip. It waits
- * briefly for such a replica before it tries the next suitability. The assignment lasts until a
- * replica at another site is more suitable or much nearer.
+ * whose site has just sent a view. It prefers replicas in this site's region, then those that are
+ * not in their hold-down, then direct replicas of the ACTIVE server, then higher site priority,
+ * then a shorter round trip. It waits briefly for such a replica before it tries the next {@link
+ * Rank}. The assignment lasts until a replica at another site has a better rank or is much nearer.
  *
  * <p>An assignment references the newest view of the replica's site. That site executes it once, at
  * most {@link #validityNanos} after creating the view. An unconfirmed assignment may take effect
@@ -97,6 +98,12 @@ public final class SemiSyncReplicaSelector {
    */
   private static final long UNRESPONSIVE_PENALTY_NANOS = 300_000_000_000L;
 
+  /**
+   * The penalties for the first consecutive failures of a replica in this site's region. They are
+   * shorter, because every commit crosses regions meanwhile.
+   */
+  private static final List<Long> REGIONAL_PENALTIES_NANOS = List.of(0L, 30_000_000_000L);
+
   /** A replacement interrupts the in-sync set, so a brief change of latency must not cause one. */
   private static final long NEARER_REPLACEMENT_DELAY_NANOS = 60_000_000_000L;
 
@@ -137,6 +144,22 @@ public final class SemiSyncReplicaSelector {
     LOCAL_OR_FAILED
   }
 
+  /**
+   * Orders replicas, best first. The region decides only between equally suitable replicas, so a
+   * distant replica that can take over precedes a nearby one that cannot.
+   *
+   * @param outsideRegion whether this site has a region and the replica's site is not in it
+   */
+  private record Rank(Suitability suitability, boolean outsideRegion) implements Comparable<Rank> {
+    private static final Comparator<Rank> BEST_FIRST =
+        Comparator.comparing(Rank::suitability).thenComparing(Rank::outsideRegion);
+
+    @Override
+    public int compareTo(Rank other) {
+      return BEST_FIRST.compare(this, other);
+    }
+  }
+
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final CommandIds commandIds;
@@ -154,6 +177,9 @@ public final class SemiSyncReplicaSelector {
 
   /** Until when a replica that did not confirm an assignment may not displace a remote replica. */
   private final Map<ServerAddress, Long> penalizedUntilNanos = new HashMap<>();
+
+  /** How many assignments in a row each replica has not confirmed. */
+  private final Map<ServerAddress, Integer> expiredAssignments = new HashMap<>();
 
   private @Nullable SemiSyncAssignment assignment;
   private long assignedAtNanos = LeaseClock.NEVER;
@@ -325,6 +351,9 @@ public final class SemiSyncReplicaSelector {
     confirmed =
         ackingReplica.filter(replica -> replica.polledAfterNanos() >= assignedAtNanos).isPresent();
     penalizedUntilNanos.remove(assignment.server());
+    if (confirmed) {
+      expiredAssignments.remove(assignment.server());
+    }
 
     long distanceAllowanceNanos = 2 * (assignment.budgetNanos() - CHANGE_SOURCE_BUDGET_NANOS);
     long timeoutNanos =
@@ -333,10 +362,25 @@ public final class SemiSyncReplicaSelector {
             : (commitsBlocked ? BLOCKED_ASSIGNMENT_TIMEOUT_NANOS : ASSIGNMENT_TIMEOUT_NANOS)
                 + distanceAllowanceNanos;
     if (!confirmed && step.nowNanos() - assignedAtNanos >= timeoutNanos) {
-      penalizedUntilNanos.put(assignment.server(), step.nowNanos() + UNRESPONSIVE_PENALTY_NANOS);
+      penalize(assignment.server(), step);
       onReplicaLost(true, step);
     }
     return confirmed;
+  }
+
+  private void penalize(ServerAddress replica, StepContext step) {
+    int failures = expiredAssignments.merge(replica, 1, Integer::sum);
+    boolean inRegion =
+        topology
+            .otherSites()
+            .filter(site -> topology.config().regions().areInSameRegion(site, topology.localSite()))
+            .anyMatch(
+                site -> topology.service().pools().getOrDefault(site, List.of()).contains(replica));
+    long penaltyNanos =
+        inRegion && failures <= REGIONAL_PENALTIES_NANOS.size()
+            ? REGIONAL_PENALTIES_NANOS.get(failures - 1)
+            : UNRESPONSIVE_PENALTY_NANOS;
+    penalizedUntilNanos.put(replica, step.nowNanos() + penaltyNanos);
   }
 
   /**
@@ -402,7 +446,7 @@ public final class SemiSyncReplicaSelector {
     List<ServerObservation> candidates = findCandidates(active, step);
     return candidates.stream()
         .sorted(
-            Comparator.comparing((ServerObservation replica) -> suitability(replica, step))
+            Comparator.comparing((ServerObservation replica) -> rank(replica, step))
                 .thenComparing(ServerObservation::admitted)
                 .thenComparingInt(
                     replica -> backoffFor(replica.address()).consecutiveFailures(step.nowNanos()))
@@ -419,12 +463,12 @@ public final class SemiSyncReplicaSelector {
         .count();
   }
 
-  /** Returns whether the first replica is nearer, and has the same suitability and priority. */
+  /** Returns whether the first replica is nearer, and has the same rank and priority. */
   private boolean isNearerEqual(
       ServerObservation near, ServerObservation far, DistanceGain gain, StepContext step) {
     return gain.isReached(roundTripMicros(near, step), roundTripMicros(far, step))
         && topology.config().priority(near.site()) == topology.config().priority(far.site())
-        && suitability(near, step) == suitability(far, step);
+        && rank(near, step).equals(rank(far, step));
   }
 
   /** Returns the round-trip time to the replica's site; -1 if it is local or unknown. */
@@ -482,6 +526,17 @@ public final class SemiSyncReplicaSelector {
   /** Clears the penalties, because an operator may have fixed the unresponsive replicas. */
   public void clearPenalties() {
     penalizedUntilNanos.clear();
+    expiredAssignments.clear();
+  }
+
+  private Rank rank(ServerObservation replica, StepContext step) {
+    Suitability suitability = suitability(replica, step);
+    Regions regions = topology.config().regions();
+    return new Rank(
+        suitability,
+        suitability != Suitability.LOCAL_OR_FAILED
+            && regions.regionOf(topology.localSite()).isPresent()
+            && !regions.areInSameRegion(topology.localSite(), replica.site()));
   }
 
   /**
@@ -555,7 +610,7 @@ public final class SemiSyncReplicaSelector {
     }
     for (ServerObservation replica : candidates) {
       boolean isLocal = replica.site().equals(topology.localSite());
-      if (suitability(replica, step) != suitability(candidates.getFirst(), step)
+      if (!rank(replica, step).equals(rank(candidates.getFirst(), step))
           && step.nowNanos() - unacknowledgedSinceNanos < waitForBestNanos) {
         break;
       }
@@ -613,7 +668,7 @@ public final class SemiSyncReplicaSelector {
   }
 
   /**
-   * Begins or advances a {@link PlannedReplacement}. It begins when a more suitable replica has
+   * Begins or advances a {@link PlannedReplacement}. It begins when a replica of a better rank has
    * been available for {@link #REPLACEMENT_DELAY_NANOS}, or a much nearer one for {@link
    * #NEARER_REPLACEMENT_DELAY_NANOS}.
    *
@@ -631,9 +686,7 @@ public final class SemiSyncReplicaSelector {
     Optional<ServerObservation> better =
         assigned
             .filter(_ -> confirmed)
-            .flatMap(
-                replica ->
-                    findBetterReplica(suitability(replica, step), active, activeFacts, step));
+            .flatMap(replica -> findBetterReplica(rank(replica, step), active, activeFacts, step));
     betterReplicaSinceNanos =
         LeaseClock.trackTrueSince(better.isPresent(), betterReplicaSinceNanos, step.nowNanos());
     Optional<ServerObservation> nearer =
@@ -662,7 +715,7 @@ public final class SemiSyncReplicaSelector {
         || ownership.isPaused()) {
       return Optional.empty();
     }
-    return findSuccessors(true, active, activeFacts, step)
+    return findSuccessors(rank(current, step), active, activeFacts, step)
         .filter(replica -> isNearerEqual(replica, current, GAIN_TO_REPLACE, step))
         .filter(replica -> !hasSlowBacklog(replica, step))
         .findFirst();
@@ -675,29 +728,33 @@ public final class SemiSyncReplicaSelector {
   }
 
   private Optional<ServerObservation> findBetterReplica(
-      Suitability current, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+      Rank current, ServerAddress active, ServerFacts activeFacts, StepContext step) {
     Suitability best =
         lease.entry().switchover().isPresent()
             ? Suitability.SWITCHOVER_TARGET
             : Suitability.FAILOVER_TARGET;
-    if (current.compareTo(best) <= 0 || ownership.isPaused()) {
+    if (current.compareTo(new Rank(best, false)) <= 0 || ownership.isPaused()) {
       return Optional.empty();
     }
-    return findSuccessors(current != Suitability.LOCAL_OR_FAILED, active, activeFacts, step)
-        .filter(replica -> suitability(replica, step).compareTo(current) < 0)
+    return findSuccessors(current, active, activeFacts, step)
+        .filter(replica -> rank(replica, step).compareTo(current) < 0)
         .findFirst();
   }
 
   /** Returns the replicas that a planned replacement could assign now, best first. */
   private Stream<ServerObservation> findSuccessors(
-      boolean currentIsRemote, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+      Rank current, ServerAddress active, ServerFacts activeFacts, StepContext step) {
+    boolean currentIsRemote = current.suitability() != Suitability.LOCAL_OR_FAILED;
     return rankedCandidates(active, step).stream()
         .filter(
             replica ->
                 topology.isDirectSourceOf(active, replica)
                     || (topology.managesReplication() && currentIsRemote))
-        // A server in its hold-down does not displace a working remote replica.
-        .filter(replica -> !(currentIsRemote && replica.admitted()))
+        // A server in its hold-down displaces a working remote replica only from another region.
+        .filter(
+            replica ->
+                !(currentIsRemote && replica.admitted())
+                    || (current.outsideRegion() && !rank(replica, step).outsideRegion()))
         .filter(replica -> !(currentIsRemote && isPenalized(replica, step.nowNanos())))
         .filter(replica -> replacement.isAttemptDue(replica.address(), step.nowNanos()))
         .filter(

@@ -692,7 +692,7 @@ public final class RoleDecider {
                 standings.put(peer, Standing.of(pool).withProgress(progress));
               });
     }
-    List<SiteId> ranked = SuccessorRanking.rankSites(standings, entry, topology.config()::priority);
+    List<SiteId> ranked = SuccessorRanking.rankSites(standings, entry, topology.config().members());
     int rank = ranked.indexOf(topology.localSite());
     if (rank == 0) {
       return ClaimTiming.dueNow(

@@ -890,6 +890,8 @@ public final class SwitchoverController {
         .max(
             Comparator.<SiteId, Boolean>comparing(site -> !switchoverHazards.containsKey(site))
                 .thenComparing(site -> directory.peerPool(site, step).orElseThrow().eligible())
+                .thenComparing(
+                    site -> topology.config().regions().areInSameRegion(site, topology.localSite()))
                 .thenComparingLong(site -> directory.peerPool(site, step).orElseThrow().progress())
                 .thenComparingInt(topology.config()::priority)
                 .thenComparing(Comparator.reverseOrder()));

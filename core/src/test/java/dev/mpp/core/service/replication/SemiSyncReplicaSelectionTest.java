@@ -44,15 +44,19 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
   private long roundTripToCMicros = 1_000;
 
   private void start(int priorityOfC) {
+    start(priorityOfC, Optional.empty());
+  }
+
+  private void start(int priorityOfC, Optional<String> regionOfAandC) {
     Member witness = new Member(true, 0);
     var members =
         Map.of(
             A,
-            new Member(false, 100),
+            new Member(false, 100, regionOfAandC),
             B,
             new Member(false, 50),
             C,
-            new Member(false, priorityOfC),
+            new Member(false, priorityOfC, regionOfAandC),
             W,
             witness,
             X,
@@ -125,6 +129,13 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
     receiveView(C, THIRD_SERVER, List.of(), A, W, X);
     assertEquals(
         expected.equals("b") ? REMOTE_SERVER : THIRD_SERVER, selectedReplica(List.of(), A, W, X));
+  }
+
+  @Test
+  void selectsOwnRegionWhateverThePriority() {
+    start(10, Optional.of("west"));
+    receiveView(C, THIRD_SERVER, List.of(), A, W, X);
+    assertEquals(THIRD_SERVER, selectedReplica(List.of(), A, W, X));
   }
 
   @Test

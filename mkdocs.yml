@@ -91,6 +91,7 @@ nav:
           - how-to/add-site.md
           - how-to/remove-site.md
           - how-to/replace-node.md
+          - how-to/regions.md
           - how-to/standby-instance.md
           - how-to/independent-paths.md
           - how-to/keep-writing.md

@@ -64,6 +64,10 @@ def find_control_host_problems(args):
             yield f"mpp_ca_dir: Cannot read the CA's key, {certificate.with_name('ca.key')}."
 
 
+def map_sites_to_regions(hosts: list[dict[str, str]]) -> dict[str, str]:
+    return {host["site"]: host["region"] for host in hosts if host["site"] and host["region"]}
+
+
 def plan_new_deployment(args):
     nodes, servers, options = args["nodes"], args["servers"], list(args["options"])
     data_sites = list(dict.fromkeys(server["site"] for server in servers))
@@ -82,10 +86,10 @@ def plan_new_deployment(args):
             problems.append("mpp_nodes: Two sites need a witness. Add a host without a database server to this group, "
                             "with an mpp_site of its own.")
         options.append("--pair")
-    if len(witnesses) > (1 if len(data_sites) == 2 else 0):
+    if len(witnesses) > (1 if len(data_sites) > 1 else 0):
         problems.append(
             f"mpp_site: No host of the group mpp_servers is at the site of {', '.join(w['name'] for w in witnesses)}. "
-            f"Only a deployment with servers at two sites has a witness, and it has one. The servers are at: "
+            f"A deployment has at most one witness, and only with servers at several sites. The servers are at: "
             f"{', '.join(data_sites)}.")
     lacking = [site for site in data_sites if not has_class(list_checkpoints(options, site), "external")]
     if lacking and "--no-checkpoints" not in options:
@@ -100,7 +104,11 @@ def plan_new_deployment(args):
         arguments.append(f"--site={site}={','.join(addresses)}")
         node = next((node for node in nodes if node["site"] == site and node["address"]), None)
         arguments.append(f"--node-address={site}={node['address'] if node else addresses[0]}")
-    if witnesses and len(data_sites) == 2:
+    regions = map_sites_to_regions(nodes + servers)
+    arguments += [f"--region={regions[site]}={site}" for site in data_sites if site in regions]
+    if witnesses and len(data_sites) > 1:
+        if witnesses[0]["site"] in regions:
+            arguments.append(f"--region={regions[witnesses[0]['site']]}={witnesses[0]['site']}")
         name = witnesses[0]["site"] + "=" if witnesses[0]["site"] else ""
         arguments.append(f"--witness={name}{witnesses[0]['address'] or '192.0.2.1'}")
     return {
@@ -146,6 +154,10 @@ def find_differences(args, path):
             yield f"mpp_site: {path} has no site '{node['site']}' for {node['name']}. Its sites are {', '.join(sites)}."
         elif node["site"] and node["address"] and sites[node["site"]] != node["address"]:
             yield f"mpp_address: According to {path}, {node['name']} has the address {sites[node['site']]}."
+    regions = map_sites_to_regions(args["nodes"] + args["servers"])
+    for site in config["sites"]:
+        if site["name"] in regions and regions[site["name"]] != site.get("region"):
+            yield f"mpp_region: In {path}, the site '{site['name']}' is not in the region '{regions[site['name']]}'."
     if all(node["site"] in sites for node in args["nodes"]):
         for site in sites.keys() - {node["site"] for node in args["nodes"]}:
             yield f"mpp_nodes: This group lacks the node of the site '{site}', which is in {path}."

@@ -29,6 +29,9 @@ def find_problems(nodes, servers):
                 yield (f"mpp_site: The site '{site}' of {', '.join(names)} has no host in the group mpp_nodes. "
                        f"The nodes are at {', '.join(nodes_by_site)}.")
     hosts = {host["name"]: host for host in nodes + servers}.values()
+    for site, names in group_names_by("site", hosts).items():
+        if len({host["region"] for host in hosts if host["site"] == site} - {""}) > 1:
+            yield f"mpp_region: {' and '.join(names)} are at the site '{site}', but in different regions."
     for address, names in group_names_by("address", hosts).items():
         if len(names) > 1:
             yield f"mpp_address: {' and '.join(names)} have the same address, {address}. List each host only once."

@@ -26,6 +26,7 @@ SERVER_VARIABLES = ("mpp_server_unit", "mpp_server_option_dir")
 # The options that the playbooks pass themselves, and the variables that determine them.
 RESERVED_OPTIONS = {
     "--from": "the group mpp_servers", "--site": "mpp_site", "--witness": "the group mpp_nodes",
+    "--region": "mpp_region",
     "--node-address": "mpp_address", "--service": "mpp_service", "--deployment": "mpp_deployment",
     "--admin": "mpp_admin_user", "--admin-password-file": "mpp_admin_password",
     "--admin-password-env": "mpp_admin_password", "--replication-password-file": "mpp_replication_password",
@@ -110,6 +111,7 @@ PATH = matching("/.*", "an absolute path")
 TEXT = matching(".+", "one line of text")
 RULES = {
     "mpp_site": matching(LABEL, "a site name. Use lowercase letters, digits and hyphens, and start with a letter"),
+    "mpp_region": matching(LABEL, "a region name. Use lowercase letters, digits and hyphens, and start with a letter"),
     "mpp_address": find_address_problem,
     "mpp_package": find_package_problem,
     "mpp_service": matching(HOST_NAME, "a lowercase DNS name without a final dot, such as db.example.com"),
@@ -197,6 +199,7 @@ def describe_host(name, values):
     return {
         "name": name,
         "site": values.get("mpp_site", ""),
+        "region": values.get("mpp_region", ""),
         "address": address,
         "port": port,
         "server": f"[{address}]:{port}" if ":" in address else f"{address}:{port}",

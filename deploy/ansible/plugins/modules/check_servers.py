@@ -38,6 +38,7 @@ VARIABLES_BY_OPTION = {
     "--node-address": "mpp_address",
     "--witness": "mpp_address",
     "--site": "mpp_site",
+    "--region": "mpp_region",
     "--service": "mpp_service",
     "--deployment": "mpp_deployment",
 }

@@ -5,6 +5,8 @@
 mpp_address: "{{ ansible_host | default(inventory_hostname) }}"
 mpp_server_port: 3306
 
+# mpp_region, which has no default, names the region of a host's site (docs/how-to/regions.md).
+
 # The administrative database account. Its password is mpp_admin_password.
 mpp_admin_user: root
 

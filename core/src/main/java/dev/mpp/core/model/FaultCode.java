@@ -562,6 +562,12 @@ public enum FaultCode {
       NODE,
       "node-warnings",
       "enable parallel apply on HOST:PORT, or check its applier"),
+  SLOW_LINK(
+      "slow-link",
+      WARNING,
+      NODE,
+      "node-warnings",
+      "check the network, or choose a slower lease.profile at all sites"),
   TARGET_UNSAFE_SETTINGS(
       "target-unsafe-settings",
       WARNING,

@@ -66,6 +66,9 @@ record NodeComponents(
       all.addAll(tls.warnings(node.time()));
       all.addAll(SnapshotWarnings.of(node.requireSnapshot(), node.nanos()));
       all.addAll(
+          SlowLinkWarnings.of(
+              node.requireSnapshot().peers(), node.config().election().min(), node.nanos()));
+      all.addAll(
           failsafeWarnings.update(
               node.requireSnapshot(),
               name -> node.config().service(name).filter(ServiceConfig::failsafe).isPresent(),

@@ -37,9 +37,19 @@ public final class DeploymentOptions {
   List<String> services = new ArrayList<>();
 
   @Option(
+      names = "--region",
+      paramLabel = "NAME=SITE,SITE",
+      description =
+          "Group nearby sites, so that commits wait only for a neighbour; may be repeated. The"
+              + " region of the first site is preferred.")
+  private List<String> regions = new ArrayList<>();
+
+  @Option(
       names = "--witness",
       paramLabel = "[NAME=]ADDRESS",
-      description = "Witness host for a two-site deployment (default name: witness).")
+      description =
+          "Host of a node that only votes; recommended with two sites or two regions (default"
+              + " name: witness).")
   private Optional<String> witness = Optional.empty();
 
   @Option(
@@ -102,7 +112,9 @@ public final class DeploymentOptions {
   @Option(
       names = "--lease-profile",
       paramLabel = "NAME",
-      description = "Lease timings: default, fast for nearby sites, or wan for slow links.")
+      description =
+          "Lease timings: default, fast for nearby sites, or wan for slow links (default: wan if"
+              + " the measured round trips need it).")
   Optional<String> leaseProfile = Optional.empty();
 
   @Option(
@@ -157,6 +169,7 @@ public final class DeploymentOptions {
   public void validate() throws IOException, TlsConfigException {
     rejectIf(pair && witness.isPresent(), "--pair and --witness are mutually exclusive");
     requireValid("--deployment", () -> CertificateIdentity.site(deployment, "witness"));
+    requireValid("--region", this::regions);
     requireValid("--witness", () -> witnessName().map(SiteId::new));
     witnessAddress().filter(a -> !a.equals("none")).ifPresent(a -> requireHost("--witness", a));
     nodeAddresses.values().forEach(address -> requireHost("--node-address", address));
@@ -204,9 +217,9 @@ public final class DeploymentOptions {
     List<String> sites = survey.sites().names();
     String found = String.join(", ", sites);
     rejectIf(
-        (pair || witness.isPresent()) && sites.size() != 2,
-        "%s needs exactly two sites, but the servers are at %s: group them with --site NAME=HOST,HOST"
-            .formatted(pair ? "--pair" : "--witness", found));
+        pair ? sites.size() != 2 : witness.isPresent() && sites.size() < 2,
+        "%s two sites, but the servers are at %s: group them with --site NAME=HOST,HOST"
+            .formatted(pair ? "--pair needs exactly" : "--witness needs at least", found));
     rejectIf(
         services.size() > survey.topologies().size(),
         "there are more --service options than primaries: add --from for each primary");
@@ -214,6 +227,11 @@ public final class DeploymentOptions {
         witnessName().filter(sites::contains).isPresent(),
         "--witness: %s is the name of a site with servers; choose another name"
             .formatted(witnessName().orElse("")));
+    requireKnownSites(
+        "--region",
+        regions().bySite().keySet().stream()
+            .filter(site -> witness.isEmpty() || !site.equals(witnessSite(sites))),
+        sites);
     requireKnownSites("--node-address", nodeAddresses.keySet().stream(), sites);
     requireKnownSites("--service-address", serviceAddresses.keySet().stream(), sites);
     requireKnownSites(
@@ -230,7 +248,16 @@ public final class DeploymentOptions {
             .formatted(option, String.join(", ", unknown), String.join(", ", sites)));
   }
 
-  Optional<String> witnessName() {
+  Regions regions() {
+    return Regions.parse(regions);
+  }
+
+  /** Returns the name of the witness beside these sites. */
+  String witnessSite(List<String> sites) {
+    return witnessName().orElse(sites.contains("witness") ? "third-vote" : "witness");
+  }
+
+  private Optional<String> witnessName() {
     return witness.filter(w -> w.contains("=")).map(w -> w.substring(0, w.indexOf('=')));
   }
 

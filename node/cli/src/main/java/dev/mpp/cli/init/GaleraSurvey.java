@@ -75,7 +75,7 @@ record GaleraSurvey(List<SurveyedServer> discovered, InitFindings findings) {
         List.of(new SurveyedTopology(members, Map.of(), Set.of(), Map.of()));
     SiteLayout sites = SiteLayout.of(topologies, assignments);
     reportQuorum(members, sites);
-    return new TopologySurvey(topologies, sites, findings, prepared);
+    return new TopologySurvey(topologies, sites, RoundTrips.measure(sites), findings, prepared);
   }
 
   private static void requireOneCluster(List<SurveyedServer> members) {

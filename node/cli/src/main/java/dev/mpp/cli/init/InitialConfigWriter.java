@@ -4,6 +4,7 @@ import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
+import dev.mpp.node.config.LeaseProfile;
 import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.check.DiscoveredServer;
@@ -84,7 +85,7 @@ public final class InitialConfigWriter {
   /**
    * A generated configuration.
    *
-   * @param hosts the address of each site's node, the primary's site first
+   * @param hosts the address of each site's node
    * @param usesAutoRejoin whether any service has {@code auto-rejoin}
    * @param optionsByLine the option that determines the text from each one-based line onwards
    */
@@ -117,13 +118,14 @@ public final class InitialConfigWriter {
 
   /**
    * Generates the file, which is usable only if {@link InitAnswers#requireComplete} passes. The
-   * same topology and options always give the same text.
+   * same topology and options give the same text, unless the round trips need another profile.
    *
    * @throws IllegalArgumentException if the options do not fit the topology
    */
   public static Result generate(
       TopologySurvey survey, DeploymentOptions options, InitAnswers answers) {
     options.validateAgainst(survey);
+    survey.reportDistances(options.regions());
     return new InitialConfigWriter(survey, options, answers).render();
   }
 
@@ -139,8 +141,11 @@ public final class InitialConfigWriter {
             ? "insecure: true  # plaintext between MPP nodes"
             : "tls: {certificate: \"tls/{site}.crt\", key: \"tls/{site}.key\", ca: tls/ca.crt}");
     attributeTo("--lease-profile");
-    options.leaseProfile.ifPresent(
-        name -> writeLine("lease: {profile: " + YamlQuoting.scalar(name) + "}"));
+    if (options.leaseProfile.isPresent()) {
+      writeLine("lease: {profile: " + YamlQuoting.scalar(options.leaseProfile.get()) + "}");
+    } else if (survey.roundTrips().longest().compareTo(LeaseProfile.DEFAULT.maxRoundTrip()) > 0) {
+      writeLine("lease: {profile: wan}  # the sites are too far apart for the default timings");
+    }
     attributeTo("--dns-port");
     options.dnsPort.ifPresent(port -> writeLine("ports: {dns: " + port + "}"));
     attributeTo("--site");
@@ -261,8 +266,6 @@ public final class InitialConfigWriter {
         "  Each address is the host of the site's MPP node. A database host is"
             + " proposed, but any host at the site works.");
 
-    int priority = 100;
-
     for (Map.Entry<String, List<SurveyedServer>> site : sites.servers().entrySet()) {
       String host = options.nodeAddresses.get(site.getKey());
       if (host == null) {
@@ -277,10 +280,8 @@ public final class InitialConfigWriter {
       attributeTo("--node-address of " + site.getKey());
       hosts.put(site.getKey(), host);
       String address = YamlQuoting.scalar(host);
-      writeLine(
-          "  - {name: %s, address: %s, priority: %d}".formatted(site.getKey(), address, priority));
+      writeSite(site.getKey(), address, "priority: " + priorityOf(site.getKey()));
       nodeAddresses.add(address);
-      priority = Math.max(10, priority / 2);
     }
     if (sites.names().size() == 2) {
       String choices =
@@ -310,14 +311,33 @@ public final class InitialConfigWriter {
         writeLine("mode: pair");
         return;
       }
-      String name =
-          options
-              .witnessName()
-              .orElse(sites.names().contains("witness") ? "third-vote" : "witness");
-      hosts.put(name, witness);
-      String address = YamlQuoting.scalar(witness);
-      writeLine("  - {name: %s, address: %s, witness: true}".formatted(name, address));
+      writeWitness(witness);
+    } else {
+      attributeTo("--witness");
+      options.witnessAddress().filter(host -> !host.equals("none")).ifPresent(this::writeWitness);
     }
+  }
+
+  /**
+   * Prefers the first of two sites, or the first region. Other sites are equal, because a priority
+   * would override the choice of the nearest one as the semi-sync replica.
+   */
+  private int priorityOf(String site) {
+    Regions regions = options.regions();
+    boolean allEqual = regions.isEmpty() && sites.names().size() > 2;
+    return allEqual || regions.areTogether(sites.names().getFirst(), site) ? 100 : 50;
+  }
+
+  private void writeWitness(String host) {
+    String name = options.witnessSite(sites.names());
+    hosts.put(name, host);
+    writeSite(name, YamlQuoting.scalar(host), "witness: true");
+  }
+
+  private void writeSite(String name, String address, String lastKey) {
+    String region =
+        options.regions().of(name).map(r -> "region: " + YamlQuoting.scalar(r) + ", ").orElse("");
+    writeLine("  - {name: %s, address: %s, %s%s}".formatted(name, address, region, lastKey));
   }
 
   /**
@@ -471,6 +491,10 @@ public final class InitialConfigWriter {
               + " second site or a third server.");
     } else if (!topology.isMultiSite(sites)) {
       writeComment(safe + ": each commit waits for a replica.");
+    } else if (!options.regions().isEmpty()) {
+      writeComment(
+          "    Each commit waits for another site of the same region, which can take over without"
+              + " loss. Other regions take over only on command (docs/how-to/regions.md).");
     } else {
       writeComment(
           safe

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * Assigns servers to sites as the operator specified, or otherwise by guessing from their networks.
  *
- * @param servers the servers by site name; the first primary's site comes first
+ * @param servers the servers by site name, in the order of {@code --site} and then of discovery
  * @param guessed whether any server was assigned by its network
  */
 record SiteLayout(Map<String, List<SurveyedServer>> servers, boolean guessed) {
@@ -86,6 +86,7 @@ record SiteLayout(Map<String, List<SurveyedServer>> servers, boolean guessed) {
           .findFirst()
           .ifPresent(s -> byNetwork.putIfAbsent(network(m.host()), s.name()));
     }
+    assignments.forEach(site -> servers.putIfAbsent(site.name(), new ArrayList<>()));
     boolean guessed = false;
     for (SurveyedServer m : all) {
       var assignedSite =
@@ -97,6 +98,7 @@ record SiteLayout(Map<String, List<SurveyedServer>> servers, boolean guessed) {
               () -> byNetwork.computeIfAbsent(network, _ -> nextFreeName(servers, assignments)));
       servers.computeIfAbsent(name, n -> new ArrayList<>()).add(m);
     }
+    servers.values().removeIf(List::isEmpty);
     return new SiteLayout(servers, guessed);
   }
 

@@ -27,7 +27,11 @@ import java.util.stream.Stream;
  * @param prepared whether {@code mpp mysql prepare} has nothing left to do
  */
 public record TopologySurvey(
-    List<SurveyedTopology> topologies, SiteLayout sites, InitFindings findings, boolean prepared) {
+    List<SurveyedTopology> topologies,
+    SiteLayout sites,
+    RoundTrips roundTrips,
+    InitFindings findings,
+    boolean prepared) {
   private static final CheckId SERVICES = new CheckId("SERVICES");
   private static final CheckId SITE = new CheckId("SITE");
   private static final CheckId SITES = new CheckId("SITES");
@@ -107,7 +111,7 @@ public record TopologySurvey(
                     + String.join(", ", sites.names())
                     + "); assign them explicitly with --site NAME=HOST,HOST"));
       }
-      return new TopologySurvey(topologies, sites, findings, prepared);
+      return new TopologySurvey(topologies, sites, RoundTrips.measure(sites), findings, prepared);
     }
   }
 
@@ -161,6 +165,33 @@ public record TopologySurvey(
                 SITE,
                 "--site " + site.name() + " names none of the servers that were found",
                 "write the hosts as they are listed above"));
+      }
+    }
+  }
+
+  /** Adds the findings about the distances between the sites. */
+  void reportDistances(Regions regions) {
+    Map<String, List<String>> hostsBySite = new LinkedHashMap<>();
+    sites
+        .servers()
+        .forEach(
+            (site, servers) ->
+                hostsBySite.put(
+                    site,
+                    servers.stream()
+                        .filter(m -> topologies.stream().noneMatch(t -> t.readOnly().contains(m)))
+                        .map(SurveyedServer::host)
+                        .distinct()
+                        .toList()));
+    DistanceAdvice advice = new DistanceAdvice(roundTrips, regions, hostsBySite);
+    for (SurveyedTopology topology : topologies) {
+      if (topology.kind().usesFencing()) {
+        String primarySite = sites.siteOf(topology.primary(), topology);
+        List<String> standbySites =
+            sites.names().stream()
+                .filter(s -> !s.equals(primarySite) && !sites.serversAt(s, topology).isEmpty())
+                .toList();
+        advice.forService(primarySite, standbySites).forEach(f -> findings.report(List.of(), f));
       }
     }
   }

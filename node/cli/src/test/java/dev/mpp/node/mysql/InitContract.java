@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -211,6 +212,38 @@ abstract class InitContract extends RealServerTestBase {
   }
 
   @Test
+  void writesRegionsAndWitnessInTheOrderOfTheSites() throws Exception {
+    assumeTrue(mariaDb, "the flavors do not differ");
+    startChain(3, true);
+    StringBuilder sites = new StringBuilder("--force --witness 127.0.9.1 --from " + primary);
+    List<String> names = List.of("a2", "b", "a1");
+    for (int i = 2; i >= 0; i--) {
+      sites.append(
+          " --site %s=%s --node-address %1$s=127.0.%d.1 --service-address %1$s=127.0.%3$d.2"
+              .formatted(names.get(i), servers.get(i), i + 1));
+    }
+    init(sites.toString()).assertOutContains("round trips from this host: a1 ", "commit at a2");
+    assertEquals("a1 100, b 100, a2 100, witness 100", describeSites(loadBundle("a1")));
+
+    String quorumWarning = "the loss of region a would lose the quorum, because it has 2 of the 4";
+    init(sites + " --region a=a1,a2 --region b=b --region c=witness")
+        .assertOutContains(quorumWarning)
+        .assertOutOmits("region b would");
+    assertEquals(
+        "a1 100 a, b 50 b, a2 100 a, witness 100 c",
+        describeSites(loadBundle("a1", quorumWarning)));
+    init(sites + " --region a=a1,a3").assertExit(2).assertErrContains("--region: unknown site a3");
+  }
+
+  private static String describeSites(MppConfig config) {
+    return String.join(
+        ", ",
+        config.sites().stream()
+            .map(s -> (s.id() + " " + s.priority() + " " + s.region().orElse("")).strip())
+            .toList());
+  }
+
+  @Test
   void discoversPairFromReplicaWithoutChanges() throws Exception {
     startChain(2, true);
     String sites =
@@ -232,7 +265,7 @@ abstract class InitContract extends RealServerTestBase {
             "rome: replica of " + primary,
             "READ_ONLY_AT_BOOT  " + primary);
     MppConfig config = loadBundle("paris");
-    assertEquals("paris[" + primary + "] rome[" + replica + "]", describePools(config));
+    assertEquals("rome[" + replica + "] paris[" + primary + "]", describePools(config));
     assertEquals(MppConfig.Mode.QUORUM, config.mode());
     assertEquals(ServiceConfig.Rpo.ZERO, config.services().getFirst().rpo());
     assertTrue(config.services().getFirst().failsafe());
@@ -246,7 +279,7 @@ abstract class InitContract extends RealServerTestBase {
     var dns = config.dns().orElseThrow();
     assertEquals("db.example.com", dns.zone());
     assertEquals(
-        List.of("127.0.0.1", "127.0.2.1"),
+        List.of("127.0.2.1", "127.0.0.1"),
         dns.nameServers().stream().map(server -> server.address()).toList());
 
     init(sites).assertExit(2).assertErrContains("Recommended: a witness", "independent-paths");

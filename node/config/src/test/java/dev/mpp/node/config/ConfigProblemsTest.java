@@ -357,6 +357,16 @@ class ConfigProblemsTest {
     assertWarning("checkpoints:", dns.formatted(""), "has only one name server");
   }
 
+  @Test
+  void warnsIfTheLossOfOneRegionWouldLoseTheQuorum() throws Exception {
+    String siteB = "{name: b, address: 127.0.2.1, region: east}";
+    assertWarning(SITE_B, siteB, "");
+    assertWarning(
+        SITE_B,
+        siteB + ", {name: v, address: 127.0.4.1, witness: true, region: east}",
+        "the loss of region east would lose the quorum, because it has 2 of the 4 votes");
+  }
+
   private void assertWarning(String from, String to, String expected) throws Exception {
     var warnings = ConfigFixtures.warningsAfterEdit(dir, from, to);
     assertEquals(expected.isEmpty() ? 0 : 1, warnings.size(), warnings.toString());

@@ -323,6 +323,10 @@ enum ConfigRule {
       "@ is the host name \"%s\": a DNS failure would look like a dead site",
       "use an IP address"),
   NO_POOL("", "site %s has no pool in any service", "add a pool, or set \"witness: true\""),
+  REGION_HOLDS_QUORUM(
+      "sites",
+      "the loss of region %s would lose the quorum, because it has %d of the %d votes",
+      "add witnesses outside it until it has fewer than half (docs/how-to/regions.md)"),
   NO_EXTERNAL_CHECKPOINT(
       "checkpoints",
       "site %s has no external checkpoint, so it cannot distinguish its own"

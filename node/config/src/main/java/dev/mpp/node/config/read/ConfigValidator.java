@@ -709,6 +709,10 @@ final class ConfigValidator {
         .filter(h -> blockOf(h).has("key"))
         .ifPresent(h -> warnIfKeyExposed(blockOf(h), h.key()));
     config.sites().forEach(this::warnAboutSite);
+    config.sites().stream()
+        .flatMap(site -> site.region().stream())
+        .distinct()
+        .forEach(this::warnAboutRegion);
     config.sites().forEach(site -> warnAboutIndependentPaths(site, findProbeProblem));
     config.services().forEach(this::warnAboutService);
     config.checkpoints().forEach(c -> warnAboutCheckpoints(c, findProbeProblem));
@@ -746,6 +750,21 @@ final class ConfigValidator {
   /** Returns whether the host is neither an IP literal nor {@code localhost}. */
   private static boolean isHostName(String host) {
     return AddressSyntax.parseIpLiteral(host).isEmpty() && !host.equals("localhost");
+  }
+
+  private void warnAboutRegion(String region) {
+    List<SiteConfig> others =
+        config.sites().stream().filter(s -> !s.region().equals(Optional.of(region))).toList();
+    int voters = config.sites().size();
+    reportIf(
+        config.mode() == Mode.QUORUM
+            && others.stream().anyMatch(site -> !site.witness())
+            && 2 * others.size() <= voters,
+        root,
+        ConfigRule.REGION_HOLDS_QUORUM,
+        region,
+        voters - others.size(),
+        voters);
   }
 
   private void warnAboutSite(SiteConfig site) {

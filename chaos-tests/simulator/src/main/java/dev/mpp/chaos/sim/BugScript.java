@@ -61,6 +61,10 @@ final class BugScript {
           case IO_THREAD_CONTINUES -> BugScript::resumeActiveDuringLocalFailover;
           case STALL_DISABLES_SEMI_SYNC ->
               script -> script.active.hangDisk(28_000 * MS, SimServer.Stall.HUNG_WITH_FENCE);
+          case DISTANT_ACKS_STAY ->
+              script ->
+                  new SimRegionScenarios(script.world, script.active.service)
+                      .loseSemiSyncReplica(script.active);
           case REUSED_GTIDS ->
               script ->
                   new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);

@@ -215,6 +215,12 @@ public final class LeaseSimulation {
     configureStrictIfSelected(false);
     List<String> recoveryFailures =
         hasNoViolations() ? healAndVerifyRecovery(lastFaultNanos) : List.of();
+    if (scenario.has(Feature.REGIONS)
+        && scenario.isRpoZero()
+        && recoveryFailures.isEmpty()
+        && hasNoViolations()) {
+      new SimRegionScenarios(world, random.pick(world.services)).runRandomScenario();
+    }
     configureStrictIfSelected(true);
     for (Feature feature : scenario.features()) {
       if (feature.kind() == Feature.Kind.FINALE

@@ -9,6 +9,8 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreState;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.PoolViewBuilder;
+import dev.mpp.core.model.ServerViewBuilder;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -96,6 +98,10 @@ final class SimBugInjector {
               .toList();
       return SimSite.copyView(view, checkpoints, view.pools(), view.links());
     }
+    if (bugs.isEnabled(InjectedBug.DISTANT_ACKS_STAY)) {
+      List<PoolView> pools = view.pools().stream().map(SimBugInjector::withoutAdmissions).toList();
+      return SimSite.copyView(view, view.checkpoints(), pools, view.links());
+    }
     if (bugs.isEnabled(InjectedBug.NO_ADDRESS_HOLD_DOWN)) {
       return withoutAlert(view, NetworkAlert.Kind.ADDRESS_HOLD_DOWN);
     }
@@ -105,6 +111,15 @@ final class SimBugInjector {
     return bugs.isEnabled(InjectedBug.NO_ISOLATION_HOLD_DOWN)
         ? withoutAlert(view, NetworkAlert.Kind.ISOLATION_HOLD_DOWN)
         : view;
+  }
+
+  private static PoolView withoutAdmissions(PoolView pool) {
+    return PoolViewBuilder.builder(pool)
+        .servers(
+            pool.servers().stream()
+                .map(server -> ServerViewBuilder.builder(server).admitted(false).build())
+                .toList())
+        .build();
   }
 
   private static SiteView withoutAlert(SiteView view, NetworkAlert.Kind kind) {

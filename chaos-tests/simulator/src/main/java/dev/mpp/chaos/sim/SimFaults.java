@@ -91,6 +91,12 @@ final class SimFaults {
         enabledFaults.addAll(instanceFaults);
       }
     }
+    if (world.scenario.has(Feature.REGIONS)) {
+      List<Runnable> regionFaults = new SimRegionFaults(world).faultKinds();
+      for (int i = 0; i < 3; i++) {
+        enabledFaults.addAll(regionFaults);
+      }
+    }
     if (world.scenario.has(Feature.FENCE_HOOKS)) {
       // The fence of such a server fails while the server keeps accepting writes.
       enabledFaults.addAll(Collections.nCopies(4, this::dropMppTemporarily));
@@ -388,7 +394,7 @@ final class SimFaults {
     cutPower(randomSite());
   }
 
-  private void cutPower(SimSite s) {
+  void cutPower(SimSite s) {
     logFault("power lost at", s.id);
     world.nodesAt(s).forEach(node -> node.kill(true));
     world.serversAt(s).forEach(server -> crashFor(server, this::randomDurationNanos));

@@ -782,7 +782,8 @@ final class SimSite {
     boolean wasDown = peerContactNanos[from.index] == LeaseClock.NEVER;
     peerContactNanos[from.index] = now();
     if (wasDown) {
-      dispatch(new SiteEvent.PeerLinkChanged(from.id, true, 1000));
+      long roundTripMicros = 1000 + 2 * world.net.distanceNanos(from.index, index) / 1000;
+      dispatch(new SiteEvent.PeerLinkChanged(from.id, true, roundTripMicros));
     }
     dispatch(view);
     if (world.pair != null) { // The pair protocol counts contact over any path.

@@ -157,7 +157,10 @@ final class SimWorld {
       boolean witness = i >= deployment.dataSites();
       SiteId id =
           new SiteId(witness ? "witness" + (i - deployment.dataSites() + 1) : "site" + (i + 1));
-      members.put(id, new SiteSettings.Member(witness, 100 - 10 * random.nextInt(3)));
+      members.put(id, new SiteSettings.Member(witness, 100 - 10 * random.nextInt(3), regionOf(i)));
+      for (int other = 0; other < i && scenario.has(Feature.REGIONS); other++) {
+        net.setDistance(i, other, areInSameRegion(i, other) ? 0 : 40 * MS);
+      }
       indexes.put(id, i);
     }
     List<SiteId> ids = List.copyOf(members.keySet());
@@ -179,6 +182,17 @@ final class SimWorld {
     for (SimSite s : nodes) {
       s.boot(true, false);
     }
+  }
+
+  /** With regions, the first two sites are in region a, and the next two in region b. */
+  private Optional<String> regionOf(int site) {
+    return scenario.has(Feature.REGIONS) && site < deployment.dataSites()
+        ? Optional.of(site < 2 ? "a" : "b")
+        : Optional.empty();
+  }
+
+  boolean areInSameRegion(int first, int second) {
+    return regionOf(first).isPresent() && regionOf(first).equals(regionOf(second));
   }
 
   /**

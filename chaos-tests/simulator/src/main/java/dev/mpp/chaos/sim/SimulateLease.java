@@ -169,7 +169,8 @@ public final class SimulateLease implements Callable<Integer> {
     }
     if (listFeatures) {
       for (Feature feature : Feature.values()) {
-        out.printf("%-22s 1 in %-2d  %s%n", feature, feature.oneIn(), feature.description());
+        String frequency = feature.isDrawn() ? "1 in " + feature.oneIn() : "--with";
+        out.printf("%-22s %-7s  %s%n", feature, frequency, feature.description());
       }
       return 0;
     }

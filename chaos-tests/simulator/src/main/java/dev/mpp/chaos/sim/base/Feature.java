@@ -21,6 +21,11 @@ public enum Feature {
       "the hold-down and the poll and checkpoint intervals are shorter"),
   SLOW_CRASH_DETECTION("slow-crash-detection", Kind.SETTING, 8, "poll.fast-crash-detection is off"),
   LOCAL_REPLICAS("local-replicas", Kind.DEPLOYMENT, 4, "sites have several servers"),
+  REGIONS(
+      "regions",
+      Kind.DEPLOYMENT,
+      0,
+      "two regions of two sites are 80 ms apart, and fail as a whole"),
   TWO_SERVICES("two-services", Kind.DEPLOYMENT, 6, "the sites run two services"),
   OBSERVING_WITNESSES(
       "observing-witnesses",
@@ -158,6 +163,11 @@ public enum Feature {
     return kind;
   }
 
+  /** Returns whether seeds draw the feature. If not, it runs only on request. */
+  public boolean isDrawn() {
+    return oneIn > 0;
+  }
+
   /** Returns n such that one seed in n draws the feature, before exclusions apply. */
   public int oneIn() {
     return oneIn;
@@ -176,6 +186,7 @@ public enum Feature {
   public boolean supportsSiteCount(int sites) {
     return switch (this) {
       case SERVER_PARTITIONS -> sites == 1;
+      case REGIONS -> sites == 5;
       case NO_INDEPENDENT_PATH, ALONE_IN_TURN -> sites == 2;
       case POOL_RELOADS, RPO_CHANGES, LATE_COMMITS -> sites != 2;
       case RPO_AVAILABILITY,

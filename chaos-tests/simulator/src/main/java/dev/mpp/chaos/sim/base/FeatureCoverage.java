@@ -18,11 +18,14 @@ public final class FeatureCoverage {
 
   private final Map<Pair, Integer> counts = new LinkedHashMap<>();
 
-  /** Starts at zero for every pair that is possible with this many members. */
+  /** Starts at zero for every pair that seeds can draw with this many members. */
   public FeatureCoverage(int sites) {
     for (Feature first : Feature.values()) {
       for (Feature second : Feature.values()) {
-        if (first.compareTo(second) < 0 && Scenario.canCombine(sites, first, second)) {
+        if (first.compareTo(second) < 0
+            && first.isDrawn()
+            && second.isDrawn()
+            && Scenario.canCombine(sites, first, second)) {
           counts.put(new Pair(first, second), 0);
         }
       }

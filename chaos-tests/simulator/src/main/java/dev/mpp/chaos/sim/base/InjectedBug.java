@@ -79,6 +79,8 @@ public enum InjectedBug {
       "R19", "every replica sends semi-sync ACKs undetectably, regardless of MPP's selection"),
   UNLISTED_ACKNOWLEDGES(
       "R19", "a former semi-sync replica undetectably keeps sending ACKs after it reconnects"),
+  DISTANT_ACKS_STAY(
+      "R19", "another region keeps sending the ACKs during a returning replica's hold-down"),
   IO_THREAD_CONTINUES("R20", "a server reports a stopped I/O thread but keeps sending ACKs"),
   READ_BEFORE_STOP("R20", "the position of a replica was read before it stopped receiving"),
   REFUSAL_IS_FENCE("R25", "a refused connection counts as a verified fence"),
@@ -189,6 +191,7 @@ public enum InjectedBug {
       case UNDATED_VIEWS -> "undated-views";
       case ALL_REPLICAS_ACKNOWLEDGE -> "all-replicas-acknowledge";
       case UNLISTED_ACKNOWLEDGES -> "unlisted-acknowledges";
+      case DISTANT_ACKS_STAY -> "distant-acks-stay";
       case IO_THREAD_CONTINUES -> "io-thread-continues";
       case READ_BEFORE_STOP -> "read-before-stop";
       case REFUSAL_IS_FENCE -> "refusal-is-fence";
@@ -222,7 +225,8 @@ public enum InjectedBug {
     return switch (this) {
       case HASTY_ALONE -> sites == 1;
       // These need a third site with servers.
-      case MISDATED_RENEWAL, UNLISTED_ACKNOWLEDGES, UNVERIFIED_FORCED_TAKEOVER -> sites > 3;
+      case MISDATED_RENEWAL, UNLISTED_ACKNOWLEDGES, DISTANT_ACKS_STAY, UNVERIFIED_FORCED_TAKEOVER ->
+          sites > 3;
       case CLOCK_STOPS,
           NO_BOUND,
           UNDATED_VIEWS,
@@ -316,6 +320,7 @@ public enum InjectedBug {
           IO_THREAD_CONTINUES,
           READ_BEFORE_STOP ->
           Set.of(Feature.LOCAL_REPLICAS);
+      case DISTANT_ACKS_STAY -> Set.of(Feature.REGIONS);
       case REFUSAL_IS_FENCE -> Set.of(Feature.FIREWALL);
       case PERMIT_WITHOUT_ACK,
           PERMIT_FROM_ACK_TIME,

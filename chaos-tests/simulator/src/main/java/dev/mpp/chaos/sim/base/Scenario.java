@@ -49,7 +49,7 @@ public record Scenario(long seed, int sites, Set<Feature> features) {
               "only semi-sync stops the commits of a server that resumes (A9)"),
           new Exclusion(
               EnumSet.of(Feature.CIRCULAR_REPLICATION),
-              EnumSet.of(Feature.RPO_CHANGES, Feature.ALL_SERVERS_CRASH),
+              EnumSet.of(Feature.RPO_CHANGES, Feature.ALL_SERVERS_CRASH, Feature.REGIONS),
               "the latter requires managed replication"),
           new Exclusion(
               EnumSet.of(Feature.STRICT_MODE),
@@ -92,6 +92,7 @@ public record Scenario(long seed, int sites, Set<Feature> features) {
     chosen.addAll(required);
     List<Feature> drawn =
         Stream.of(Feature.values())
+            .filter(Feature::isDrawn)
             .filter(feature -> new SimRandom(seed, "feature " + feature).oneIn(feature.oneIn()))
             .sorted(Comparator.comparingDouble(feature -> drawRank(seed, feature)))
             .toList();
@@ -134,7 +135,7 @@ public record Scenario(long seed, int sites, Set<Feature> features) {
         || (sites == 1 && !all.contains(Feature.SERVER_PARTITIONS))) {
       all.add(Feature.LOCAL_REPLICAS);
     }
-    if (all.contains(Feature.PERMANENT_FAULTS)) {
+    if (all.contains(Feature.PERMANENT_FAULTS) || all.contains(Feature.REGIONS)) {
       all.add(Feature.OBSERVING_WITNESSES);
     }
     if (all.contains(Feature.NODE_OUTAGES)) {

@@ -72,6 +72,9 @@ public record SimDeployment(
     boolean managed = !scenario.has(Feature.CIRCULAR_REPLICATION);
     boolean onlyTwoServers = scenario.isRpoZero() && !managed;
     int dataSites = sites <= 3 || onlyTwoServers ? Math.min(2, sites) : 2 + random.nextInt(3);
+    if (scenario.has(Feature.REGIONS)) {
+      dataSites = 4;
+    }
     int mostServers = sites == 1 ? 4 : managed ? 3 : 2;
     boolean shortTimers = scenario.has(Feature.SHORT_TIMERS);
     var defaults = new SiteSettings.ServiceOptions();

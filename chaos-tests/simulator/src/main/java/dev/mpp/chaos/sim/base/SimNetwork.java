@@ -16,6 +16,9 @@ public final class SimNetwork {
   /** For each member, one in this many messages is lost; 0 for none. */
   private final int[] lossOneIn;
 
+  /** For each directed link, the constant one-way delay that its length causes. */
+  private final long[] distanceNanos;
+
   public SimNetwork(int size, int pathCount, SimRandom random) {
     this.size = size;
     this.pathCount = pathCount;
@@ -23,6 +26,7 @@ public final class SimNetwork {
     cuts = new int[pathCount][size * size];
     extraDelayMillis = new int[size];
     lossOneIn = new int[size];
+    distanceNanos = new long[size * size];
   }
 
   public int pathCount() {
@@ -111,9 +115,21 @@ public final class SimNetwork {
     lossOneIn[member] = lostOneIn;
   }
 
+  /** Sets the constant one-way delay between two members, in both directions. */
+  public void setDistance(int a, int b, long oneWayNanos) {
+    distanceNanos[a * size + b] = oneWayNanos;
+    distanceNanos[b * size + a] = oneWayNanos;
+  }
+
+  public long distanceNanos(int from, int to) {
+    return distanceNanos[from * size + to];
+  }
+
   /** Returns the additional latency of a stream between two members. */
   public long extraLatencyNanos(int from, int to) {
-    return from == to ? 0 : (extraDelayMillis[from] + extraDelayMillis[to]) * 500_000L;
+    return from == to
+        ? 0
+        : (extraDelayMillis[from] + extraDelayMillis[to]) * 500_000L + distanceNanos(from, to);
   }
 
   /** Returns a random one-way message delay between two sites, given by index. */
@@ -123,6 +139,7 @@ public final class SimNetwork {
     }
     int extra = extraDelayMillis[from] + extraDelayMillis[to];
     return random.nanosBetweenMillis(1, 30)
+        + distanceNanos(from, to)
         + (extra == 0 ? 0 : random.nanosBetweenMillis(0, extra));
   }
 

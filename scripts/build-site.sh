@@ -6,5 +6,6 @@ source scripts/prerequisites.sh
 
 require_program mkdocs mkdocs mkdocs
 require_program mkdocs mkdocs-material mkdocs-material
+require_program mkdocs mkdocs-redirects python3-mkdocs-redirects
 install_missing
 exec mkdocs build --strict

@@ -85,9 +85,13 @@ build_jars() {
 
 # install_manual DIR
 install_manual() {
-  local broken_links
+  local broken_links former page
   install -m 644 LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md "$1"
   cp -R docs "$1"
+  # The configuration files of earlier releases name pages that have since been merged.
+  sed -nE 's/^ +([a-z/0-9-]+\.md): ([a-z/0-9#.-]+)$/\1 \2/p' mkdocs.yml | while read -r former page; do
+    echo "This page has moved to [$page](../$page)." >"$1/docs/$former"
+  done
   broken_links=$(cd "$1" && grep -roE --include='*.md' '\]\([^):# ]+[)#]' . | while IFS=: read -r file link; do
     link=${link#*(}
     [[ -e ${file%/*}/${link%?} ]] || echo "  $file: ${link%?}"

@@ -506,7 +506,7 @@ check_clean_return() {
     on "$1" sh -c "journalctl -u mpp --since $2 | grep 'errant transactions missing'"
 }
 
-# Follows docs/how-to/patch-host.md.
+# Follows docs/how-to/maintenance.md#patch-or-reboot-a-database-host.
 test_reboots() {
   local active since=@$EPOCHSECONDS
   active=$(find_active)
@@ -590,7 +590,7 @@ restore_replication() { ip netns exec "$active" nft delete table inet cut; }
 holds_virtual_ip() { [[ $(ip -n "$1" -o address) == *" $virtual_ip/"* ]]; }
 is_only_holder() { holds_virtual_ip "$1" && ! holds_virtual_ip "$(other_server "$1")"; }
 
-# Follows docs/how-to/virtual-ip.md.
+# Follows docs/how-to/load-balancers.md#virtual-ip-address.
 set_up_virtual_ip() {
   local host
   check "mpp config integrations writes the files" on db1 mpp config integrations --out /root/integrations --overwrite

@@ -1,5 +1,5 @@
 # Two sites with one MariaDB server each and a witness, on one host. See
-# docs/concepts/topologies.md.
+# docs/concepts/deployments.md#topologies.
 #   docker compose -f deploy/container/compose.yml up --detach
 x-database: &database
   image: ${MARIADB_IMAGE:-mariadb:11.4}

@@ -2,7 +2,7 @@
 deployment: compose
 site: site1 # overridden by --site
 data-dir: /var/lib/mpp
-insecure: true # single host only; between hosts, use tls (docs/how-to/certificates.md)
+insecure: true # single host only; between hosts, use tls (docs/how-to/certificates-and-passwords.md#set-up-tls-certificates)
 sites:
   - {name: site1, address: 172.30.57.10, priority: 100}
   - {name: site2, address: 172.30.57.20}

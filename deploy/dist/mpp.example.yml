@@ -6,7 +6,7 @@
 deployment: shop
 site: site1
 
-# Create these files with `mpp certs` (docs/how-to/certificates.md). On a private network or a
+# Create these files with `mpp certs` (docs/how-to/certificates-and-passwords.md#set-up-tls-certificates). On a private network or a
 # tunnel, you can disable TLS with `insecure: true`.
 tls: {certificate: "tls/{site}.crt", key: "tls/{site}.key", ca: tls/ca.crt}
 

@@ -1,5 +1,5 @@
 ---
-# Follows docs/how-to/add-server.md for the host mpp_new_server.
+# Follows docs/how-to/servers.md#add-a-database-server for the host mpp_new_server.
 - name: Require a managed service
   ansible.builtin.import_tasks: await_status.yml
   when: mpp_is_admin_node

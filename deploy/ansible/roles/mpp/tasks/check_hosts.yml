@@ -39,7 +39,7 @@
   vars:
     mpp_must_join: >-
       This host has no MPP configuration, but another node or mpp.yml in mpp_config_dir shows that the deployment
-      exists. A node must join an existing deployment; see docs/how-to/replace-node.md and docs/how-to/add-site.md.
+      exists. A node must join an existing deployment; see docs/how-to/nodes-and-sites.md.
     mpp_no_servers: "mpp_servers: This group is empty. List the database hosts in it."
   ansible.builtin.set_fact:
     mpp_problems: >-

@@ -95,7 +95,7 @@
           - mpp_switchover_to not in [mpp_site] + mpp_server_hosts | selectattr('site', '==', mpp_site) | map(attribute='server') | list
         fail_msg: >-
           mpp_reboot needs at least three nodes and a standby at another site, which mpp_switchover_to may name.
-          Otherwise follow docs/how-to/patch-host.md.
+          Otherwise follow docs/how-to/maintenance.md#patch-or-reboot-a-database-host.
         quiet: true
       when: mpp_reboot | bool
 

@@ -1,5 +1,5 @@
 ---
-# Follows docs/how-to/rotate-passwords.md.
+# Follows docs/how-to/certificates-and-passwords.md#rotate-database-passwords.
 - name: Read the node's configuration
   ansible.builtin.import_tasks: read_config.yml
   when: mpp_is_data_node
@@ -16,7 +16,7 @@
     - name: Require a password file
       ansible.builtin.assert:
         that: "'password-file' in mpp_service_config[mpp_account] | default({})"
-        fail_msg: mpp.yml has no {{ mpp_account }}.password-file. Follow docs/how-to/rotate-passwords.md instead.
+        fail_msg: mpp.yml has no {{ mpp_account }}.password-file. Follow docs/how-to/certificates-and-passwords.md instead.
         quiet: true
 
     - name: Require that the node uses the same file

@@ -119,7 +119,7 @@ final class ForecastBlockers {
                     ("without a working independent path to %s, MPP cannot distinguish a site"
                             + " failure from a link failure")
                         .formatted(activeSite),
-                    ("add a witness or independent-paths (docs/concepts/topologies.md); after a"
+                    ("add a witness or independent-paths (docs/concepts/deployments.md#topologies); after a"
                             + " site failure: mpp takeover %s --force")
                         .formatted(settings.service())));
   }

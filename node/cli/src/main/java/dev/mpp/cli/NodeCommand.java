@@ -62,7 +62,7 @@ final class NodeCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description =
           "This node's instance name, at a site with two instances (default: the"
-              + " instance key in mpp.yml). See docs/how-to/standby-instance.md.")
+              + " instance key in mpp.yml).%nSee docs/how-to/nodes-and-sites.md.")
   private Optional<String> instance = Optional.empty();
 
   @Option(

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * What {@code /check/ro} answers for each of a service's servers at one instant. A server with the
- * answer UNKNOWN keeps its place at a target. Immutable. See docs/concepts/publishers.md.
+ * answer UNKNOWN keeps its place at a target. Immutable. See docs/concepts/routing.md#publishers.
  *
  * @param epoch the newest lease epoch that this node knows
  * @param answers in the order of the configuration

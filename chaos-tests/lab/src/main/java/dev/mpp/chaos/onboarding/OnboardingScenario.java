@@ -572,8 +572,8 @@ record OnboardingScenario(
   }
 
   /**
-   * Changes MPP's password as docs/how-to/rotate-passwords.md describes, for the accounts of all
-   * source addresses.
+   * Changes MPP's password as docs/how-to/certificates-and-passwords.md#rotate-database-passwords
+   * describes, for the accounts of all source addresses.
    */
   private static void rotatePassword(OnboardingFixture fixture) {
     String newPassword = fixture.folder.secret("mpp") + "-new";

@@ -137,7 +137,7 @@ final class OperationsScenario implements AutoCloseable {
     WritabilityProbe probe = startProbe(server);
     editConfig(
         text -> text.replaceFirst("( +)primary: \"?10.1.0.1:.*", "$0\n$1secondary: [10.1.0.2]"));
-    String add = readCommand("how-to/add-server.md", "mpp server add") + ADMIN_PASSWORD;
+    String add = readCommand("how-to/servers.md", "mpp server add") + ADMIN_PASSWORD;
     runCommand(add + " --dry-run", 0);
     interruptCopy(lab.start(Host.SITE1, add), server);
     require(runCommand("mpp status", 1).contains("SEEDING"), "mpp status does not show SEEDING");
@@ -217,7 +217,7 @@ final class OperationsScenario implements AutoCloseable {
     editConfig(
         text -> text.replaceFirst("primary: \"?10.1.0.1:.*\n.*secondary:.*", "primary: 10.1.0.2"));
     String remove =
-        readCommand("how-to/remove-server.md", "mpp server remove")
+        readCommand("how-to/servers.md", "mpp server remove")
                 .replace("10.1.0.2", Host.SITE1.address)
             + ADMIN_PASSWORD;
     runCommand(remove, 0);
@@ -243,7 +243,8 @@ final class OperationsScenario implements AutoCloseable {
     LabDirectory.write(lab.file(Host.NEW_NODE, "mpp.yml"), config);
     Invocation replace =
         lab.start(
-            Host.SITE1, readCommand("how-to/replace-node.md", "mpp node replace") + ADMIN_PASSWORD);
+            Host.SITE1,
+            readCommand("how-to/nodes-and-sites.md", "mpp node replace") + ADMIN_PASSWORD);
     await(
         "site1 announces the new name server",
         () -> !replace.process().isAlive() || announcesNewNode(Host.SITE1));
@@ -381,9 +382,7 @@ final class OperationsScenario implements AutoCloseable {
     var _ = lab.finish(lab.start(host, "mpp config install --user root " + arguments), 0);
   }
 
-  /**
-   * Copies a server's installed fragments, without the setting that add-server.md says to remove.
-   */
+  /** Copies a server's installed fragments, without the setting that servers.md says to remove. */
   private void copyFragments(Host from, Host to) {
     for (Path fragment : LabDirectory.files(lab.file(from, "database/conf.d"))) {
       LabDirectory.write(

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.condition.OS;
  * Runs a site with two instances, a real server and a writer, plus two witnesses. The acting
  * instance is stopped, frozen and killed. The standby instance is expected to take over within two
  * seconds, with the site staying ACTIVE and the client impact described in
- * docs/how-to/standby-instance.md.
+ * docs/how-to/nodes-and-sites.md#add-a-standby-instance.
  */
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")

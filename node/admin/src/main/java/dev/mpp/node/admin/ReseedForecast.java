@@ -75,6 +75,6 @@ public final class ReseedForecast {
     return Finding.passed(NEEDS_RESEED, description)
         .withRemedy(
             "if a failover leaves such a change on the former ACTIVE server, that server needs a"
-                + " reseed instead of automatic rejoin (docs/how-to/automatic-rejoin.md)");
+                + " reseed instead of automatic rejoin (docs/how-to/rejoin-server.md#automatic-rejoin)");
   }
 }

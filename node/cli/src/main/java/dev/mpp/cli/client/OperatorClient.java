@@ -400,7 +400,7 @@ public final class OperatorClient {
       } else if (status.getInsecure()) {
         problems.add(
             "without TLS, a node accepts commands only from its own host: run the command"
-                + " there, or set up TLS (docs/how-to/certificates.md)");
+                + " there, or set up TLS (docs/how-to/certificates-and-passwords.md#set-up-tls-certificates)");
       }
       throw CliFailure.unreachable(
           "cannot reach the node of " + name + ": " + String.join("; ", problems));

@@ -38,7 +38,7 @@ public final class InitialConfigWriter {
          mpp takeover --force. A failed link cannot cause split brain.
       3. No witness, with sites[].independent-paths. A lost site fails over automatically, but a
          path that uses the inter-site link in either direction can cause split brain.
-      See docs/concepts/topologies.md.
+      See docs/concepts/deployments.md#topologies.
       """;
 
   private static final String ICMP_PERMISSION =
@@ -51,7 +51,7 @@ public final class InitialConfigWriter {
       """
 
       # Checkpoints detect that a site is isolated, so that it gives up ACTIVE.
-      # See docs/concepts/checkpoints.md.
+      # See docs/concepts/isolation.md#checkpoints.
       #   external: two public DNS resolvers of different operators, reached over the site's uplink
       #   edge: the site's router to the internet
       #   internal: a host inside the site; prefer a switch if MPP runs on the database host
@@ -61,7 +61,7 @@ public final class InitialConfigWriter {
       """
 
       # MPP answers DNS queries for this zone, on port 53, with the address of the ACTIVE site.
-      # mpp dns check prints the delegation records for the parent zone (docs/how-to/delegate-dns.md).
+      # mpp dns check prints the delegation records for the parent zone (docs/how-to/dns.md#delegate-a-zone).
       # Delete this block if applications connect only through a load balancer for all sites.
       dns:
       """;
@@ -444,7 +444,7 @@ public final class InitialConfigWriter {
       writeComment(
           "    After a failover, MPP saves and reverts the old server's unacknowledged transactions."
               + " This account has all privileges on the servers of its own site. Without this"
-              + " line, such a server waits for mpp rejoin (docs/how-to/automatic-rejoin.md).");
+              + " line, such a server waits for mpp rejoin (docs/how-to/rejoin-server.md#automatic-rejoin).");
       writeLine(
           "    auto-rejoin: {user: %s, password-file: %s}"
               .formatted(HostBundles.REJOIN_USER, HostBundles.REJOIN_PASSWORD_FILE));

@@ -509,7 +509,7 @@ public final class ConfigInstallCommand extends Subcommand {
     } else {
       plan.warnings.add(
           server
-              + " is not the main process of a systemd unit, so it gets no stop hook; see docs/how-to/patch-host.md");
+              + " is not the main process of a systemd unit, so it gets no stop hook; see docs/how-to/maintenance.md#the-stop-hook");
     }
   }
 

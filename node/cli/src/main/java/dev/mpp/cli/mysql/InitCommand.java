@@ -78,7 +78,7 @@ public final class InitCommand extends Subcommand {
       """
       Automatic rejoin is on. Its account, %s, is as powerful as root on the servers of a
       node's own site. %s can read the other servers. A witness does not get their password.
-      To decline, add --no-auto-rejoin (docs/how-to/automatic-rejoin.md).
+      To decline, add --no-auto-rejoin (docs/how-to/rejoin-server.md#automatic-rejoin).
       """
           .formatted(HostBundles.REJOIN_USER, HostBundles.REMOTE_REJOIN_USER);
 

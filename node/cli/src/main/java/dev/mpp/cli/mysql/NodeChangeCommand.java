@@ -156,7 +156,7 @@ public abstract class NodeChangeCommand extends DirectSqlCommand {
     if (config.mode() != MppConfig.Mode.QUORUM) {
       return refuse(
           "mpp.yml must list at least three sites; for pair and solo mode, see"
-              + " docs/how-to/replace-node.md and docs/how-to/add-site.md");
+              + " docs/how-to/nodes-and-sites.md");
     }
     Optional<SiteConfig> site =
         config.sites().stream().filter(entry -> entry.id().name().equals(siteName)).findFirst();

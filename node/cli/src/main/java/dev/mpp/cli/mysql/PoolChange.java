@@ -110,7 +110,7 @@ final class PoolChange {
                 .orElseThrow(
                     () ->
                         CliFailure.usage(
-                            "the server's whole pool is missing from mpp.yml: see docs/how-to/remove-site.md"));
+                            "the server's whole pool is missing from mpp.yml: see docs/how-to/nodes-and-sites.md#remove-a-site-or-witness"));
         var change = new PoolChange(cli, audit, config, nodes, service, address, site);
         change.requireManagedService();
         change.requireMatchingFiles();
@@ -249,7 +249,7 @@ final class PoolChange {
     List<String> outdated = findOutdatedNodes();
     if (!outdated.isEmpty()) {
       throw CliFailure.refused(
-          "this change needs a restart of MPP at %s (docs/how-to/restart-node.md); then run the command again"
+          "this change needs a restart of MPP at %s (docs/how-to/nodes-and-sites.md#restart-a-node); then run the command again"
               .formatted(String.join(", ", outdated)));
     }
     // Without TLS, only the local node accepts operators.

@@ -12,7 +12,7 @@ import java.util.Optional;
 /**
  * Generates {@code proxysql.sql}. Unlike the other integration files, its statements depend on the
  * servers' version and on whether a service has a ProxySQL publisher. See
- * docs/concepts/publishers.md.
+ * docs/concepts/routing.md#publishers.
  *
  * <p>With a publisher, ProxySQL's monitor must select no servers: a server whose disk hangs keeps
  * read_only off, so the two would undo each other's changes.

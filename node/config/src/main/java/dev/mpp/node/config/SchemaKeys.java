@@ -85,7 +85,7 @@ final class SchemaKeys {
             new Derived("derived from the number of sites"),
             Restart.YES,
             "the coordination mode; setting `pair` accepts the weaker guarantees of two"
-                + " sites without a witness (docs/concepts/topologies.md)"),
+                + " sites without a witness (docs/concepts/deployments.md#topologies)"),
         key(
             "read-lag-limit",
             new Range(Unit.DURATION, "1s", "24h"),
@@ -131,7 +131,7 @@ final class SchemaKeys {
             Structure.BLOCK_LIST,
             NoDefault.OPTIONAL,
             Restart.NO,
-            "the revoked operator certificates (docs/how-to/certificates.md)"),
+            "the revoked operator certificates (docs/how-to/certificates-and-passwords.md#revoke-an-operators-certificate)"),
         key(
             "denied-operators[].name",
             Format.OPERATOR_NAME,
@@ -287,7 +287,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.OWN_SITE,
             "two MPP nodes for this site: one is acting, the other is on standby, and"
-                + " only the first listed votes in the lease store (docs/how-to/standby-instance.md)"),
+                + " only the first listed votes in the lease store (docs/how-to/nodes-and-sites.md#add-a-standby-instance)"),
         key(
             "sites[].instances[].name",
             Format.NAME,
@@ -334,7 +334,7 @@ final class SchemaKeys {
             "pair mode only: probes (`method:target:profile`) with which the other site"
                 + " checks this site without using the inter-site link in either direction."
                 + " Without these probes, failover after the loss of this site is manual"
-                + " (docs/how-to/independent-paths.md)"),
+                + " (docs/how-to/nodes-and-sites.md#configure-independent-paths)"),
         key(
             "sites[].ports",
             new SameAs("ports"),
@@ -615,7 +615,7 @@ final class SchemaKeys {
             new Literal("4s"),
             Restart.NO,
             "the interval at which each node probes the load balancers at the sites' `addresses`,"
-                + " or 0ms to disable the probes (docs/concepts/address-probes.md)"),
+                + " or 0ms to disable the probes (docs/concepts/isolation.md#address-probes)"),
         key(
             "services[].address-probe.write-port",
             new Range(Unit.INTEGER, "1", "65535"),
@@ -674,7 +674,7 @@ final class SchemaKeys {
             new Literal("false"),
             Restart.NO,
             "prevents fallback to asynchronous replication: without a semi-sync replica,"
-                + " the ACTIVE server is read-only (docs/how-to/strict-mode.md)"),
+                + " the ACTIVE server is read-only (docs/how-to/configure-replication.md#enable-strict-mode)"),
         key(
             "services[].failsafe",
             Format.FLAG,
@@ -682,7 +682,7 @@ final class SchemaKeys {
             Restart.NO,
             "keeps the ACTIVE server writable when MPP fails, for as long as the in-sync replica"
                 + " at another site acknowledges its heartbeats; applies to logic: failover with rpo: zero, semi-sync, servers at two sites, and a witness or third site"
-                + " (docs/concepts/failsafe.md)"),
+                + " (docs/concepts/lease-and-fencing.md#failsafe-mode)"),
         key(
             "services[].failsafe-takeover-delay",
             new Range(Unit.DURATION, "0s", "1h"),
@@ -710,7 +710,7 @@ final class SchemaKeys {
             Restart.YES,
             "with `managed`, MPP sets each server's replication source after every role"
                 + " change; with `circular`, you configure replication yourself"
-                + " (docs/concepts/topologies.md)"),
+                + " (docs/concepts/deployments.md#topologies)"),
         key(
             "services[].replication-account",
             Structure.BLOCK,
@@ -743,7 +743,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.YES,
             "the path, on the database hosts, of the CA file with which replicas verify"
-                + " the source's certificate (docs/how-to/managed-replication.md)"),
+                + " the source's certificate (docs/how-to/configure-replication.md#enable-managed-replication)"),
         key(
             "services[].replication-account.tls-verify-identity",
             Format.FLAG,
@@ -777,7 +777,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.NO,
             "release series of the database server to accept although they are newer than every"
-                + " tested series, for example 12.3 (docs/how-to/untested-versions.md)"),
+                + " tested series, for example 12.3 (docs/how-to/upgrade.md#test-and-accept-a-newer-server-version)"),
         key(
             "services[].readiness.admin-accounts",
             new ListOf(Format.ACCOUNT),
@@ -798,7 +798,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.YES,
             "after a failover, saves and reverts errant transactions unless there is evidence"
-                + " that a client saw them succeed (docs/how-to/automatic-rejoin.md)"),
+                + " that a client saw them succeed (docs/how-to/rejoin-server.md#automatic-rejoin)"),
         key(
             "services[].auto-rejoin.user",
             Format.TEXT,
@@ -821,14 +821,14 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.YES,
             "accounts to lock when a server is fenced, in addition to making it"
-                + " read-only (docs/concepts/fencing.md)"),
+                + " read-only (docs/concepts/lease-and-fencing.md#fencing)"),
         key(
             "services[].fence.offline-mode",
             Format.FLAG,
             new Literal("false"),
             Restart.YES,
             "MySQL only: sets `offline_mode` on a fenced server, so that only"
-                + " administrators can log in (docs/concepts/fencing.md)"),
+                + " administrators can log in (docs/concepts/lease-and-fencing.md#fencing)"),
         key(
             "services[].fence.hooks",
             Structure.BLOCK_LIST,
@@ -885,7 +885,7 @@ final class SchemaKeys {
             NoDefault.REQUIRED,
             Restart.YES,
             "the password of MPP's database user; during a rotation, MPP also tries"
-                + " `previous-password-file` (docs/how-to/rotate-passwords.md)"),
+                + " `previous-password-file` (docs/how-to/certificates-and-passwords.md#rotate-database-passwords)"),
         key(
             "services[].mysql.schema",
             oneOf("mpp"),
@@ -913,7 +913,7 @@ final class SchemaKeys {
             new Literal("known-servers"),
             Restart.YES,
             "the file of server certificates accepted with `mpp mysql trust`"
-                + " (docs/how-to/database-certificates.md)"),
+                + " (docs/how-to/certificates-and-passwords.md#trust-database-server-certificates)"),
         key(
             "services[].mysql.server-public-key-file",
             Format.FILE,
@@ -946,7 +946,7 @@ final class SchemaKeys {
             NoDefault.REQUIRED,
             Restart.PAIR,
             "the DNS answer while this site is ACTIVE: IP addresses that route to the"
-                + " ACTIVE server, or `servers` for that server's own address (docs/concepts/dns.md)"),
+                + " ACTIVE server, or `servers` for that server's own address (docs/concepts/routing.md)"),
         key(
             "services[].sites[].pool",
             Format.POOL,
@@ -985,7 +985,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.NO,
             "replicas outside the pool, which may be writable, filtered or delayed; MPP"
-                + " only points them at the ACTIVE server (docs/how-to/external-replicas.md)"));
+                + " only points them at the ACTIVE server (docs/how-to/configure-replication.md#add-an-external-replica)"));
   }
 
   private static List<Key> checkpointKeys() {
@@ -1136,7 +1136,7 @@ final class SchemaKeys {
             Structure.BLOCK,
             NoDefault.OPTIONAL,
             Restart.YES,
-            "enables the authoritative DNS server (docs/concepts/dns.md)"),
+            "enables the authoritative DNS server (docs/concepts/routing.md)"),
         key(
             "dns.zone",
             Format.DOMAIN,
@@ -1173,7 +1173,7 @@ final class SchemaKeys {
             new Literal("servfail"),
             Restart.NO,
             "the response when this node's lease state is older than `lease.duration`;"
-                + " dnsmasq requires `refused` (docs/concepts/dns.md)"),
+                + " dnsmasq requires `refused` (docs/concepts/routing.md)"),
         key(
             "dns.contact",
             Format.DOMAIN,
@@ -1265,7 +1265,7 @@ final class SchemaKeys {
             Structure.BLOCK,
             NoDefault.OPTIONAL,
             Restart.YES,
-            "enables DNSSEC signing (docs/how-to/dnssec.md)"),
+            "enables DNSSEC signing (docs/how-to/dns.md#sign-the-zone-with-dnssec)"),
         key(
             "dns.dnssec.keys",
             Format.PATH,
@@ -1283,7 +1283,7 @@ final class SchemaKeys {
             Structure.BLOCK,
             NoDefault.OPTIONAL,
             Restart.YES,
-            "enables zone transfers to secondary name servers (docs/how-to/dns-secondaries.md)"),
+            "enables zone transfers to secondary name servers (docs/how-to/dns.md#add-secondary-name-servers)"),
         key(
             "dns.secondaries.expire",
             new Range(Unit.WHOLE_SECONDS, "5s", "7d"),
@@ -1335,7 +1335,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.YES,
             "records on other name servers that MPP maintains with dynamic updates"
-                + " (docs/how-to/dns-updates.md)"),
+                + " (docs/how-to/dns.md#update-a-record-on-an-existing-name-server)"),
         key(
             "dns.push[].server",
             Format.IP_PORT,
@@ -1388,7 +1388,7 @@ final class SchemaKeys {
             NoDefault.OPTIONAL,
             Restart.NO,
             "the proxies and key-value stores that MPP keeps pointed at the ACTIVE "
-                + "server (docs/concepts/publishers.md)"),
+                + "server (docs/concepts/routing.md#publishers)"),
         key(
             "publish[].name",
             Format.NAME,
@@ -1555,7 +1555,7 @@ final class SchemaKeys {
             Structure.BLOCK_LIST,
             NoDefault.OPTIONAL,
             Restart.NO,
-            "the notification targets (docs/how-to/notifications.md)"),
+            "the notification targets (docs/how-to/monitoring.md#send-notifications)"),
         key(
             "notify[].name",
             Format.NAME,

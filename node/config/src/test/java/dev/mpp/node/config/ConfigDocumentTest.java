@@ -87,7 +87,8 @@ class ConfigDocumentTest {
 
   private static String renderRow(ConfigSchema.Key key) {
     String description =
-        key.fullDescription().replaceAll("\\(docs/([a-z0-9/-]+\\.md)\\)", "([details](../$1))");
+        key.fullDescription()
+            .replaceAll("\\(docs/([a-z0-9/-]+\\.md[#a-z0-9-]*)\\)", "([details](../$1))");
     return "| `%s` | %s.<br>Value: %s. %s | %s |\n"
         .formatted(
             key.displayPath(),

@@ -13,7 +13,7 @@ import java.util.Optional;
 /**
  * Finds the runtime settings with which ProxySQL repeats or loses writes, or stops carrying them.
  * Changes nothing, because most of these settings also apply to other services. Not thread-safe.
- * See docs/concepts/publishers.md.
+ * See docs/concepts/routing.md#publishers.
  *
  * <p>Unsafe settings are reported and not changed, because the instance may serve other databases.
  */

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>All nodes publish to the same target and coordinate only through the {@link RoutingMark} and
  * {@link HoldMark} stored there. Any node can therefore finish the work of a node that has died.
- * See docs/concepts/publishers.md.
+ * See docs/concepts/routing.md#publishers.
  */
 final class RoutingPublisher extends Reconciler<RoutingMark> {
   private static final Logger LOG = LoggerFactory.getLogger(RoutingPublisher.class);

@@ -1,6 +1,6 @@
 /**
  * Publishes each service's routing to proxies and key-value stores. See
- * docs/concepts/publishers.md.
+ * docs/concepts/routing.md#publishers.
  */
 @NullMarked
 package dev.mpp.node.publish;

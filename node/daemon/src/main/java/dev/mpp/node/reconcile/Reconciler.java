@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  * and reports a target that stays out of date.
  *
  * <p>Each reconciler has its own virtual thread, so a hanging target delays neither the event loop
- * nor another target. The status methods are thread-safe. See docs/concepts/publishers.md.
+ * nor another target. The status methods are thread-safe. See docs/concepts/routing.md#publishers.
  *
  * @param <D> the desired state, an immutable value
  */

@@ -110,7 +110,7 @@ final class NameServerProcess implements AutoCloseable {
 
   /**
    * Starts a Knot primary that grants the key the privileges described in
-   * docs/how-to/dns-updates.md.
+   * docs/how-to/dns.md#update-a-record-on-an-existing-name-server.
    */
   static NameServerProcess knotPrimary(Path dir, String zone, String records) throws Exception {
     int port = FreePorts.next();
@@ -186,7 +186,7 @@ final class NameServerProcess implements AutoCloseable {
 
   /**
    * Starts a BIND primary that grants the key the privileges described in
-   * docs/how-to/dns-updates.md.
+   * docs/how-to/dns.md#update-a-record-on-an-existing-name-server.
    */
   static NameServerProcess bindPrimary(Path dir, String zone, String records) throws Exception {
     int port = FreePorts.next();

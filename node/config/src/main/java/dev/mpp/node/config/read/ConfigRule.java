@@ -133,7 +133,7 @@ enum ConfigRule {
   FAILSAFE_TOPOLOGY(
       "failsafe",
       "@ has no effect, because it needs servers at two sites and a witness or third site",
-      "add the missing site, or remove this key (docs/concepts/failsafe.md)"),
+      "add the missing site, or remove this key (docs/concepts/lease-and-fencing.md#failsafe-mode)"),
   REJOIN_SEMI_SYNC(
       "auto-rejoin",
       "@ needs \"rpo: zero\", semi-sync and at least two servers to prove that a "
@@ -142,7 +142,7 @@ enum ConfigRule {
   REJOIN_ACCOUNT(
       "auto-rejoin",
       "@ uses the account of mysql.user, which must not be able to change application" + " data",
-      "create a separate account (docs/how-to/automatic-rejoin.md)"),
+      "create a separate account (docs/how-to/rejoin-server.md#automatic-rejoin)"),
   REJOIN_SHARED_ACCOUNT(
       "auto-rejoin",
       "@ uses root or the replication account, but MPP creates, changes and drops the rejoin account",
@@ -303,7 +303,7 @@ enum ConfigRule {
       "sites",
       "@ has two sites and no witness (pair mode): if both reach their external"
           + " checkpoints but not each other, neither can tell whether the other is down"
-          + " (docs/concepts/topologies.md)",
+          + " (docs/concepts/deployments.md#topologies)",
       "%s; or accept this limitation with \"mode: pair\""),
   PRIVATE_KEY_EXPOSED(
       "key",
@@ -339,13 +339,13 @@ enum ConfigRule {
           + " takeover --force",
       "for automatic failover, add a witness (recommended), or add"
           + " independent-paths that avoid the inter-site link in both directions"
-          + " (docs/how-to/independent-paths.md)"),
+          + " (docs/how-to/nodes-and-sites.md#configure-independent-paths)"),
   INDEPENDENT_PATH_TRUST(
       "independent-paths",
       "@ allows automatic failover when site %s is unreachable: if these probes or"
           + " their replies use the inter-site link, a link failure causes split brain",
       "verify that the probes succeed while the link is down"
-          + " (docs/how-to/independent-paths.md), or add a witness (recommended)"),
+          + " (docs/how-to/nodes-and-sites.md#configure-independent-paths), or add a witness (recommended)"),
   INDEPENDENT_PATH_MODE(
       "independent-paths",
       "@ has no effect in %s mode",

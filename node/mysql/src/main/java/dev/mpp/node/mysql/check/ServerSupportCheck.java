@@ -85,6 +85,6 @@ final class ServerSupportCheck implements Check {
             + " is newer than every series that this version of MPP was tested with",
         "test its binaries with mpp compatibility, then add allow-untested-series: ["
             + version.series()
-            + "] to the service in mpp.yml (docs/how-to/untested-versions.md)");
+            + "] to the service in mpp.yml (docs/how-to/upgrade.md#test-and-accept-a-newer-server-version)");
   }
 }

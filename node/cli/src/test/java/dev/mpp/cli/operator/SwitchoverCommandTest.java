@@ -24,6 +24,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SwitchoverPhase;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
@@ -412,6 +413,48 @@ final class SwitchoverCommandTest extends CliTestBase {
   }
 
   @Test
+  void drainReportsRolledBackSwitchover() {
+    control.nextResults = FakeNodeControl.done("site1 is drained already");
+    control.snapshot =
+        snapshot(entry(SITE1, 7, Optional.empty(), Optional.empty()), SwitchoverPhase.NONE, 0);
+    var rolledBack = new SwitchoverEntry.Outcome("m1", SITE2, false, "site2 did not catch up");
+    Thread.startVirtualThread(
+        () -> {
+          Awaitility.await("the command watches its request")
+              .until(() -> !control.submittedEvents.isEmpty() && !control.watchers.isEmpty());
+          LeaseEntry lease = entry(SITE1, 7, Optional.empty(), Optional.of(rolledBack));
+          control.publish(snapshot(lease, SwitchoverPhase.NONE, 0));
+        });
+    assertContains(
+        mpp("site drain site1 --reason x").combinedOutput(),
+        "to site2 was rolled back (site2 did not catch up)",
+        "has not moved yet");
+  }
+
+  @Test
+  void returnPredictsTheSwitchoverThatItCauses() {
+    control.nextResults = FakeNodeControl.started("site2 can be promoted again");
+    var drain = new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", "");
+    NodeSnapshot activeAtSite1 = control.snapshot;
+    control.snapshot = with(activeAtSite1, "siteRestrictions", Map.of(SITE2, drain));
+    mpp("site return site2 --dry-run").assertExit(0).assertNeverPrints("switch over");
+
+    control.siteFailbackDelay = Optional.of(Duration.ofSeconds(60));
+    mpp("site return site2 --dry-run").assertExit(0).assertNeverPrints("switch over");
+    var members =
+        Map.of(
+            SITE1, new SiteSettings.Member(false, 90), SITE2, new SiteSettings.Member(false, 100));
+    control.snapshot = with(control.snapshot, "members", members);
+    mpp("site return site2 --dry-run")
+        .assertOutContains(
+            "will switch over to site2, with a brief write pause, once site2 has been ready for 60 s");
+
+    control.siteFailbackDelay = Optional.empty();
+    control.snapshot = with(activeAtSite1, "siteRestrictions", Map.of(SITE1, drain, SITE2, drain));
+    mpp("site return site2 --dry-run").assertOutContains("will switch over to site2");
+  }
+
+  @Test
   void drainWithKeepActiveRequestsMaintenance() {
     control.nextResults = FakeNodeControl.refused("not now", "wait");
     mpp("site drain site1 --keep-active --user ann --reason x").assertErrContains("not now");
@@ -454,7 +497,7 @@ final class SwitchoverCommandTest extends CliTestBase {
             "peers",
             control.snapshot.peers().stream().map(p -> with(p, "connected", false)).toList());
     mpp("site drain site1 --dry-run")
-        .assertOutContains("stays at the site until another site is eligible");
+        .assertOutContains("stays at site1 until another site is eligible");
   }
 
   @Test

@@ -3,7 +3,9 @@ package dev.mpp.node.api;
 import static dev.mpp.node.api.TargetResolver.refuseIf;
 
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.switchover.SwitchoverPrecondition;
@@ -11,19 +13,21 @@ import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.view.snapshot.NodeSnapshot;
+import dev.mpp.view.snapshot.NodeSnapshotBuilder;
 import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.FailoverTargets;
+import dev.mpp.view.status.PendingSwitchover;
 import dev.mpp.view.status.QuorumWarnings;
 import dev.mpp.view.status.WorkInProgress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Executes the operator commands that concern a whole site or its node, for one request. */
@@ -74,8 +78,16 @@ final class SiteCommands {
                 Optional.ofNullable(next.siteRestrictions().get(site))
                     .map(SiteMaintenance::mode)
                     .equals(mode));
-    if (mode.isEmpty() || OperatorResult.noneAccepted(results)) {
+    if (OperatorResult.noneAccepted(results)) {
       return results;
+    }
+    if (mode.isEmpty()) {
+      request
+          .servicesActiveAt(site)
+          .filter(s -> s.entry().switchover().isPresent())
+          .map(s -> "the running switchover of %s continues".formatted(s.name()))
+          .forEach(warnings);
+      return Stream.concat(results.stream(), describeSwitchoversAfterReturn(site)).toList();
     }
     Set<SiteId> sitesInMaintenance = new TreeSet<>(snapshot.siteRestrictions().keySet());
     sitesInMaintenance.add(site);
@@ -128,49 +140,76 @@ final class SiteCommands {
   }
 
   /**
+   * Describes the switchovers to the site that MPP starts by itself once the site is in service.
+   */
+  private Stream<OperatorResult> describeSwitchoversAfterReturn(SiteId site) {
+    Map<SiteId, SiteMaintenance> remaining = new HashMap<>(snapshot.siteRestrictions());
+    remaining.remove(site);
+    NodeSnapshot returned =
+        NodeSnapshotBuilder.builder(snapshot).siteRestrictions(remaining).build();
+    return returned.services().stream()
+        .flatMap(
+            service ->
+                PendingSwitchover.find(
+                    returned,
+                    service,
+                    control.siteFailbackDelay(service.name()),
+                    snapshot
+                        .readiness(service.name(), request.startNanos(), control.serverProfiles())
+                        .blockedSites(),
+                    request.startNanos())
+                    .stream())
+        .filter(pending -> pending.targets().contains(site))
+        .map(pending -> OperatorResult.started(pending.description()));
+  }
+
+  /**
    * Waits until the request deadline for the service to move, because the operator is likely to
    * stop the site next.
    */
   private OperatorResult awaitServiceDrained(NodeSnapshot.Service s, SiteId site) {
-    if (s.entry().paused().isPresent()) {
-      return OperatorResult.started(s.name() + " stays at the site because the service is paused");
-    }
-    var candidates =
-        new FailoverTargets(snapshot)
-            .readySites(s.name(), site, snapshot.freshViews(request.startNanos()));
-    if (candidates.isEmpty()) {
-      String explanation =
-          FailoverObstacles.explainNoFailoverTarget(snapshot, s, request.startNanos())
-              .map(w -> " (" + w + ")")
-              .orElse("");
-      return OperatorResult.started(
-          s.name() + " stays at the site until another site is eligible" + explanation);
+    var pending = PendingSwitchover.ofDrain(snapshot, s, site, request.startNanos());
+    if (pending.blocked()) {
+      return OperatorResult.started(pending.description());
     }
     String work = WorkInProgress.describeRunningWork(snapshot, s.name());
     if (!work.isEmpty()) {
       warnings.accept(s.name() + ": " + SwitchoverPrecondition.describeRunningWork(work));
     }
-    if (!request.dryRun()) {
-      Function<NodeSnapshot, Optional<SiteId>> newActiveSite =
-          now ->
-              now.findService(s.name())
-                  .filter(v -> v.entry().serving())
-                  .flatMap(v -> v.entry().holder())
-                  .filter(holder -> !holder.equals(site));
-      Optional<SiteId> newSite = submitter.awaitValue(newActiveSite, submitter.remainingNanos());
-      if (newSite.isPresent()) {
-        return OperatorResult.done(s.name() + " has moved to " + newSite.get());
-      }
+    if (request.dryRun()) {
+      return OperatorResult.started(pending.description());
+    }
+    OperatorResult result =
+        submitter
+            .awaitValue(
+                now -> now.findService(s.name()).flatMap(v -> findDrainResult(s, v.entry(), site)),
+                submitter.remainingNanos())
+            .orElseGet(() -> OperatorResult.started(pending.description()));
+    if (!(result instanceof OperatorResult.Done)) {
       warnings.accept(
           s.name() + " has not moved yet: do not stop the site until mpp status shows that it has");
     }
-    String targetNames = candidates.stream().map(SiteId::name).collect(Collectors.joining(" or "));
-    return OperatorResult.started(
-        "%s will switch over to %s%s"
-            .formatted(
-                s.name(),
-                targetNames,
-                snapshot.kindOf(s).usesFencing() ? ", with a brief write pause" : ""));
+    return result;
+  }
+
+  /** Returns how the drain's switchover ended, or empty until a site serves after it. */
+  private static Optional<OperatorResult> findDrainResult(
+      NodeSnapshot.Service before, LeaseEntry lease, SiteId site) {
+    SiteId holder = lease.holder().filter(_ -> lease.serving()).orElse(null);
+    if (holder == null) {
+      return Optional.empty();
+    }
+    if (!holder.equals(site)) {
+      return Optional.of(OperatorResult.done(before.name() + " has moved to " + holder));
+    }
+    Optional<SwitchoverEntry.Outcome> last = lease.settings().lastSwitchover();
+    return last.filter(outcome -> !outcome.succeeded())
+        .filter(_ -> !last.equals(before.entry().settings().lastSwitchover()))
+        .map(
+            outcome ->
+                OperatorResult.started(
+                    "the switchover of %s to %s was rolled back (%s); MPP retries every minute"
+                        .formatted(before.name(), outcome.target(), outcome.reason())));
   }
 
   /** Stops this node. A dry run warns about the effects on the services. */

@@ -163,6 +163,14 @@ public record LocalNodeControl(
   }
 
   @Override
+  public Optional<Duration> siteFailbackDelay(ServiceName service) {
+    return node.config()
+        .service(service)
+        .filter(config -> config.siteFailback() == ServiceConfig.SiteFailback.AUTO)
+        .map(ServiceConfig::holdDown);
+  }
+
+  @Override
   public List<String> findManagementBlockers(ServiceName service) {
     return node.config()
         .service(service)

@@ -61,6 +61,7 @@ import org.awaitility.Awaitility;
  */
 public final class FakeNodeControl implements NodeControl {
   public volatile boolean failsafeConfigured;
+  public volatile Optional<Duration> siteFailbackDelay = Optional.empty();
   public volatile NodeSnapshot snapshot = SnapshotFixtures.standard();
   public volatile Optional<String> veto = Optional.empty();
   public final AtomicInteger hookRuns = new AtomicInteger();
@@ -394,5 +395,10 @@ public final class FakeNodeControl implements NodeControl {
   @Override
   public boolean isFailsafeConfigured(ServiceName service) {
     return failsafeConfigured;
+  }
+
+  @Override
+  public Optional<Duration> siteFailbackDelay(ServiceName service) {
+    return siteFailbackDelay;
   }
 }

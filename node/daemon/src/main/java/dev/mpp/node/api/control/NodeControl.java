@@ -65,6 +65,9 @@ public interface NodeControl {
   /** Returns whether this node's configuration turns on failsafe mode for the service. */
   boolean isFailsafeConfigured(ServiceName service);
 
+  /** Returns how long a site must be ready before a failback; empty without site-failback. */
+  Optional<Duration> siteFailbackDelay(ServiceName service);
+
   /**
    * Inspects the service's servers with MPP's account and returns what prevents managing them.
    * Blocks for several seconds.

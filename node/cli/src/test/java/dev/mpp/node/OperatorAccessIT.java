@@ -191,7 +191,7 @@ final class OperatorAccessIT extends LoopbackSitesTestBase {
         .assertExit(1)
         .assertOutContains("w.yml:")
         .assertNeverPrints("SO_KEEPALIVE");
-    awaitJournal("w", "\"local:ann\"");
+    awaitJournal("w", "\"local:" + System.getProperty("user.name") + "\"");
     setHoldDown("40s", "w");
     String override = "server set " + SERVER_B + " --weight 7 --reason test --user eve";
     runOnWitnessHost(override).assertExit(3).assertErrContains("your operator certificate");

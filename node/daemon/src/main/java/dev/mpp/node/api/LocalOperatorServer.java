@@ -7,7 +7,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -48,14 +47,15 @@ public final class LocalOperatorServer implements AutoCloseable {
     this.dataDir = dataDir;
     this.directory = OperatorSocket.directory(dataDir);
     this.socket = OperatorSocket.path(dataDir);
+    SocketUsers users = new SocketUsers();
     var builder =
         NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket))
-            .channelType(NioServerDomainSocketChannel.class)
+            .channelFactory(users::newServerChannel)
             .bossEventLoopGroup(eventLoop)
             .workerEventLoopGroup(eventLoop)
             // Removes a gRPC default that Unix sockets do not support.
             .withChildOption(ChannelOption.SO_KEEPALIVE, null);
-    this.server = new OperatorServer(builder, control, nanoClock, wallMillis);
+    this.server = new OperatorServer(builder, users, control, nanoClock, wallMillis);
   }
 
   /** Starts listening. A failure is only logged, because failover does not depend on the socket. */

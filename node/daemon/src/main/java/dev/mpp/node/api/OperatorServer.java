@@ -39,13 +39,23 @@ public final class OperatorServer implements AutoCloseable {
       NodeControl control,
       LongSupplier nanoClock,
       LongSupplier wallMillis) {
+    this(builder, new SocketUsers(), control, nanoClock, wallMillis);
+  }
+
+  /** Creates a server on a Unix socket, whose clients {@code socketUsers} identifies. */
+  OperatorServer(
+      ServerBuilder<?> builder,
+      SocketUsers socketUsers,
+      NodeControl control,
+      LongSupplier nanoClock,
+      LongSupplier wallMillis) {
     this.server =
         builder
             .executor(executor)
             .maxInboundMessageSize(MAX_REQUEST_BYTES)
             // Streaming clients send keepalives to detect a frozen node.
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
-            .intercept(new CertificateUserInterceptor())
+            .intercept(new VerifiedUserInterceptor(socketUsers))
             .addService(new OperatorService(control, nanoClock, wallMillis, executor))
             .build();
   }
@@ -76,10 +86,10 @@ public final class OperatorServer implements AutoCloseable {
 
   /**
    * Replaces each request's {@code user} with the operator named in the client certificate, if
-   * there is one. A name that was sent through the local socket gets the prefix {@code local:}, so
-   * that it cannot be mistaken for the name in a certificate.
+   * there is one. On the local socket, the name is the client process's user with the prefix {@code
+   * local:}, so that it cannot be mistaken for the name in a certificate.
    */
-  private static final class CertificateUserInterceptor implements ServerInterceptor {
+  private record VerifiedUserInterceptor(SocketUsers socketUsers) implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -87,11 +97,15 @@ public final class OperatorServer implements AutoCloseable {
       boolean local =
           call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)
               instanceof UnixDomainSocketAddress;
+      String socketUser =
+          socketUsers
+              .find(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+              .orElse("(unknown)");
       UnaryOperator<String> resolveUser =
           claimed ->
               operator
                   .map(identity -> identity.name())
-                  .orElse(local ? "local:" + claimed : claimed);
+                  .orElse(local ? "local:" + socketUser : claimed);
       return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
         @Override
         public void onMessage(Q request) {

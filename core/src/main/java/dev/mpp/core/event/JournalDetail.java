@@ -16,6 +16,13 @@ public sealed interface JournalDetail {
   record Runbook(String reference) implements JournalDetail {}
 
   /**
+   * An event that this node did not see itself. The entry is dated at the event.
+   *
+   * @param ageNanos how long ago the event happened
+   */
+  record Reported(long ageNanos) implements JournalDetail {}
+
+  /**
    * An operator command. The message is its output and may be empty.
    *
    * @param reason the operator's free text; may be empty
@@ -34,7 +41,7 @@ public sealed interface JournalDetail {
   /** Returns the full text of an entry with this detail and the given message. */
   default String describe(String message) {
     return switch (this) {
-      case None _ -> message;
+      case None _, Reported _ -> message;
       case Runbook runbook -> message + " " + runbook.reference();
       case Command command ->
           command.reason()
@@ -46,7 +53,7 @@ public sealed interface JournalDetail {
   /** Returns a shorter text for event lists, or empty if they should show the full text. */
   default Optional<String> summarize(String message) {
     return switch (this) {
-      case None _ -> Optional.empty();
+      case None _, Reported _ -> Optional.empty();
       case Runbook _ -> Optional.of(message);
       case Command command ->
           Optional.of(

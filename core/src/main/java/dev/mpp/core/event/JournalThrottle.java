@@ -22,7 +22,10 @@ import java.util.regex.Pattern;
  *   <li>Later entries are counted. A summary with the count and the newest entry is written after 1
  *       min, 10 min, 1 h, 6 h and then daily.
  *   <li>After 10 min without a repetition, the summary is written and the condition starts over.
- *   <li>Operator commands, and entries on what an ACTIVE server had or lost, are always written.
+ *   <li>Operator commands, failovers, switchovers, and entries on what an ACTIVE server had or
+ *       lost, are always written.
+ *   <li>The end of a fault is written if its start was. The summary of faults or write outages has
+ *       the kind {@code repeated}, because it does not mark the start of another one.
  * </ul>
  *
  * <p>Two alternating conditions are throttled separately. Not thread-safe.
@@ -34,7 +37,9 @@ public final class JournalThrottle {
   };
   private static final long QUIET_PERIOD_NANOS = 10 * MINUTE_NANOS;
 
-  /** For role changes and pacing: a bad day can have many, and the time of each one matters. */
+  /**
+   * For role changes, faults and pacing: a bad day can have many, and the time of each one matters.
+   */
   private static final int LARGE_BURST = 100;
 
   private static final int DEFAULT_BURST = 3;
@@ -52,6 +57,10 @@ public final class JournalThrottle {
           JournalKind.SWITCHOVER,
           JournalKind.TRAFFIC,
           JournalKind.ADOPTION,
+          JournalKind.FAILOVER,
+          JournalKind.SWITCHOVER_COMPLETED,
+          JournalKind.MISSED_ROLE_CHANGE,
+          JournalKind.DATA_LOSS,
           JournalKind.TIMING);
   private static final Set<JournalKind> ROLE_CHANGE_KINDS =
       Set.of(
@@ -64,6 +73,8 @@ public final class JournalThrottle {
           JournalKind.RESTART,
           JournalKind.INSTANCE,
           JournalKind.OBSERVE);
+  private static final Set<JournalKind> INCIDENT_KINDS =
+      Set.of(JournalKind.FAULT, JournalKind.WRITE_OUTAGE);
   private static final String ACTIVE = ServerState.ACTIVE.name();
   private static final Pattern TOKEN_WITH_DIGIT = Pattern.compile("[^\\s,;()]*[0-9][^\\s,;()]*");
 
@@ -74,6 +85,9 @@ public final class JournalThrottle {
     private int suppressedCount;
     private long suppressedSinceNanos;
     private int intervalIndex;
+
+    /** Whether the last entry started a fault that has neither been reported nor ended. */
+    private boolean hasUnreportedFault;
 
     Condition(AppendJournal first, long nowNanos) {
       lastEntry = first;
@@ -105,7 +119,16 @@ public final class JournalThrottle {
               .formatted(suppressedCount == 1 ? "repeated once," : times, ago, lastEntry.message());
       suppressedCount = 0;
       intervalIndex = Math.min(intervalIndex + 1, SUMMARY_INTERVALS_NANOS.length - 1);
-      return lastEntry.with().message(text).durationNanos(0).writeLoss(Optional.empty()).build();
+      hasUnreportedFault = false;
+      JournalKind kind =
+          INCIDENT_KINDS.contains(lastEntry.type()) ? JournalKind.REPEATED : lastEntry.type();
+      return lastEntry
+          .with()
+          .type(kind)
+          .message(text)
+          .durationNanos(0)
+          .writeLoss(Optional.empty())
+          .build();
     }
   }
 
@@ -121,6 +144,9 @@ public final class JournalThrottle {
         || !entry.requestedBy().isEmpty()
         || entry.to().equals(AppendJournal.WRITABLE)) {
       return true;
+    }
+    if (entry.type() == JournalKind.FAULT && entry.to().equals(AppendJournal.FAULT_ENDS)) {
+      return !endUnreportedFault(entry);
     }
     String reason = TOKEN_WITH_DIGIT.matcher(entry.reason()).replaceAll("#");
     List<String> key =
@@ -139,11 +165,26 @@ public final class JournalThrottle {
     if (condition.suppressedCount++ == 0) {
       condition.suppressedSinceNanos = nowNanos;
     }
+    condition.hasUnreportedFault = entry.type() == JournalKind.FAULT;
+    return false;
+  }
+
+  /** Returns whether the entry ends a fault whose start was only counted. */
+  private boolean endUnreportedFault(AppendJournal end) {
+    for (Condition condition : conditions.values()) {
+      if (condition.hasUnreportedFault
+          && condition.lastEntry.service().equals(end.service())
+          && condition.lastEntry.subject().equals(end.subject())) {
+        condition.hasUnreportedFault = false;
+        return true;
+      }
+    }
     return false;
   }
 
   private static boolean hasLargeBurst(AppendJournal entry) {
     return ROLE_CHANGE_KINDS.contains(entry.type())
+        || INCIDENT_KINDS.contains(entry.type())
         || entry.type() == JournalKind.PACING
         || entry.from().equals(ACTIVE)
         || entry.to().equals(ACTIVE);

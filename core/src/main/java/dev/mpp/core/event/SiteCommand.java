@@ -347,6 +347,12 @@ public sealed interface SiteCommand {
     /** The {@code to} value of an entry that reports a server as writable. */
     public static final String WRITABLE = "WRITABLE";
 
+    /** The {@code to} value of an entry that reports the start of a fault. */
+    public static final String FAULT_BEGINS = "BEGINS";
+
+    /** The {@code to} value of an entry that reports the end of a fault. */
+    public static final String FAULT_ENDS = "ENDS";
+
     /** Creates the entry for an operator command and its output, which may be empty. */
     public static AppendJournal ofCommand(
         String service,

@@ -29,6 +29,8 @@ public enum JournalKind {
   INSTANCE("instance"),
   LEASE_STORE("lease-store"),
   MEMBER("member"),
+  /** The ACTIVE site or server changed at an unknown time, while this node could not see it. */
+  MISSED_ROLE_CHANGE("missed-role-change"),
   NOTIFY("notify"),
   OBSERVE("observe"),
   OPERATOR("operator"),
@@ -49,6 +51,8 @@ public enum JournalKind {
   REJOIN("rejoin"),
   RELEASE("release"),
   REPAIR("repair"),
+  /** Counts faults or write outages that were too frequent for entries of their own. */
+  REPEATED("repeated"),
   REPLICATION("replication"),
   RESTART("restart"),
   RETENTION("retention"),

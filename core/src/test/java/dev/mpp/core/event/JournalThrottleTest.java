@@ -106,4 +106,50 @@ final class JournalThrottleTest {
     throttle.flushSummaries(5_000 * SECOND).forEach(j -> journal.add(j.reason()));
     assertTrue(journal.getLast().startsWith("repeated 900 times"), journal.getLast());
   }
+
+  private void flap(int times) {
+    for (int i = 0; i < times; i++) {
+      offerEntry(0, "fault", AppendJournal.FAULT_BEGINS, "down", "");
+      offerEntry(0, "fault", AppendJournal.FAULT_ENDS, i % 2 == 0 ? "up" : "up again", "");
+    }
+  }
+
+  @Test
+  void writesEndOfFaultExactlyIfItsStartWasWritten() {
+    flap(150);
+    offerEntry(1, "fault", AppendJournal.FAULT_BEGINS, "frozen", "");
+    offerEntry(2, "fault", AppendJournal.FAULT_ENDS, "up", "");
+
+    assertEquals(202, journal.size());
+    assertEquals(List.of("down", "up again", "frozen", "up"), journal.subList(198, 202));
+  }
+
+  @Test
+  void summaryOfRepeatedFaultsIsNotAnotherFault() {
+    flap(150);
+
+    List<AppendJournal> summaries = throttle.takeDueSummaries(60 * SECOND);
+
+    assertEquals(List.of("repeated"), summaries.stream().map(AppendJournal::kind).toList());
+    assertTrue(summaries.getFirst().reason().startsWith("repeated 50 times"));
+  }
+
+  @Test
+  void writesEndOfFaultThatSummaryReported() {
+    flap(100);
+    offerEntry(0, "fault", AppendJournal.FAULT_BEGINS, "down", "");
+    tick(60);
+    offerEntry(70, "fault", AppendJournal.FAULT_ENDS, "up at last", "");
+
+    assertEquals("up at last", journal.getLast());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"failover", "switchover-completed", "data-loss"})
+  void writesEveryRoleChangeAtItsOwnTime(String kind) {
+    for (int i = 0; i < 200; i++) {
+      offerEntry(i, kind, "site2", "site2 took over from site1", "");
+    }
+    assertEquals(200, journal.size());
+  }
 }

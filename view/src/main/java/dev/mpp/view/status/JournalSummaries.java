@@ -22,7 +22,9 @@ public final class JournalSummaries {
           JournalKind.DATA_LOSS,
           JournalKind.FAILOVER,
           JournalKind.SWITCHOVER_COMPLETED,
+          JournalKind.MISSED_ROLE_CHANGE,
           JournalKind.WRITE_OUTAGE,
+          JournalKind.REPEATED,
           JournalKind.FAULT);
 
   private static final Set<JournalKind> OTHER_NOTABLE_KINDS =
@@ -88,7 +90,8 @@ public final class JournalSummaries {
   }
 
   static AppendJournal ofFaultStart(Service service, Fault fault) {
-    return createFaultEntry(service, fault, "BEGINS", fault.describe(OptionalLong.empty()), 0)
+    return createFaultEntry(
+            service, fault, AppendJournal.FAULT_BEGINS, fault.describe(OptionalLong.empty()), 0)
         .withDetail(new JournalDetail.Runbook(fault.code().reference()));
   }
 
@@ -101,7 +104,7 @@ public final class JournalSummaries {
         };
     String text =
         fault.displayName() + ending + ElapsedTime.formatWholeUnits(durationNanos / 1_000_000);
-    return createFaultEntry(service, fault, "ENDS", text, durationNanos);
+    return createFaultEntry(service, fault, AppendJournal.FAULT_ENDS, text, durationNanos);
   }
 
   private static AppendJournal createFaultEntry(

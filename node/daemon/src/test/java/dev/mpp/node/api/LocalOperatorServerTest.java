@@ -45,7 +45,9 @@ final class LocalOperatorServerTest {
     String expected = "local:" + Files.getOwner(dataDir).getName();
     assertEquals(
         List.of(expected, expected),
-        control.submittedEvents.stream().map(event -> ((OperatorAllowAsync) event).requestedBy()).toList());
+        control.submittedEvents.stream()
+            .map(event -> ((OperatorAllowAsync) event).requestedBy())
+            .toList());
   }
 
   private static ManagedChannel connect(Path dataDir, EventLoopGroup eventLoop) {

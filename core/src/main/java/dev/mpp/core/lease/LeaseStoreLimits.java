@@ -28,7 +28,27 @@ public final class LeaseStoreLimits {
   /** Generous: the largest Raft groups in practical use have ten members. */
   static final int MAX_SITES = 64;
 
+  /** What a position may grow by between a switchover's last check and its fence. */
+  private static final int POSITION_MARGIN = 5_000;
+
+  public static final String POSITION_REMEDY =
+      "fill the gaps in gtid_executed with empty transactions on the ACTIVE server, or use mpp"
+          + " failover";
+
   private LeaseStoreLimits() {}
+
+  /**
+   * Returns why a switchover must not begin at a GTID position with this many characters, or empty
+   * if it may. The lease store would refuse the position only after writes have paused.
+   */
+  public static Optional<String> explainUnusablePosition(long length) {
+    int limit = MAX_POSITION_LENGTH - POSITION_MARGIN;
+    return length <= limit
+        ? Optional.empty()
+        : Optional.of(
+            "gtid_executed has more than %,d characters, too many for a switchover to another site"
+                .formatted(limit));
+  }
 
   /**
    * Returns a description of the limit that the command exceeds, or empty if it is within all

@@ -13,7 +13,7 @@ public sealed interface GtidSet permits MariaDbGtidSet, MySqlGtidSet {
    * @throws IllegalArgumentException if the text is malformed
    */
   static GtidSet parse(String text) {
-    String compact = text.replaceAll("\\s+", "");
+    String compact = text.replace("\n", "").replace("\r", "").replace("\t", "").replace(" ", "");
     return compact.indexOf(':') >= 0 ? MySqlGtidSet.of(compact) : MariaDbGtidSet.of(compact);
   }
 
@@ -49,6 +49,9 @@ public sealed interface GtidSet permits MariaDbGtidSet, MySqlGtidSet {
   default GtidSet union(GtidSet other) {
     if (!isComparableTo(other) || contains(other)) {
       return this;
+    }
+    if (this instanceof MySqlGtidSet first && other instanceof MySqlGtidSet second) {
+      return first.with(second);
     }
     GtidSet merged = parse(this + (isEmpty() ? "" : ",") + other);
     return this instanceof MariaDbGtidSet mariaDbSet

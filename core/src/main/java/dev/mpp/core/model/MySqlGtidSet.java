@@ -1,13 +1,12 @@
 package dev.mpp.core.model;
 
-import static java.util.stream.Collectors.joining;
-
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A MySQL GTID set: for every source (server UUID, with its tag where there is one) the intervals
@@ -46,36 +45,41 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
       if (item.isEmpty()) {
         continue;
       }
-      String[] parts = item.toLowerCase(Locale.ROOT).split(":", -1);
-      String source = parts[0];
-      for (int i = 1; i < parts.length; i++) {
-        if (!parts[i].isEmpty() && Character.isDigit(parts[i].charAt(0))) {
+      int end = endOfPart(item, 0);
+      String uuid = item.substring(0, end).toLowerCase(Locale.ROOT);
+      String source = uuid;
+      while (end < item.length()) {
+        int start = end + 1;
+        end = endOfPart(item, start);
+        if (start < end && Character.isDigit(item.charAt(start))) {
           sources
               .computeIfAbsent(source, s -> new ArrayList<>())
-              .add(parseInterval(parts[i], item));
+              .add(parseInterval(item, start, end));
         } else {
-          source = parts[0] + ":" + parts[i];
+          source = uuid + ":" + item.substring(start, end).toLowerCase(Locale.ROOT);
         }
       }
     }
     return new MySqlGtidSet(sources);
   }
 
-  /**
-   * Parses {@code N} or the inclusive range {@code N-M}.
-   *
-   * @param item the enclosing GTID set element, for the error message
-   */
-  private static Interval parseInterval(String text, String item) {
+  private static int endOfPart(String item, int start) {
+    int colon = item.indexOf(':', start);
+    return colon < 0 ? item.length() : colon;
+  }
+
+  /** Parses {@code N} or the inclusive range {@code N-M} within an element of a GTID set. */
+  private static Interval parseInterval(String item, int start, int end) {
     try {
-      int dash = text.indexOf('-');
-      long from = Long.parseLong(dash < 0 ? text : text.substring(0, dash));
-      return new Interval(from, Long.parseLong(text.substring(dash + 1)));
+      int dash = item.indexOf('-', start, end);
+      long from = Long.parseLong(item, start, dash < 0 ? end : dash, 10);
+      return new Interval(from, dash < 0 ? from : Long.parseLong(item, dash + 1, end, 10));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("\"" + item + "\" is not a MySQL GTID set item", e);
     }
   }
 
+  /** Takes linear time for intervals that are sorted already. */
   private static List<Interval> mergeIntervals(List<Interval> list) {
     List<Interval> sorted = new ArrayList<>(list);
     sorted.sort((a, b) -> Long.compare(a.from(), b.from()));
@@ -99,7 +103,8 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
 
   @Override
   public boolean contains(GtidSet other) {
-    return other.isEmpty()
+    return other == this
+        || other.isEmpty()
         || (other instanceof MySqlGtidSet otherSet && otherSet.without(this).isEmpty());
   }
 
@@ -110,10 +115,13 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
 
   @Override
   public long progress() {
-    return intervals.values().stream()
-        .flatMap(List::stream)
-        .mapToLong(interval -> interval.to() - interval.from() + 1)
-        .reduce(0, GtidSet::saturatedAdd);
+    long count = 0;
+    for (List<Interval> list : intervals.values()) {
+      for (Interval interval : list) {
+        count = GtidSet.saturatedAdd(count, interval.to() - interval.from() + 1);
+      }
+    }
+    return count;
   }
 
   @Override
@@ -135,41 +143,58 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
     Map<String, List<Interval>> rest = new TreeMap<>();
     for (Map.Entry<String, List<Interval>> entry : intervals.entrySet()) {
       List<Interval> excluded = otherSet.intervals.getOrDefault(entry.getKey(), List.of());
-      List<Interval> remaining = rest.computeIfAbsent(entry.getKey(), _ -> new ArrayList<>());
-      entry.getValue().forEach(interval -> subtract(interval, excluded, remaining));
+      rest.put(entry.getKey(), subtract(entry.getValue(), excluded));
     }
     rest.values().removeIf(List::isEmpty);
     return new MySqlGtidSet(rest);
   }
 
-  /**
-   * Adds the parts of the interval that lie outside the sorted {@code excluded} intervals to {@code
-   * remaining}.
-   */
-  private static void subtract(
-      Interval interval, List<Interval> excluded, List<Interval> remaining) {
-    long from = interval.from();
-    for (Interval exclusion : excluded) {
-      if (exclusion.to() < from || exclusion.from() > interval.to()) {
-        continue;
+  /** Subtracts in one pass over both lists, which may have thousands of intervals. */
+  private static List<Interval> subtract(List<Interval> included, List<Interval> excluded) {
+    List<Interval> remaining = new ArrayList<>();
+    int next = 0;
+    for (Interval interval : included) {
+      long from = interval.from();
+      while (next < excluded.size() && excluded.get(next).from() <= interval.to()) {
+        Interval exclusion = excluded.get(next);
+        if (exclusion.from() > from) {
+          remaining.add(new Interval(from, exclusion.from() - 1));
+        }
+        from = Math.max(from, exclusion.to() + 1);
+        if (exclusion.to() > interval.to()) {
+          break; // It may cover the next interval too.
+        }
+        next++;
       }
-      if (exclusion.from() > from) {
-        remaining.add(new Interval(from, exclusion.from() - 1));
+      if (from <= interval.to()) {
+        remaining.add(new Interval(from, interval.to()));
       }
-      from = exclusion.to() + 1;
     }
-    if (from <= interval.to()) {
-      remaining.add(new Interval(from, interval.to()));
-    }
+    return remaining;
+  }
+
+  /** Returns the transactions of both sets. */
+  MySqlGtidSet with(MySqlGtidSet other) {
+    Map<String, List<Interval>> both = new TreeMap<>(intervals);
+    other.intervals.forEach(
+        (source, list) ->
+            both.merge(source, list, (a, b) -> Stream.concat(a.stream(), b.stream()).toList()));
+    return new MySqlGtidSet(both);
   }
 
   @Override
   public String toString() {
-    return intervals.entrySet().stream()
-        .map(
-            e ->
-                e.getKey()
-                    + e.getValue().stream().map(interval -> ":" + interval).collect(joining()))
-        .collect(joining(","));
+    StringBuilder text = new StringBuilder();
+    intervals.forEach(
+        (source, list) -> {
+          text.append(text.isEmpty() ? "" : ",").append(source);
+          for (Interval interval : list) {
+            text.append(':').append(interval.from());
+            if (interval.to() > interval.from()) {
+              text.append('-').append(interval.to());
+            }
+          }
+        });
+    return text.toString();
   }
 }

@@ -3,6 +3,8 @@ package dev.mpp.core.switchover;
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteMaintenance;
+import dev.mpp.core.lease.LeaseStoreLimits;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
@@ -30,6 +32,7 @@ import java.util.TreeSet;
  *   <li>{@code reach}: the target's checkpoints show the required reach, and its service address
  *       has not failed. Listed only on failure.
  *   <li>{@code commits}: no stall would block the fence. Listed only on failure.
+ *   <li>{@code position}: the lease store can record the GTID position. Listed only on failure.
  *   <li>{@code waits}: never fails; names a large write that the holder waits for before it pauses
  *       writes.
  *   <li>{@code work}: never fails; lists the running work that the holder waits for or interrupts.
@@ -102,7 +105,18 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
             server ->
                 preconditions.add(
                     new SwitchoverPrecondition("commits", false, describeStall(server.address()))));
+    context.entry().holder().map(context.pools()::get).stream()
+        .flatMap(pool -> pool.servers().stream())
+        .filter(server -> server.state() == ServerState.ACTIVE)
+        .flatMap(server -> server.facts().flatMap(f -> findPositionProblem(f.executed())).stream())
+        .forEach(text -> preconditions.add(new SwitchoverPrecondition("position", false, text)));
     return preconditions;
+  }
+
+  /** Returns why the lease store could not record a handover at about this position, if so. */
+  public static Optional<String> findPositionProblem(GtidSet executed) {
+    return LeaseStoreLimits.explainUnusablePosition(executed.toString().length())
+        .map(problem -> problem + ": " + LeaseStoreLimits.POSITION_REMEDY);
   }
 
   /**

@@ -126,6 +126,7 @@ class GtidSetTest {
       assertEquals(a, GtidSet.parse(a.toString()));
       assertEquals(first.containsAll(second), a.contains(b), first + " contains " + second);
       assertEquals(first.containsAll(second), a.hasReached(b));
+      assertEquals(GtidSet.parse(a + "," + b), a.union(b));
       first.removeAll(second);
       assertEquals(GtidSet.parse(String.join(",", first)), GtidSet.parse(a.formatMissingFrom(b)));
     }

@@ -525,6 +525,10 @@ public final class SwitchoverController {
         active == null || active.polls.facts().isEmpty()
             ? EMPTY_POSITION
             : active.polls.requireFacts().executed();
+    Optional<String> tooLong = SwitchoverPrecondition.findPositionProblem(sourceExecuted);
+    if (tooLong.isPresent()) {
+      return tooLong;
+    }
     long behind = sourceExecuted.progress() - pool.get().progress();
     if (behind > MAX_LAG_TRANSACTIONS) {
       return Optional.of("%s is %d transactions behind".formatted(switchover.target(), behind));

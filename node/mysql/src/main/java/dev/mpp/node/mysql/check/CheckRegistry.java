@@ -27,6 +27,7 @@ final class CheckRegistry {
           register(SettingCheck::new, Scope.POOL_MEMBER),
           register(ApplierAccountCheck::new, Scope.POOL_MEMBER),
           register(BinlogFilterCheck::new, Scope.POOL_MEMBER),
+          register(GtidLengthCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(ReplicationFilterCheck::new, Scope.POOL_MEMBER),
           register(NameResolutionCheck::new, Scope.POOL_MEMBER),
           register(ApplicationEventCheck::new, Scope.POOL_MEMBER),

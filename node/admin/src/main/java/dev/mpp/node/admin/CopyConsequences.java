@@ -23,7 +23,7 @@ record CopyConsequences(
    *
    * @param others the service's servers except the recipient
    */
-  List<String> describe(Optional<ServerView> recipientView, List<ServerView> others) {
+  List<String> describe(Optional<ServerView> recipientView, List<ServerView> others, CopyEstimate estimate) {
     List<String> effects = new ArrayList<>();
     effects.add("all data and accounts on " + recipient + " are replaced");
     effects.add("all its binary logs are deleted");
@@ -40,6 +40,7 @@ record CopyConsequences(
     } else if (method == CopyMethod.PHYSICAL && donor.equals(active)) {
       effects.add("the backup pauses commits briefly at its end");
     }
+    effects.addAll(estimate.describe());
     String tool =
         switch (method) {
           case CLONE -> "CLONE";

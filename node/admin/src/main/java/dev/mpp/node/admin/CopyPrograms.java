@@ -1,5 +1,6 @@
 package dev.mpp.node.admin;
 
+import com.google.common.io.Closer;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.sql.ServerErrorText;
 import java.io.File;
@@ -92,36 +93,49 @@ final class CopyPrograms implements AutoCloseable {
     registerWithCleaner(List.of());
   }
 
-  /** Converts the output of one program to the input of another. */
+  /** Converts the output of one program to the inputs of others. */
   interface Filter {
-    void convert(InputStream in, OutputStream out) throws IOException;
+    void convert(InputStream in, List<OutputStream> outputs) throws IOException;
   }
 
-  /** Like {@link #run}, for two programs with a filter between them, which gets its own thread. */
+  /** Like {@link #run}, with a filter between the source and the sinks, which gets its own thread. */
   void runFiltered(
-      String name, DonorMonitor monitor, ProcessBuilder source, Filter filter, ProcessBuilder sink)
+      String name,
+      DonorMonitor monitor,
+      ProcessBuilder source,
+      Filter filter,
+      List<ProcessBuilder> sinks)
       throws IOException {
-    prepare(source, sink);
-    Process writer = sink.start();
-    registerWithCleaner(List.of(writer));
-    Process reader = source.start();
-    registerWithCleaner(List.of(reader, writer));
+    List<Process> writers = new ArrayList<>();
+    for (ProcessBuilder sink : sinks) {
+      prepare(sink);
+    }
+    prepare(source);
+    for (ProcessBuilder sink : sinks) {
+      writers.add(sink.start());
+      registerWithCleaner(writers);
+    }
+    Process reader = source.redirectOutput(ProcessBuilder.Redirect.PIPE).start();
+    registerWithCleaner(Stream.concat(writers.stream(), Stream.of(reader)).toList());
     var conversion = new CompletableFuture<Optional<Exception>>();
     Thread.ofPlatform()
         .daemon()
         .name("copy-filter")
         .start(
             () -> {
-              try (InputStream in = reader.getInputStream();
-                  OutputStream out = writer.getOutputStream()) {
-                filter.convert(in, out);
+              try (Closer streams = Closer.create()) {
+                filter.convert(
+                    streams.register(reader.getInputStream()),
+                    writers.stream().map(w -> streams.register(w.getOutputStream())).toList());
                 conversion.complete(Optional.empty());
               } catch (IOException | RuntimeException e) {
                 conversion.complete(Optional.of(e));
               }
             });
     // A failure breaks the pipes of the earlier stages, so the last failed stage has the cause.
-    awaitSuccess(name, monitor, writer);
+    for (Process writer : writers) {
+      awaitSuccess(name, monitor, writer);
+    }
     Exception failure = conversion.join().orElse(null);
     if (failure != null) {
       throw new IOException(failure.getMessage(), failure);

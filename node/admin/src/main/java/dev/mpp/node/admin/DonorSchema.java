@@ -1,5 +1,7 @@
 package dev.mpp.node.admin;
 
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -33,7 +35,7 @@ final class DonorSchema {
   private static final String TABLES_QUERY =
       "SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ?";
   private static final String TRIGGERS_QUERY =
-      "SELECT * FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = ? AND EVENT_OBJECT_TABLE = ?";
+      "SELECT * FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = %s AND EVENT_OBJECT_TABLE = %s";
 
   private record Table(String schema, String name) {
     String quoted() {
@@ -81,6 +83,29 @@ final class DonorSchema {
     return schemas.stream().filter(name -> !name.equals("mysql") && !name.equals("mpp")).toList();
   }
 
+  /** Omits the schemas without triggers, because each dump takes several round trips per table. */
+  List<String> keepThoseWithTriggers(List<String> names) throws IOException {
+    return keepThoseWithRows(
+        names, "SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = %s LIMIT 1");
+  }
+
+  /** Omits the schemas that have neither routines nor events. */
+  List<String> keepThoseWithRoutines(List<String> names) throws IOException {
+    return keepThoseWithRows(
+        names,
+        "SELECT 1 FROM mysql.proc WHERE LOWER(db) = LOWER(%s)"
+            + " UNION SELECT 1 FROM mysql.event WHERE LOWER(db) = LOWER(%1$s)");
+  }
+
+  private List<String> keepThoseWithRows(List<String> names, String query) throws IOException {
+    var results =
+        StatementBatches.queryEach(donor, names, name -> query.formatted(SqlQuoting.literal(name)));
+    return IntStream.range(0, names.size())
+        .filter(i -> !results.get(i).isEmpty())
+        .mapToObj(names::get)
+        .toList();
+  }
+
   /** Returns the options that make {@code mariadb-dump} skip the objects that this class copies. */
   List<String> ignoreOptions() {
     return Stream.concat(sequences.stream(), invalidViews.keySet().stream())
@@ -125,9 +150,24 @@ final class DonorSchema {
             showCreate("Database", name).replace(name, scratch),
             "USE " + scratch);
       }
-      for (Table table : Stream.concat(sequences.stream(), tables.stream()).toList()) {
-        object = "table " + table.quoted();
-        testTable(connection, table);
+      for (List<Table> part :
+          Stream.concat(sequences.stream(), tables.stream())
+              .gather(Gatherers.windowFixed(500))
+              .toList()) {
+        var definitions =
+            StatementBatches.queryEach(donor, part, table -> "SHOW CREATE TABLE " + table.quoted());
+        var triggers =
+            StatementBatches.queryEach(
+                donor,
+                part,
+                table ->
+                    TRIGGERS_QUERY.formatted(
+                        SqlQuoting.literal(table.schema()), SqlQuoting.literal(table.name())));
+        for (int i = 0; i < part.size(); i++) {
+          object = "table " + part.get(i).quoted();
+          String sql = Rows.text(Rows.firstRow(definitions.get(i)), "Create Table");
+          testTable(connection, part.get(i), sql, triggers.get(i));
+        }
       }
       for (InvalidView view : invalidViews.values()) {
         object = "the invalid view " + view.schema() + "." + view.name();
@@ -144,9 +184,8 @@ final class DonorSchema {
     }
   }
 
-  private void testTable(Connection recipient, Table table) throws IOException, SQLException {
+  private void testTable(Connection recipient, Table table, String sql, List<Map<String, String>> triggers) throws SQLException {
     String copy = new Table(SCRATCH_SCHEMA, table.name()).quoted();
-    String sql = showCreate("Table", table.quoted());
     for (MatchResult call : SEQUENCE_CALL.matcher(sql).results().toList()) {
       if (sequences.stream()
           .noneMatch(
@@ -158,10 +197,7 @@ final class DonorSchema {
       }
     }
     run(recipient, SEQUENCE_CALL.matcher(sql).replaceAll("(0)"));
-    for (Map<String, String> trigger :
-        donor.query(
-            connection ->
-                Rows.queryRows(connection, TRIGGERS_QUERY, table.schema(), table.name()))) {
+    for (Map<String, String> trigger : triggers) {
       String createSql =
           "CREATE OR REPLACE TRIGGER mpp_trigger %s %s ON %s FOR EACH ROW %s"
               .formatted(

@@ -1,5 +1,6 @@
 package dev.mpp.node.admin;
 
+import java.util.ArrayList;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.mysqlguard.Fingerprint;
 import dev.mpp.mysqlguard.ServerVerification;
@@ -35,6 +36,13 @@ import java.util.TreeMap;
 final class LogicalCopy {
   static final String USE_BACKUP_HINT =
       ": make a physical copy with --seed-command (docs/how-to/rejoin-server.md)";
+
+  /**
+   * One named lock for each client that loads rows, by which {@link
+   * ServerReseeder#stopAbandonedCopy} finds it. All other clients take the first, as does CLONE.
+   */
+  static final List<String> LOADER_LOCKS =
+      List.of("mpp_clone", "mpp_clone_2", "mpp_clone_3", "mpp_clone_4");
 
   private static final int TABLE_SCAN_TIMEOUT_MILLIS = 6 * 3_600_000;
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
@@ -215,7 +223,7 @@ final class LogicalCopy {
     private final RowCopy rows;
     private final Map<String, String> checksumsBefore;
     private final Path donorOptions;
-    private final Path recipientOptions;
+    private final List<Path> loaderOptions = new ArrayList<>();
 
     Transfer(
         ServerSession reader, DdlDetector detector, DonorMonitor monitor, CopyPrograms programs)
@@ -230,15 +238,16 @@ final class LogicalCopy {
           programs.writeFile(
               "from",
               clientOptionFile(donor, "net_write_timeout = 3600, " + detector.markSessionSql()));
-      recipientOptions =
-          programs.writeFile(
-              "to", clientOptionFile(server, "@mpp_copy = GET_LOCK('mpp_clone', 5)"));
+      for (String lock : LOADER_LOCKS) {
+        String settings = "@mpp_copy = GET_LOCK('" + lock + "', 5)";
+        loaderOptions.add(programs.writeFile(lock, clientOptionFile(server, settings)));
+      }
     }
 
     /** Tests the tools' logins, and that the recipient accepts the donor's definitions. */
     void testSchema() throws IOException {
       testLogin(donor, donorOptions);
-      testLogin(server, recipientOptions);
+      testLogin(server, loaderOptions.getFirst());
       programs.run(
           "mariadb-dump",
           monitor,
@@ -277,14 +286,15 @@ final class LogicalCopy {
         erase(recipient);
         schema.createOn(recipient);
       }
-      pipe(schema.applicationSchemas(), DUMP_ROUTINES_OPTIONS); // Views may call functions.
+      // Views may call functions.
+      pipe(schema.keepThoseWithRoutines(schema.applicationSchemas()), DUMP_ROUTINES_OPTIONS);
       List<String> withoutMySql = without(schema.schemas(), "mysql");
       pipe(withoutMySql, DUMP_TABLES_OPTIONS);
       pipe(List.of("mysql"), DUMP_ACCOUNTS_OPTIONS);
       reader.execute(LogicalCopy::requireNoPreparedXa); // As close to the snapshot as possible.
       copyRows();
-      pipe(withoutMySql, DUMP_TRIGGERS_OPTIONS);
-      pipe(without(schema.schemas(), "mpp"), DUMP_ROUTINES_OPTIONS + " --events");
+      pipe(schema.keepThoseWithTriggers(withoutMySql), DUMP_TRIGGERS_OPTIONS);
+      pipe(schema.keepThoseWithRoutines(without(schema.schemas(), "mpp")), DUMP_ROUTINES_OPTIONS + " --events");
       reader.execute(
           LogicalCopy::requireLosslessDump); // Covers rows written since the first check.
       try (ServerSession recipient = openWriter()) {
@@ -316,7 +326,8 @@ final class LogicalCopy {
       ProcessBuilder read = client(donorOptions, "");
       read.command().addAll(List.of("--batch", "--quick", "--skip-column-names"));
       read.redirectInput(programs.writeFile("read.sql", rows.readScript()).toFile());
-      programs.runFiltered("the copy of the rows", monitor, read, rows::convert, loadClient());
+      List<ProcessBuilder> loaders = loaderOptions.stream().map(this::loadClient).toList();
+      programs.runFiltered("the copy of the rows", monitor, read, rows::convert, loaders);
     }
 
     /**
@@ -351,12 +362,12 @@ final class LogicalCopy {
 
     private void pipe(List<String> schemas, String options) throws IOException {
       if (!schemas.isEmpty()) {
-        programs.run("mariadb-dump | mariadb", monitor, dump(schemas, options), loadClient());
+        programs.run("mariadb-dump | mariadb", monitor, dump(schemas, options), loadClient(loaderOptions.getFirst()));
       }
     }
 
-    private ProcessBuilder loadClient() {
-      return client(recipientOptions, ", " + LOAD_SESSION_SETTINGS);
+    private ProcessBuilder loadClient(Path optionFile) {
+      return client(optionFile, ", " + LOAD_SESSION_SETTINGS);
     }
 
     private ProcessBuilder client(Path optionFile, String extraSettings) {

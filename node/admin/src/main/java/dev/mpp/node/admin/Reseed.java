@@ -127,13 +127,13 @@ public final class Reseed {
                 + " and end the copy. Nothing was erased; set semi-sync-strict: false and run mpp"
                 + " reload --all for the duration of the copy");
       }
-      new CopyConsequences(
-              recipient,
-              reseeder.donor(),
-              active.address(),
-              options.copyMethod(active.isMariaDb()),
-              options.isStrict())
-          .describe(view, others)
+      CopyMethod method = options.copyMethod(active.isMariaDb());
+      CopyEstimate estimate;
+      try (ServerSession donor = reseeder.openAdminSession(reseeder.donor())) {
+        estimate = CopyEstimate.of(donor, method);
+      }
+      new CopyConsequences(recipient, reseeder.donor(), active.address(), method, options.isStrict())
+          .describe(view, others, estimate)
           .forEach(supervisor::report);
     }
 
@@ -190,7 +190,10 @@ public final class Reseed {
                 copy.run(session, options.copyTimeout(), options.restartTimeout(), beforeErase);
           }
         } else {
-          try (var _ = supervisor.startActivity(() -> "copying" + reseeder.describeProgress())) {
+          var rate = new CopyRate();
+          try (var _ =
+              supervisor.startActivity(
+                  () -> "copying" + rate.describe(reseeder.readCopiedBytes(), System.nanoTime()))) {
             outcome = reseeder.reseed(session.orElseThrow(), options.copyTimeout(), beforeErase);
           }
         }

@@ -1,5 +1,9 @@
 package dev.mpp.node.admin;
 
+import static dev.mpp.node.admin.StatementBatches.queryEach;
+import java.util.stream.Gatherers;
+import java.util.regex.Pattern;
+import java.util.HashSet;
 import dev.mpp.node.admin.RowStreamConverter.Literal;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -21,7 +25,7 @@ import java.util.stream.Collectors;
  * it prints only six digits of a FLOAT, and converts text to Unicode and back.
  *
  * <p>One {@code mariadb} client runs {@link #readScript} on the donor, and {@link #convert} turns
- * its output into the input of another client on the recipient.
+ * its output into the input of several clients on the recipient.
  *
  * <p>The snapshot does not cover non-transactional tables. They are read first, and must have the
  * same digest before the snapshot, after the snapshot, and on the recipient. Later writes to them
@@ -37,14 +41,14 @@ final class RowCopy {
 
   private static final String WRITE_SETTINGS_SQL =
       "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', system_versioning_insert_history = 1,"
-          + " system_versioning_alter_history = KEEP, "
+          + " system_versioning_alter_history = KEEP, innodb_lock_wait_timeout = 3600, "
           + TIME_ZONE_SETTING;
 
   /** Omits engines whose rows are stored elsewhere, and the server's own tables. */
   private static final String TABLES_QUERY =
       """
       SELECT TABLE_NAME, TABLE_TYPE = 'SYSTEM VERSIONED' AS versioned, AUTO_INCREMENT,
-        ENGINE IN ('InnoDB', 'ROCKSDB') AS transactional
+        ENGINE IN ('InnoDB', 'ROCKSDB') AS transactional, ENGINE = 'InnoDB' AND DATA_LENGTH > 1 << 20 AS large
       FROM information_schema.TABLES
       WHERE TABLE_SCHEMA = ? AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')
         AND IFNULL(ENGINE, '') NOT IN ('MRG_MyISAM', 'CONNECT', 'FEDERATED', 'OQGRAPH', 'S3', 'SPHINX', 'SPIDER', 'VP')
@@ -55,7 +59,7 @@ final class RowCopy {
       """
       SELECT COLUMN_NAME, DATA_TYPE, CHARACTER_OCTET_LENGTH IS NOT NULL AS is_string, IS_GENERATED = 'ALWAYS' AS is_generated
       FROM information_schema.COLUMNS
-      WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND (IS_GENERATED = 'NEVER' OR GENERATION_EXPRESSION IN ('ROW START', 'ROW END'))
+      WHERE TABLE_SCHEMA = %s AND TABLE_NAME = %s AND (IS_GENERATED = 'NEVER' OR GENERATION_EXPRESSION IN ('ROW START', 'ROW END'))
       ORDER BY ORDINAL_POSITION
       """;
 
@@ -63,7 +67,7 @@ final class RowCopy {
   private static final String INEXACT_DEFAULTS_QUERY =
       """
       SELECT COLUMN_NAME, DATA_TYPE, COLUMN_DEFAULT FROM information_schema.COLUMNS
-      WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND (DATA_TYPE = 'float' AND COLUMN_DEFAULT REGEXP '^-?[0-9.]+(e-?[0-9]+)?$'
+      WHERE TABLE_SCHEMA = %s AND TABLE_NAME = %s AND (DATA_TYPE = 'float' AND COLUMN_DEFAULT REGEXP '^-?[0-9.]+(e-?[0-9]+)?$'
         OR DATA_TYPE IN ('char', 'varchar') AND LOCATE('?', COLUMN_DEFAULT) AND COLUMN_DEFAULT REGEXP '^(''[^'']*'')+$')
       """;
 
@@ -72,6 +76,10 @@ final class RowCopy {
       BINLOG_GTID_POS(
         (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = 'BINLOG_SNAPSHOT_FILE'),
         (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = 'BINLOG_SNAPSHOT_POSITION'))""";
+
+  /** Keys whose checks lock other rows, so that concurrent inserts could deadlock. */
+  private static final Pattern LOCKING_KEY =
+      Pattern.compile("USING HASH|WITHOUT OVERLAPS|SPATIAL KEY|VECTOR KEY");
 
   private static final Set<String> OTHER_BINARY_TYPES =
       Set.of(
@@ -88,6 +96,8 @@ final class RowCopy {
   /** The lines between the rows. Each has the index of a table, or 0, and a value. */
   private enum Marker {
     DIGEST,
+    /** Precedes the statements of a table, which one loader must run in order. */
+    NEXT_LOADER,
     AUTO_INCREMENT,
     TABLE,
     /** The last line, with the GTID position of the snapshot. */
@@ -171,40 +181,74 @@ final class RowCopy {
   private final List<Table> tables = new ArrayList<>();
   private final Map<Table, List<String>> defaultCorrections = new HashMap<>();
   private final Map<Table, String> digests = new HashMap<>();
+
+  /** The large tables that several loaders may fill at the same time. */
+  private final Set<Table> divisible = new HashSet<>();
+
+  private final Map<Table, Long> rowCounts = new HashMap<>();
+  private Optional<Table> currentTable = Optional.empty();
   private Optional<String> position = Optional.empty();
 
   /** Lists the tables of the schemas. Call this before their definitions are dumped. */
   RowCopy(ServerSession donor, List<String> schemas) throws IOException {
     this.donor = donor;
     for (String schema : schemas) {
-      for (Map<String, String> row :
-          donor.query(connection -> Rows.queryRows(connection, TABLES_QUERY, schema))) {
-        String name = Rows.text(row, "TABLE_NAME");
-        boolean versioned = Rows.isOn(row, "versioned");
-        var table =
-            new Table(
-                schema,
-                name,
-                listColumns(donor, schema, name, versioned),
-                versioned,
-                Rows.isOn(row, "transactional"),
-                Rows.text(row, "AUTO_INCREMENT"));
-        // Finds an unreadable table, such as one whose tablespace was discarded.
-        donor.execute(
-            connection -> Rows.query(connection, "SELECT 1" + table.fromClause() + " LIMIT 1"));
-        tables.add(table);
-        planDefaultCorrections(donor, table);
-      }
+      addTablesOf(schema);
     }
     tables.sort(Comparator.comparing(Table::transactional).thenComparing(Table::quoted));
+    // Finds an unreadable table, such as one whose tablespace was discarded.
+    var _ = queryEach(donor, tables, table -> "SELECT 1" + table.fromClause() + " LIMIT 1");
+    var defaults =
+        queryEach(donor, tables, t -> forTable(INEXACT_DEFAULTS_QUERY, t.schema(), t.name()));
+    for (int i = 0; i < tables.size(); i++) {
+      planDefaultCorrections(tables.get(i), defaults.get(i));
+    }
+    List<Table> large = List.copyOf(divisible);
+    var definitions = queryEach(donor, large, table -> "SHOW CREATE TABLE " + table.quoted());
+    for (int i = 0; i < large.size(); i++) {
+      String definition = Rows.text(Rows.firstRow(definitions.get(i)), "Create Table");
+      // Without a primary key, the order of the inserts becomes the order of the rows.
+      if (!definition.contains("PRIMARY KEY")
+          || LOCKING_KEY.matcher(definition).find()
+          || defaultCorrections.containsKey(large.get(i))) {
+        divisible.remove(large.get(i));
+      }
+    }
   }
 
-  private static List<Column> listColumns(
-      ServerSession donor, String schema, String table, boolean versioned) throws IOException {
+  private void addTablesOf(String schema) throws IOException {
+    var rows = donor.query(connection -> Rows.queryRows(connection, TABLES_QUERY, schema));
+    // The columns of a very large schema would not fit into the heap at once.
+    for (var part : rows.stream().gather(Gatherers.windowFixed(500)).toList()) {
+      var columns =
+          queryEach(
+              donor, part, row -> forTable(COLUMNS_QUERY, schema, Rows.text(row, "TABLE_NAME")));
+      for (int i = 0; i < part.size(); i++) {
+        Map<String, String> row = part.get(i);
+        boolean versioned = Rows.isOn(row, "versioned");
+        tables.add(
+            new Table(
+                schema,
+                Rows.text(row, "TABLE_NAME"),
+                toColumns(columns.get(i), versioned),
+                versioned,
+                Rows.isOn(row, "transactional"),
+                Rows.text(row, "AUTO_INCREMENT")));
+        if (Rows.isOn(row, "large")) {
+          divisible.add(tables.getLast());
+        }
+      }
+    }
+  }
+
+  private static String forTable(String query, String schema, String table) {
+    return query.formatted(SqlQuoting.literal(schema), SqlQuoting.literal(table));
+  }
+
+  private static List<Column> toColumns(List<Map<String, String>> rows, boolean versioned) {
     List<Column> columns = new ArrayList<>();
     boolean hasHiddenPeriod = versioned;
-    for (Map<String, String> row :
-        donor.query(connection -> Rows.queryRows(connection, COLUMNS_QUERY, schema, table))) {
+    for (Map<String, String> row : rows) {
       hasHiddenPeriod &= !Rows.isOn(row, "is_generated");
       columns.add(
           Column.of(
@@ -219,11 +263,9 @@ final class RowCopy {
     return List.copyOf(columns);
   }
 
-  private void planDefaultCorrections(ServerSession donor, Table table) throws IOException {
-    for (Map<String, String> row :
-        donor.query(
-            connection ->
-                Rows.queryRows(connection, INEXACT_DEFAULTS_QUERY, table.schema(), table.name()))) {
+  private void planDefaultCorrections(Table table, List<Map<String, String>> inexactDefaults)
+      throws IOException {
+    for (Map<String, String> row : inexactDefaults) {
       String column = SqlQuoting.identifier(Rows.text(row, "COLUMN_NAME"));
       boolean isFloat = Rows.text(row, "DATA_TYPE").equals("float");
       String literalSql =
@@ -265,6 +307,7 @@ final class RowCopy {
         digestQueries.add(
             Marker.DIGEST.select(index, table.digestExpression()) + table.fromClause());
       }
+      tableQueries.add(Marker.NEXT_LOADER.select(index, "''"));
       if (!table.autoIncrement().isEmpty()) {
         // Rows may have been inserted and deleted since the definitions were dumped.
         tableQueries.add(
@@ -287,20 +330,27 @@ final class RowCopy {
     script.addAll(digestQueries);
     script.addAll(tableQueries);
     script.add(Marker.END.select(0, "@position") + " FROM DUAL WHERE @position IS NOT NULL");
-    return String.join(";\n", script) + ";\n";
+    return "DELIMITER ;;\n" + String.join(";;\n", StatementBatches.join(script)) + ";;\n";
   }
 
   /** Converts the output of {@link #readScript} to SQL for the recipient's empty tables. */
-  void convert(InputStream in, OutputStream out) throws IOException {
-    var converter = new RowStreamConverter(in, out);
-    converter.writeStatement(WRITE_SETTINGS_SQL);
-    converter.convert(fields -> onMarker(fields, converter));
+  void convert(InputStream in, List<OutputStream> outputs) throws IOException {
+    var loaders = new LoaderStreams(outputs);
+    var converter = new RowStreamConverter(in, loaders);
+    for (int i = 0; i < loaders.count(); i++) {
+      converter.writeStatement(WRITE_SETTINGS_SQL);
+      loaders.next();
+    }
+    converter.convert(fields -> onMarker(fields, converter, loaders));
   }
 
-  private void onMarker(List<String> fields, RowStreamConverter converter) throws IOException {
+  private void onMarker(List<String> fields, RowStreamConverter converter, LoaderStreams loaders)
+      throws IOException {
+    currentTable.ifPresent(table -> rowCounts.put(table, converter.rowCount()));
     int index = Integer.parseInt(fields.get(1));
     String value = fields.get(2);
     switch (Marker.valueOf(fields.getFirst())) {
+      case NEXT_LOADER -> loaders.next();
       case DIGEST -> requireSameDigest(tables.get(index), value);
       case AUTO_INCREMENT ->
           converter.writeStatement(
@@ -317,7 +367,8 @@ final class RowCopy {
       converter.writeStatement(
           "ALTER TABLE " + table.quoted() + " " + String.join(", ", corrections));
     }
-    converter.setInsertPrefix(table.insertPrefix());
+    converter.beginRows(table.insertPrefix(), divisible.contains(table));
+    currentTable = Optional.of(table);
   }
 
   /**
@@ -329,10 +380,24 @@ final class RowCopy {
   String verify(ServerSession recipient) throws IOException {
     String snapshotPosition =
         position.orElseThrow(() -> new IOException("the donor did not report a GTID position"));
-    for (Table table : tables) {
+    var results =
+        queryEach(
+            recipient,
+            tables,
+            table ->
+                "SELECT %s AS result%s"
+                    .formatted(
+                        table.transactional() ? "COUNT(*)" : table.digestExpression(),
+                        table.fromClause()));
+    for (int i = 0; i < tables.size(); i++) {
+      Table table = tables.get(i);
+      String result = Rows.text(Rows.firstRow(results.get(i)), "result");
       if (!table.transactional()) {
-        String sql = "SELECT " + table.digestExpression() + table.fromClause();
-        requireSameDigest(table, recipient.query(connection -> Rows.queryValue(connection, sql)));
+        requireSameDigest(table, result);
+      } else if (!result.equals(String.valueOf(rowCounts.get(table)))) {
+        throw new IOException(
+            "%s has %s rows in the copy, but the donor sent %d"
+                .formatted(table.quoted(), result, rowCounts.get(table)));
       }
     }
     return ReplicaSetup.completeCopyPosition(snapshotPosition, donor);

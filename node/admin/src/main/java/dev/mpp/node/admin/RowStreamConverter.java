@@ -60,28 +60,45 @@ final class RowStreamConverter {
   }
 
   private final InputStream in;
-  private final OutputStream out;
+  private final LoaderStreams loaders;
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private int position;
   private int limit;
   private String insertPrefix = "";
+  private boolean divisible;
+  private long rowCount;
 
   /** The approximate size of the open INSERT statement; 0 if there is none. */
   private long statementBytes;
 
-  RowStreamConverter(InputStream in, OutputStream out) {
+  RowStreamConverter(InputStream in, LoaderStreams loaders) {
     this.in = in;
-    this.out = new BufferedOutputStream(out, BUFFER_BYTES);
+    this.loaders = loaders;
   }
 
-  /** Sets the start of the statements for the following rows, up to and including VALUES. */
-  void setInsertPrefix(String sql) {
-    insertPrefix = sql;
+  /**
+   * Prepares for the rows of a table.
+   *
+   * @param insertPrefix the start of their statements, up to and including VALUES
+   * @param divisible whether several loaders may insert them at the same time
+   */
+  void beginRows(String insertPrefix, boolean divisible) {
+    this.insertPrefix = insertPrefix;
+    this.divisible = divisible;
+    rowCount = 0;
   }
 
-  /** Writes a statement. Call this only before {@link #convert} or from its listener. */
+  /** Returns the number of rows since {@link #beginRows}. */
+  long rowCount() {
+    return rowCount;
+  }
+
+  /**
+   * Writes a statement to the current loader. Call this only before {@link #convert} or from its
+   * listener.
+   */
   void writeStatement(String sql) throws IOException {
-    out.write((sql + ";\n").getBytes(UTF_8));
+    loaders.current().write((sql + ";\n").getBytes(UTF_8));
   }
 
   /** Converts the input up to its end. The caller must check that the input was complete. */
@@ -94,7 +111,7 @@ final class RowStreamConverter {
         listener.onMarker(readMarker(first));
       }
     }
-    out.flush();
+    loaders.next();
   }
 
   private void convertRow() throws IOException {
@@ -109,8 +126,12 @@ final class RowStreamConverter {
       write(literal.suffix);
     }
     write(")");
+    rowCount++;
     if (statementBytes > STATEMENT_BYTES) {
       endStatement();
+      if (divisible) {
+        loaders.next();
+      }
     }
   }
 
@@ -121,7 +142,7 @@ final class RowStreamConverter {
       while (end < limit && buffer[end] != '\t' && buffer[end] != '\n' && buffer[end] != '\'') {
         end++;
       }
-      out.write(buffer, position, end - position);
+      loaders.current().write(buffer, position, end - position);
       statementBytes += end - position;
       position = end;
       if (end < limit) {
@@ -152,7 +173,7 @@ final class RowStreamConverter {
 
   private void write(String sql) throws IOException {
     if (!sql.isEmpty()) {
-      out.write(sql.getBytes(UTF_8));
+      loaders.current().write(sql.getBytes(UTF_8));
       statementBytes += sql.length();
     }
   }

@@ -1,5 +1,6 @@
 package dev.mpp.node.admin;
 
+import java.util.OptionalLong;
 import dev.mpp.core.Buildable;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.Credentials;
@@ -196,9 +197,14 @@ public record ServerReseeder(
    *     rejoin lock}
    */
   public void stopAbandonedCopy(ServerSession recipient) throws IOException {
+    for (String lock : LogicalCopy.LOADER_LOCKS) {
+      stopLockHolder(recipient, lock);
+    }
+  }
+
+  private void stopLockHolder(ServerSession recipient, String lock) throws IOException {
     String holderId =
-        recipient.query(
-            connection -> Rows.queryValue(connection, "SELECT IS_USED_LOCK('mpp_clone')"));
+        recipient.query(connection -> Rows.queryValue(connection, "SELECT IS_USED_LOCK(?)", lock));
     if (holderId.isEmpty()) {
       return;
     }
@@ -208,12 +214,12 @@ public record ServerReseeder(
     } catch (SQLException e) {
       detail = " (" + e.getMessage() + ")"; // The session may just have ended.
     }
-    if (!recipient.tryNamedLock("mpp_clone", COPY_STOP_TIMEOUT_SECONDS)) {
+    if (!recipient.tryNamedLock(lock, COPY_STOP_TIMEOUT_SECONDS)) {
       throw new IOException(
           "%s: an earlier copy is still running in session %s%s; run the command again when it has ended"
               .formatted(server, holderId, detail));
     }
-    recipient.execute(connection -> Rows.query(connection, "DO RELEASE_LOCK('mpp_clone')"));
+    recipient.execute(connection -> Rows.query(connection, "DO RELEASE_LOCK(?)", lock));
   }
 
   /**
@@ -308,21 +314,19 @@ public record ServerReseeder(
     }
   }
 
-  /**
-   * Returns how much data has arrived, such as {@code ": 120 MiB"}, or an empty string if that is
-   * unknown. Thread-safe.
-   */
-  public String describeProgress() {
+  /** Returns how many bytes have arrived, if that is known. Thread-safe. */
+  OptionalLong readCopiedBytes() {
     try (ServerSession session = openAdminSession(server)) {
       String sql =
           session
               .dialect()
               .choose(
-                  "SELECT CONCAT(': about ', SUM(FILE_SIZE) >> 20, ' MiB') FROM information_schema.INNODB_SYS_TABLESPACES WHERE NAME LIKE '%/%'",
-                  "SELECT CONCAT(': ', SUM(DATA) >> 20, ' of ', SUM(ESTIMATE) >> 20, ' MiB') FROM performance_schema.clone_progress");
-      return session.query(connection -> Rows.queryValue(connection, sql));
+                  "SELECT SUM(FILE_SIZE) FROM information_schema.INNODB_SYS_TABLESPACES WHERE NAME LIKE '%/%'",
+                  "SELECT SUM(DATA) FROM performance_schema.clone_progress");
+      String bytes = session.query(connection -> Rows.queryValue(connection, sql));
+      return bytes.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(bytes));
     } catch (IOException e) {
-      return ""; // The copy replaces the accounts and restarts the server.
+      return OptionalLong.empty(); // The copy replaces the accounts and restarts the server.
     }
   }
 

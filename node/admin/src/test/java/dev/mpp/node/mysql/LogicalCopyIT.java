@@ -88,6 +88,46 @@ class LogicalCopyIT extends CopyTestBase {
   }
 
   @Test
+  void loadsTablesThroughSeveralSessionsAndCountsTheirRows() throws Exception {
+    donor.execute(
+        """
+        USE app;
+        CREATE TABLE big (id INT AUTO_INCREMENT PRIMARY KEY, u CHAR(32) UNIQUE, v TEXT)
+          SELECT seq AS id, MD5(seq) AS u, REPEAT('v', 1000) AS v FROM seq_1_to_6000;
+        CREATE TABLE hashed (id INT PRIMARY KEY, v TEXT UNIQUE) SELECT id, CONCAT(u, v) AS v FROM big;
+        ANALYZE TABLE big, hashed""");
+    recipient.execute("SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1");
+    copy();
+    recipient.execute("SET GLOBAL general_log = 0");
+    assertEqualAfterReplication();
+    String loaders =
+        "SELECT COUNT(DISTINCT thread_id) FROM mysql.general_log WHERE argument LIKE 'INSERT INTO `app`.`%s`%%'";
+    assertEquals("4", recipient.queryValue(loaders.formatted("big")));
+    assertEquals("1", recipient.queryValue(loaders.formatted("hashed")));
+  }
+
+  @Test
+  void failsIfTheRecipientHasOtherRowsThanTheDonorSent() throws Exception {
+    Connection blocker = closeLater(recipient.connectAsRoot());
+    FutureTask<IOException> failure = startStalledCopy(blocker, "InnoDB");
+    Rows.query(blocker, "SET sql_log_bin = 0; INSERT INTO app.archive VALUES ('extra')");
+    blocker.close();
+    assertContains(
+        failure.get().getMessage(), "`app`.`archive` has 41 rows in the copy, but the donor sent 40");
+    assertRecipientCannotBePromoted();
+  }
+
+  @Test
+  void failsIfAnyLoaderFails() throws Exception {
+    Connection blocker = closeLater(recipient.connectAsRoot());
+    FutureTask<IOException> failure = startStalledCopy(blocker, "InnoDB");
+    recipient.execute("KILL " + recipient.queryValue("SELECT IS_USED_LOCK('mpp_clone_4')"));
+    blocker.close();
+    assertContains(failure.get().getMessage(), "the copy of the rows exited with status 1");
+    assertRecipientCannotBePromoted();
+  }
+
+  @Test
   void failsIfNonTransactionalRowExistsOnlyWhileItsTableIsRead() throws Exception {
     donor.execute("CREATE TABLE app.queue (a INT) ENGINE = MyISAM");
     Connection blocker = closeLater(recipient.connectAsRoot());

@@ -1,0 +1,66 @@
+package dev.mpp.node.admin;
+
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The size of a donor's tables and indexes, and how long a copy of them may take.
+ *
+ * @param bytes 0 if the account sees no table
+ */
+record CopyEstimate(long bytes, CopyMethod method) {
+  private static final long MIB = 1 << 20;
+  private static final long GIB = 1 << 30;
+
+  private static final long LOGICAL_MIB_PER_SECOND = 20;
+
+  /** About what a link of one gigabit carries. */
+  private static final long PHYSICAL_MIB_PER_SECOND = 100;
+
+  /** From here on, a logical copy takes about ten minutes. */
+  private static final long LARGE_BYTES = 10 * GIB;
+
+  private static final String SIZE_QUERY =
+      "SELECT IFNULL(SUM(DATA_LENGTH + INDEX_LENGTH), 0) AS bytes FROM information_schema.TABLES"
+          + " WHERE TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema')";
+
+  static CopyEstimate of(ServerSession donor, CopyMethod method) throws IOException {
+    return new CopyEstimate(
+        Rows.number(donor.query(connection -> Rows.queryRow(connection, SIZE_QUERY)), "bytes"),
+        method);
+  }
+
+  /** Returns lines for the list of a copy's consequences. */
+  List<String> describe() {
+    List<String> lines = new ArrayList<>();
+    if (bytes > 0) {
+      long rate = method == CopyMethod.LOGICAL ? LOGICAL_MIB_PER_SECOND : PHYSICAL_MIB_PER_SECOND;
+      lines.add(
+          "it copies about %s, which takes %s at an assumed %d MiB/s"
+              .formatted(formatSize(bytes), formatTime(bytes / MIB / rate), rate));
+    }
+    if (method == CopyMethod.LOGICAL && bytes >= LARGE_BYTES) {
+      lines.add("this is several times slower than copying files" + LogicalCopy.USE_BACKUP_HINT);
+    }
+    return lines;
+  }
+
+  static String formatSize(long bytes) {
+    return bytes < GIB
+        ? Math.ceilDiv(bytes, MIB) + " MiB"
+        : String.format(Locale.ROOT, "%.1f GiB", (double) bytes / GIB);
+  }
+
+  private static String formatTime(long seconds) {
+    if (seconds < 60) {
+      return "less than a minute";
+    }
+    return seconds < 2 * 3600
+        ? Math.ceilDiv(seconds, 60) + " min"
+        : String.format(Locale.ROOT, "%.1f h", seconds / 3600.0);
+  }
+}

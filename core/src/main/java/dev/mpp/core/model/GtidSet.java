@@ -27,6 +27,15 @@ public sealed interface GtidSet permits MariaDbGtidSet, MySqlGtidSet {
 
   boolean isEmpty();
 
+  /** Returns the text for a journal entry, without its middle if it has thousands of intervals. */
+  default String abbreviate() {
+    String text = toString();
+    int half = 5_000;
+    return text.length() <= 2 * half
+        ? text
+        : text.substring(0, half) + " ... " + text.substring(text.length() - half);
+  }
+
   /**
    * Returns whether this set has every transaction of {@code other}. A non-empty set of the other
    * flavor is never contained.

@@ -393,7 +393,7 @@ public final class PromotionCoordinator implements FenceListener {
             .formatted(
                 current.reason,
                 (step.nowNanos() - current.startedAtNanos) / 1e6,
-                current.executed().map(Object::toString).orElse("unknown"),
+                current.executed().map(GtidSet::abbreviate).orElse("unknown"),
                 current
                     .risk()
                     .map(risk -> PromotionRiskRecorder.summary(current, risk))

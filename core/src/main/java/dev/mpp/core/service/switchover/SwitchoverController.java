@@ -606,7 +606,7 @@ public final class SwitchoverController {
       enterPhase(
           SwitchoverPhase.APPLY,
           switchover,
-          "waiting for the target to reach " + finalPosition,
+          "waiting for the target to reach " + finalPosition.abbreviate(),
           step);
     }
   }

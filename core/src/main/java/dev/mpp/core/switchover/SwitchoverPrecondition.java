@@ -2,8 +2,8 @@ package dev.mpp.core.switchover;
 
 import dev.mpp.core.event.SiteMaintenanceRegistry;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.lease.LeaseStoreLimits;
+import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.ServerAddress;

@@ -37,6 +37,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +91,21 @@ final class SwitchoverTest extends ControllerFixture {
 
   private SwitchoverPhase phase() {
     return view().phase();
+  }
+
+  @Test
+  void neverFencesForPositionThatTheLeaseStoreWouldRefuse() {
+    var oversized =
+        writable(
+            IntStream.range(0, 25_000)
+                .mapToObj(i -> ":" + (1_000_000_000 + 2 * i))
+                .collect(Collectors.joining("", "11111111-1111-1111-1111-111111111111", "")));
+    startSteadyState();
+    requestSwitchover();
+    poll(oversized);
+    commit();
+    assertEquals(SwitchoverPhase.CATCH_UP, phase());
+    assertTrue(requestSwitchover().contains("gtid_executed has more than 245,000 characters"));
   }
 
   @Test

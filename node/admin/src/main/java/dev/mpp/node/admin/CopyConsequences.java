@@ -23,7 +23,8 @@ record CopyConsequences(
    *
    * @param others the service's servers except the recipient
    */
-  List<String> describe(Optional<ServerView> recipientView, List<ServerView> others, CopyEstimate estimate) {
+  List<String> describe(
+      Optional<ServerView> recipientView, List<ServerView> others, CopyEstimate estimate) {
     List<String> effects = new ArrayList<>();
     effects.add("all data and accounts on " + recipient + " are replaced");
     effects.add("all its binary logs are deleted");

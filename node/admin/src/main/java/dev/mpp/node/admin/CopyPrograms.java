@@ -98,7 +98,9 @@ final class CopyPrograms implements AutoCloseable {
     void convert(InputStream in, List<OutputStream> outputs) throws IOException;
   }
 
-  /** Like {@link #run}, with a filter between the source and the sinks, which gets its own thread. */
+  /**
+   * Like {@link #run}, with a filter between the source and the sinks, which gets its own thread.
+   */
   void runFiltered(
       String name,
       DonorMonitor monitor,

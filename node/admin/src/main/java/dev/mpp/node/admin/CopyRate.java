@@ -9,8 +9,8 @@ final class CopyRate {
   private long previousNanos;
 
   /**
-   * Returns a text such as {@code ": 120 MiB, 24.0 MiB/s"}, with the rate since the previous sample.
-   * There is no rate at first, or while the old data is being erased.
+   * Returns a text such as {@code ": 120 MiB, 24.0 MiB/s"}, with the rate since the previous
+   * sample. There is no rate at first, or while the old data is being erased.
    */
   String describe(OptionalLong sample, long nowNanos) {
     if (sample.isEmpty()) {

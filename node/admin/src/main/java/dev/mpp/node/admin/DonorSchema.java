@@ -1,7 +1,5 @@
 package dev.mpp.node.admin;
 
-import java.util.stream.Gatherers;
-import java.util.stream.IntStream;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -17,6 +15,8 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -184,7 +184,9 @@ final class DonorSchema {
     }
   }
 
-  private void testTable(Connection recipient, Table table, String sql, List<Map<String, String>> triggers) throws SQLException {
+  private void testTable(
+      Connection recipient, Table table, String sql, List<Map<String, String>> triggers)
+      throws SQLException {
     String copy = new Table(SCRATCH_SCHEMA, table.name()).quoted();
     for (MatchResult call : SEQUENCE_CALL.matcher(sql).results().toList()) {
       if (sequences.stream()

@@ -1,6 +1,5 @@
 package dev.mpp.node.admin;
 
-import java.util.ArrayList;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.mysqlguard.Fingerprint;
 import dev.mpp.mysqlguard.ServerVerification;
@@ -17,6 +16,7 @@ import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -294,7 +294,9 @@ final class LogicalCopy {
       reader.execute(LogicalCopy::requireNoPreparedXa); // As close to the snapshot as possible.
       copyRows();
       pipe(schema.keepThoseWithTriggers(withoutMySql), DUMP_TRIGGERS_OPTIONS);
-      pipe(schema.keepThoseWithRoutines(without(schema.schemas(), "mpp")), DUMP_ROUTINES_OPTIONS + " --events");
+      pipe(
+          schema.keepThoseWithRoutines(without(schema.schemas(), "mpp")),
+          DUMP_ROUTINES_OPTIONS + " --events");
       reader.execute(
           LogicalCopy::requireLosslessDump); // Covers rows written since the first check.
       try (ServerSession recipient = openWriter()) {
@@ -362,7 +364,11 @@ final class LogicalCopy {
 
     private void pipe(List<String> schemas, String options) throws IOException {
       if (!schemas.isEmpty()) {
-        programs.run("mariadb-dump | mariadb", monitor, dump(schemas, options), loadClient(loaderOptions.getFirst()));
+        programs.run(
+            "mariadb-dump | mariadb",
+            monitor,
+            dump(schemas, options),
+            loadClient(loaderOptions.getFirst()));
       }
     }
 

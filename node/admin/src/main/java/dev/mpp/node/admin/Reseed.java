@@ -132,7 +132,8 @@ public final class Reseed {
       try (ServerSession donor = reseeder.openAdminSession(reseeder.donor())) {
         estimate = CopyEstimate.of(donor, method);
       }
-      new CopyConsequences(recipient, reseeder.donor(), active.address(), method, options.isStrict())
+      new CopyConsequences(
+              recipient, reseeder.donor(), active.address(), method, options.isStrict())
           .describe(view, others, estimate)
           .forEach(supervisor::report);
     }

@@ -1,9 +1,7 @@
 package dev.mpp.node.admin;
 
 import static dev.mpp.node.admin.StatementBatches.queryEach;
-import java.util.stream.Gatherers;
-import java.util.regex.Pattern;
-import java.util.HashSet;
+
 import dev.mpp.node.admin.RowStreamConverter.Literal;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -14,11 +12,14 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 
 /**
  * Copies the rows of a logical copy from one snapshot. {@code mariadb-dump} cannot do this exactly:

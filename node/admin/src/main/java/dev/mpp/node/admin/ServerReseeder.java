@@ -1,6 +1,5 @@
 package dev.mpp.node.admin;
 
-import java.util.OptionalLong;
 import dev.mpp.core.Buildable;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.Credentials;
@@ -20,6 +19,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**

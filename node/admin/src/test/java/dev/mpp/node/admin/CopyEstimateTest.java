@@ -22,7 +22,8 @@ class CopyEstimateTest {
   @Test
   void recommendsPhysicalCopyOfLargeServer() {
     List<String> lines = new CopyEstimate(200L << 30, CopyMethod.LOGICAL).describe();
-    assertTrue(lines.get(0).contains("2.8 h") && lines.get(1).contains("--seed-command"), "" + lines);
+    assertTrue(
+        lines.get(0).contains("2.8 h") && lines.get(1).contains("--seed-command"), "" + lines);
   }
 
   @Test

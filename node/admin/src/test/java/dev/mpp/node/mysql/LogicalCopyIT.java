@@ -113,7 +113,8 @@ class LogicalCopyIT extends CopyTestBase {
     Rows.query(blocker, "SET sql_log_bin = 0; INSERT INTO app.archive VALUES ('extra')");
     blocker.close();
     assertContains(
-        failure.get().getMessage(), "`app`.`archive` has 41 rows in the copy, but the donor sent 40");
+        failure.get().getMessage(),
+        "`app`.`archive` has 41 rows in the copy, but the donor sent 40");
     assertRecipientCannotBePromoted();
   }
 

@@ -79,6 +79,7 @@ plugins:
         how-to/upgrade-database.md: how-to/upgrade.md#upgrade-the-database-servers
         how-to/virtual-ip.md: how-to/load-balancers.md#virtual-ip-address
 
+# The pages for contributors, such as architecture.md, are left out. index.md links to them.
 nav:
   - Home: index.md
   - Getting started:
@@ -181,9 +182,3 @@ nav:
       - reference/limitations.md
       - reference/limits.md
       - reference/glossary.md
-  - Internals:
-      - architecture.md
-      - safety.md
-      - testing.md
-      - dependencies.md
-      - releasing.md

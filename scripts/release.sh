@@ -88,6 +88,7 @@ install_manual() {
   local broken_links former page
   install -m 644 LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md "$1"
   cp -R docs "$1"
+  install -D -m 644 -t "$1/docs/reference/proto/mpp/v1" proto/src/main/protobuf/mpp/v1/{operator,site_view}.proto
   # The configuration files of earlier releases name pages that have since been merged.
   sed -nE 's/^ +([a-z/0-9-]+\.md): ([a-z/0-9#.-]+)$/\1 \2/p' mkdocs.yml | while read -r former page; do
     echo "This page has moved to [$page](../$page)." >"$1/docs/$former"

@@ -9,7 +9,6 @@ import dev.mpp.node.config.ValueType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -21,16 +20,11 @@ import picocli.CommandLine;
 
 /**
  * Checks that the pages in docs/reference match the code. Run with {@code -Dmpp.record=true} to
- * regenerate the CLI and gRPC pages.
+ * regenerate the CLI page.
  */
 class ReferenceDocumentsTest {
   private static final Path REFERENCE = Path.of("../../docs/reference");
-  private static final Path PROTOS = Path.of("../../proto/src/main/protobuf/mpp/v1");
   private static final String END_OF_INTRODUCTION = "-Dmpp.record=true. -->\n";
-
-  /** A top-level protobuf definition with its leading comment. Group 1 is the name. */
-  private static final Pattern DEFINITION =
-      Pattern.compile("(?m)^(?://.*\n)*(?:service|message|enum) (\\w+) \\{(?:.*}$|(?s:.*?)^})");
 
   @Test
   void cliPageMatchesHelp() throws IOException {
@@ -39,19 +33,6 @@ class ReferenceDocumentsTest {
     StringBuilder page = new StringBuilder();
     appendHelp(page, mpp);
     assertGenerated("cli.md", page.toString());
-  }
-
-  @Test
-  void grpcPageMatchesProtobufDefinitions() throws IOException {
-    StringBuilder page = new StringBuilder();
-    for (String file : List.of("operator.proto", "site_view.proto")) {
-      page.append("\n## ").append(file).append('\n');
-      Matcher definition = DEFINITION.matcher(Files.readString(PROTOS.resolve(file)));
-      while (definition.find()) {
-        appendSection(page, "### " + definition.group(1), "protobuf", definition.group());
-      }
-    }
-    assertGenerated("grpc-api.md", page.toString());
   }
 
   /** Reads the names from the source code, because many metrics are exported only conditionally. */
@@ -91,15 +72,14 @@ class ReferenceDocumentsTest {
     }
     String name = command.getCommandSpec().qualifiedName();
     String level = name.split(" ").length > 2 ? "### " : "## ";
-    appendSection(page, level + name, "text", command.getUsageMessage(CommandLine.Help.Ansi.OFF));
+    appendSection(page, level + name, command.getUsageMessage(CommandLine.Help.Ansi.OFF));
     new TreeMap<>(command.getSubcommands())
         .values().stream().distinct().forEach(subcommand -> appendHelp(page, subcommand));
   }
 
-  private static void appendSection(
-      StringBuilder page, String heading, String language, String code) {
+  private static void appendSection(StringBuilder page, String heading, String code) {
     String trimmed = code.stripTrailing().replaceAll("(?m) +$", "");
-    page.append("\n%s\n\n```%s\n%s\n```\n".formatted(heading, language, trimmed));
+    page.append("\n%s\n\n```text\n%s\n```\n".formatted(heading, trimmed));
   }
 
   private static void assertGenerated(String name, String expected) throws IOException {

@@ -35,6 +35,7 @@ import dev.mpp.view.status.OutageHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -184,10 +185,11 @@ final class HttpWiring implements AutoCloseable {
     }
   }
 
-  /** Returns the URLs, by site, to which the dashboard falls back if this node fails. */
+  /** Returns the URLs, by site, to which the dashboard falls back if this node fails. The dashboard prefers earlier entries, so witnesses come last. */
   private Map<String, String> peerDashboardUrls(String scheme, ToIntFunction<SiteConfig> port) {
     Map<String, String> urls = new LinkedHashMap<>();
-    for (SiteConfig s : node.config().peers()) {
+    Comparator<SiteConfig> witnessesLast = Comparator.comparing(SiteConfig::witness);
+    for (SiteConfig s : node.config().peers().stream().sorted(witnessesLast).toList()) {
       urls.put(s.id().name(), scheme + "://" + new ServerAddress(s.address(), port.applyAsInt(s)));
     }
     return urls;

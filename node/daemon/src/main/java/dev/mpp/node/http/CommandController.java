@@ -184,6 +184,8 @@ final class CommandController {
     String token = String.valueOf(parseBody(request, body).get("token"));
     BrowserSession session =
         accessPolicy.authenticator().createSession(token, HttpAccessPolicy.remoteAddress(request));
+    // The new cookie replaces the old one, after which the old session could not be logged out.
+    accessPolicy.findSession(request).ifPresent(accessPolicy.authenticator()::endSession);
     return sessionResponse(session).header("Set-Cookie", sessionCookie(request, session));
   }
 
@@ -236,7 +238,7 @@ final class CommandController {
   private static String sessionCookie(HttpRequest<?> request, String value, int seconds) {
     return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict%s"
         .formatted(
-            HttpAccessPolicy.SESSION_COOKIE, value, seconds, request.isSecure() ? "; Secure" : "");
+            HttpAccessPolicy.cookieName(request, HttpAccessPolicy.SESSION_COOKIE), value, seconds, request.isSecure() ? "; Secure" : "");
   }
 
   /**

@@ -36,9 +36,13 @@ final class DashboardController {
           "commands.js",
           "copy.js",
           "dashboard.js",
+          "dialog.js",
           "dom.js",
+          "fallback.js",
           "manual.js",
           "model.js",
+          "reload.js",
+          "session.js",
           "topology.js",
           "views.js");
 
@@ -50,8 +54,11 @@ final class DashboardController {
 
   /** A cross-origin navigation carries no session cookie, but a reload from this page does. */
   private static final String RELOAD_PAGE =
-      "<!doctype html><html lang=\"en\"><title>MPP</title><meta http-equiv=\"refresh\""
-          + " content=\"0\"><a href=\"/\">MPP</a>";
+      "<!doctype html><html lang=\"en\"><title>MPP</title>"
+          + "<script src=\"dashboard/reload.js\"></script><a href=\"/\">MPP</a>";
+
+  private static final String RELOAD_PAGE_POLICY =
+      "default-src 'none'; script-src 'self'; base-uri 'none'; frame-ancestors 'none'";
 
   /** Replaced by the inlined stylesheet, so that browsers can render without another request. */
   private static final String STYLE_PLACEHOLDER = "<style></style>";
@@ -77,7 +84,7 @@ final class DashboardController {
   HttpResponse<String> page(HttpRequest<?> request) throws IOException {
     accessPolicy.authorizePage(request);
     if (HttpAccessPolicy.isCrossOrigin(request)) {
-      return HttpResponse.ok(RELOAD_PAGE).contentType(MediaType.TEXT_HTML_TYPE);
+      return HttpResponse.ok(RELOAD_PAGE).header("Content-Security-Policy", RELOAD_PAGE_POLICY).contentType(MediaType.TEXT_HTML_TYPE);
     }
     String style = readChartLibrary("uPlot.min.css") + readResource("dashboard.css");
     String hash = Base64.getEncoder().encodeToString(AccessToken.sha256(style));

@@ -26,6 +26,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -49,6 +50,7 @@ public record HttpAccessPolicy(boolean allowLocalPlaintext, HttpAuthenticator au
   private static final String FETCH_SITE = "Sec-Fetch-Site";
   private static final String BEARER = "Bearer ";
   private static final Pattern IP_LITERAL = Pattern.compile("[0-9.]+|\\[[0-9a-f:.]+]");
+  private static final Pattern HOST_PORT = Pattern.compile(":([0-9]{1,5})$");
 
   private static final Set<HttpMethod> SAFE_METHODS = Set.of(HttpMethod.GET, HttpMethod.HEAD);
 
@@ -203,7 +205,16 @@ public record HttpAccessPolicy(boolean allowLocalPlaintext, HttpAuthenticator au
    * secret.
    */
   static Optional<String> findCookie(HttpRequest<?> request, String name) {
-    return request.getCookies().findCookie(name).map(Cookie::getValue).filter(v -> !v.isBlank());
+    return request.getCookies().findCookie(cookieName(request, name)).map(Cookie::getValue).filter(v -> !v.isBlank());
+  }
+
+  /**
+   * Appends the port that the browser used to a cookie's name. Browsers keep cookies by host, not by
+   * port (RFC 6265, section 8.5), so SSH tunnels to two nodes would overwrite each other's cookies.
+   */
+  static String cookieName(HttpRequest<?> request, String name) {
+    Matcher port = HOST_PORT.matcher(String.valueOf(request.getHeaders().get(HttpHeaders.HOST)));
+    return port.find() ? name + "-" + port.group(1) : name;
   }
 
   /**

@@ -6,7 +6,9 @@ import {drawHistory} from "./charts.js";
 import * as commands from "./commands.js";
 import {setKnownNames} from "./copy.js";
 import {byId, formatTime, h, renderIfChanged} from "./dom.js";
+import {addressAt, moveToOtherSite} from "./fallback.js";
 import * as model from "./model.js";
+import {checkSession, isLoginRequired} from "./session.js";
 import {drawConnectors, renderTopology} from "./topology.js";
 import * as views from "./views.js";
 
@@ -177,7 +179,7 @@ function renderPage() {
 const isNodeUnresponsive = () => Date.now() - statusSentAt > STALE_AFTER_MILLIS;
 
 function staleWarning() {
-  if (commands.isLoginRequired()) return "Log in to view the dashboard.";
+  if (isLoginRequired()) return "Log in to view the dashboard.";
   if (!status) return "Waiting for the MPP node to respond.";
   const cause = isNodeUnresponsive()
     ? `The node at ${status.local.site} is unreachable. Reconnecting and trying the other sites.`
@@ -194,23 +196,15 @@ function checkFreshness() {
   byId("clock").classList.toggle("live", !stale && status != null);
   byId("alert").hidden = !stale;
   if (stale) {
-    renderIfChanged("alert", staleWarning(),
-      text => [h("span", {}, text), otherDashboards.map(({site, url}) => h("a", {href: url}, `Open ${site}`))]);
-    if (isNodeUnresponsive() && !commands.isLoginRequired()) otherDashboards.forEach(redirectIfReachable);
+    const links = otherDashboards.map(dashboard => ({site: dashboard.site, href: addressAt(dashboard)}));
+    renderIfChanged("alert", {text: staleWarning(), links},
+      ({text}) => [h("span", {}, text), links.map(({site, href}) => h("a", {href}, `Open ${site}`))]);
+    if (isNodeUnresponsive() && !isLoginRequired()) moveToOtherSite(otherDashboards, status?.local.site, isNodeUnresponsive);
   }
   // The browser does not detect a half-open connection, so apply a timeout.
   const timedOut = now - Math.max(statusSentAt, connectedAt) > RECONNECT_AFTER_MILLIS;
   const clockSteppedBack = now < connectedAt;
   if (eventSource.readyState === EventSource.CLOSED || timedOut || clockSteppedBack) connect();
-}
-
-/** Probes another site by loading its icon, because cross-origin API requests are forbidden. */
-function redirectIfReachable({url}) {
-  const icon = new Image();
-  icon.addEventListener("load", () => {
-    if (isNodeUnresponsive()) location.replace(`${url}?from=${status?.local.site || ""}${location.hash}`);
-  });
-  icon.src = `${url}dashboard/icon.svg?${Date.now()}`;
 }
 
 function onStatus(next) {
@@ -237,7 +231,7 @@ function connect() {
   eventSource = new EventSource("api/v1/events");
   connectedAt = Date.now();
   clockOffsetMillis = Infinity;
-  commands.restoreSession();
+  checkSession();
   eventSource.addEventListener("status", event => onStatus(parseMessage(event.data)));
   if (otherDashboards.length) return;
   fetchJson("dashboards").then(reply => {

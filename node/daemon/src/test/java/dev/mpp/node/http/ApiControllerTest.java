@@ -176,7 +176,7 @@ final class ApiControllerTest {
   @ValueSource(strings = {"cross-site", "same-site"})
   void crossOriginLinkTriggersReload(String fetchSite) throws IOException {
     get("/", "localhost\r\nSec-Fetch-Site: " + fetchSite)
-        .assertStatus(200, "http-equiv=\"refresh\"");
+        .assertStatus(200, "dashboard/reload.js");
   }
 
   @Test
@@ -275,6 +275,10 @@ final class ApiControllerTest {
             "dom.js",
             "model.js",
             "commands.js",
+            "dialog.js",
+            "session.js",
+            "fallback.js",
+            "reload.js",
             "views.js",
             "topology.js",
             "charts.js",

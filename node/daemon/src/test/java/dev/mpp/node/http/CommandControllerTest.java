@@ -114,7 +114,7 @@ final class CommandControllerTest {
     assertEquals("a-" + role, response.json().get("name").asText());
     assertEquals(role.toString(), response.json().get("role").asText());
     Matcher cookie =
-        Pattern.compile("(?i)set-cookie: (mpp-session=[^;]+); (.*)").matcher(response.head());
+        Pattern.compile("(?i)set-cookie: (mpp-session-1=[^;]+); (.*)").matcher(response.head());
     assertTrue(cookie.find(), response.head());
     assertContains(cookie.group(2), "HttpOnly; SameSite=Strict");
     return new String[] {
@@ -166,7 +166,7 @@ final class CommandControllerTest {
                 JSON_CONTENT_TYPE + sessionHeaders[0] + "X-CSRF-Token: mpp_guess\r\n",
                 validBody),
             new Attack(
-                "a wrong cookie", 401, JSON_CONTENT_TYPE + "Cookie: mpp-session=x\r\n", validBody),
+                "a wrong cookie", 401, JSON_CONTENT_TYPE + "Cookie: mpp-session-1=x\r\n", validBody),
             new Attack("too much", 413, admin, "{\"reason\":\"" + "x".repeat(9_000) + "\"}"),
             new Attack("far too much", 413, admin, "x".repeat(70_000)),
             new Attack("a form", 415, bearer(AccessRole.ADMIN), validBody),
@@ -279,6 +279,17 @@ final class CommandControllerTest {
         .assertStatus(400);
     postAsAdmin("recover?dry_run=true", "{" + server + "}").assertStatus(400);
     assertEquals(List.of(), CONTROL.submittedEvents);
+  }
+
+  @Test
+  void loginEndsSessionWhoseCookieItReplaces() throws IOException {
+    String cookie = login(AccessRole.OPERATOR)[0];
+    request("POST", "session", JSON_CONTENT_TYPE + cookie, "{\"token\":\"mistyped\"}");
+    request("GET", "session", cookie, "").assertStatus(200);
+
+    String body = "{\"token\":\"" + SECRETS.get(AccessRole.VIEWER) + "\"}";
+    request("POST", "session", JSON_CONTENT_TYPE + cookie, body).assertStatus(200);
+    request("GET", "session", cookie, "").assertStatus(401);
   }
 
   @Test

@@ -86,7 +86,7 @@ final class OpenIdTest {
   private record BrowserResponse(int status, String location, List<String> cookies, String body) {
     String cookie(String name) {
       return cookies.stream()
-          .filter(c -> c.startsWith(name + "="))
+          .filter(c -> c.matches(name + "-\\d+=.*"))
           .map(c -> c.replaceFirst(";.*", ""))
           .findFirst()
           .orElseThrow();
@@ -205,7 +205,7 @@ final class OpenIdTest {
       String link = request(foreign, "").location();
       assertEquals(403, request(link, "").status(), "no cookie, and not '" + secret + "'");
       assertEquals(
-          403, request(link, "", "Cookie", "mpp-login=").status(), "a cookie without a value");
+          403, request(link, "", "Cookie", cookie.replaceFirst("=.*", "=")).status(), "a cookie without a value");
     }
     assertEquals(303, request(callback, "", "Cookie", cookie).status());
     assertEquals(502, request(callback, "", "Cookie", cookie).status(), "a code counts once");

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class TcpProxy implements AutoCloseable {
   private final ServerSocket server;
+  private final InetAddress targetAddress;
   private volatile int targetPort;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile List<Socket> halfOpenSockets = List.of();
@@ -32,7 +33,13 @@ public final class TcpProxy implements AutoCloseable {
   private final AtomicLong remainingResponseBytes = new AtomicLong(Long.MAX_VALUE);
 
   public TcpProxy(int targetPort) throws IOException {
-    this.targetPort = targetPort;
+    this(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
+  }
+
+  /** Proxies to a port at any loopback address, such as a lab site's. */
+  public TcpProxy(InetSocketAddress target) throws IOException {
+    targetAddress = target.getAddress();
+    targetPort = target.getPort();
     server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     Thread.startVirtualThread(this::acceptLoop);
   }
@@ -106,7 +113,7 @@ public final class TcpProxy implements AutoCloseable {
         acceptedCount.incrementAndGet();
         sockets.add(client);
         try {
-          Socket upstream = new Socket(InetAddress.getLoopbackAddress(), targetPort);
+          Socket upstream = new Socket(targetAddress, targetPort);
           sockets.add(upstream);
           AtomicBoolean blackholed = new AtomicBoolean();
           Thread.startVirtualThread(() -> pump(client, upstream, true, blackholed));

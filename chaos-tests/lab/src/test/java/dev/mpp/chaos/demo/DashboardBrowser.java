@@ -58,6 +58,7 @@ final class DashboardBrowser implements AutoCloseable {
             .newContext(
                 new NewContextOptions()
                     .setViewportSize(DESKTOP)
+                    .setIgnoreHTTPSErrors(true)
                     .setPermissions(List.of("clipboard-read", "clipboard-write")))
             .newPage();
     page.setDefaultTimeout(TIMEOUT_MILLIS);
@@ -80,7 +81,8 @@ final class DashboardBrowser implements AutoCloseable {
             .findFirst();
     assumeTrue(program.isPresent(), "the dashboard is not tested: no chromium on the PATH");
     assumeTrue(
-        DashboardBrowser.class.getResource("/driver/linux/node") != null,
+        DashboardBrowser.class.getResource("/driver/linux/node") != null
+            || System.getenv("PLAYWRIGHT_NODEJS_PATH") != null,
         "the dashboard is not tested: build with -Pnightly, which gets Playwright's driver");
     return new DashboardBrowser(
         Playwright.create(

@@ -185,7 +185,10 @@ final class HttpWiring implements AutoCloseable {
     }
   }
 
-  /** Returns the URLs, by site, to which the dashboard falls back if this node fails. The dashboard prefers earlier entries, so witnesses come last. */
+  /**
+   * Returns the URLs, by site, to which the dashboard falls back if this node fails. The dashboard
+   * prefers earlier entries, so witnesses come last.
+   */
   private Map<String, String> peerDashboardUrls(String scheme, ToIntFunction<SiteConfig> port) {
     Map<String, String> urls = new LinkedHashMap<>();
     Comparator<SiteConfig> witnessesLast = Comparator.comparing(SiteConfig::witness);

@@ -238,7 +238,10 @@ final class CommandController {
   private static String sessionCookie(HttpRequest<?> request, String value, int seconds) {
     return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict%s"
         .formatted(
-            HttpAccessPolicy.cookieName(request, HttpAccessPolicy.SESSION_COOKIE), value, seconds, request.isSecure() ? "; Secure" : "");
+            HttpAccessPolicy.cookieName(request, HttpAccessPolicy.SESSION_COOKIE),
+            value,
+            seconds,
+            request.isSecure() ? "; Secure" : "");
   }
 
   /**

@@ -84,7 +84,9 @@ final class DashboardController {
   HttpResponse<String> page(HttpRequest<?> request) throws IOException {
     accessPolicy.authorizePage(request);
     if (HttpAccessPolicy.isCrossOrigin(request)) {
-      return HttpResponse.ok(RELOAD_PAGE).header("Content-Security-Policy", RELOAD_PAGE_POLICY).contentType(MediaType.TEXT_HTML_TYPE);
+      return HttpResponse.ok(RELOAD_PAGE)
+          .header("Content-Security-Policy", RELOAD_PAGE_POLICY)
+          .contentType(MediaType.TEXT_HTML_TYPE);
     }
     String style = readChartLibrary("uPlot.min.css") + readResource("dashboard.css");
     String hash = Base64.getEncoder().encodeToString(AccessToken.sha256(style));

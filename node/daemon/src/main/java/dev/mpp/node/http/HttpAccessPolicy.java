@@ -205,12 +205,17 @@ public record HttpAccessPolicy(boolean allowLocalPlaintext, HttpAuthenticator au
    * secret.
    */
   static Optional<String> findCookie(HttpRequest<?> request, String name) {
-    return request.getCookies().findCookie(cookieName(request, name)).map(Cookie::getValue).filter(v -> !v.isBlank());
+    return request
+        .getCookies()
+        .findCookie(cookieName(request, name))
+        .map(Cookie::getValue)
+        .filter(v -> !v.isBlank());
   }
 
   /**
-   * Appends the port that the browser used to a cookie's name. Browsers keep cookies by host, not by
-   * port (RFC 6265, section 8.5), so SSH tunnels to two nodes would overwrite each other's cookies.
+   * Appends the port that the browser used to a cookie's name. Browsers keep cookies by host, not
+   * by port (RFC 6265, section 8.5), so SSH tunnels to two nodes would overwrite each other's
+   * cookies.
    */
   static String cookieName(HttpRequest<?> request, String name) {
     Matcher port = HOST_PORT.matcher(String.valueOf(request.getHeaders().get(HttpHeaders.HOST)));

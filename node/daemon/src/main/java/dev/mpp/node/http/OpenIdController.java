@@ -105,6 +105,10 @@ final class OpenIdController {
    */
   private static String loginCookie(HttpRequest<?> request, String secret, int seconds) {
     return "%s=%s; Path=/api/v1/session/openid; Max-Age=%d; HttpOnly; SameSite=Lax%s"
-        .formatted(HttpAccessPolicy.cookieName(request, LOGIN_COOKIE), secret, seconds, request.isSecure() ? "; Secure" : "");
+        .formatted(
+            HttpAccessPolicy.cookieName(request, LOGIN_COOKIE),
+            secret,
+            seconds,
+            request.isSecure() ? "; Secure" : "");
   }
 }

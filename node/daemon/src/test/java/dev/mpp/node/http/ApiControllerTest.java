@@ -175,8 +175,7 @@ final class ApiControllerTest {
   @ParameterizedTest
   @ValueSource(strings = {"cross-site", "same-site"})
   void crossOriginLinkTriggersReload(String fetchSite) throws IOException {
-    get("/", "localhost\r\nSec-Fetch-Site: " + fetchSite)
-        .assertStatus(200, "dashboard/reload.js");
+    get("/", "localhost\r\nSec-Fetch-Site: " + fetchSite).assertStatus(200, "dashboard/reload.js");
   }
 
   @Test

@@ -166,7 +166,10 @@ final class CommandControllerTest {
                 JSON_CONTENT_TYPE + sessionHeaders[0] + "X-CSRF-Token: mpp_guess\r\n",
                 validBody),
             new Attack(
-                "a wrong cookie", 401, JSON_CONTENT_TYPE + "Cookie: mpp-session-1=x\r\n", validBody),
+                "a wrong cookie",
+                401,
+                JSON_CONTENT_TYPE + "Cookie: mpp-session-1=x\r\n",
+                validBody),
             new Attack("too much", 413, admin, "{\"reason\":\"" + "x".repeat(9_000) + "\"}"),
             new Attack("far too much", 413, admin, "x".repeat(70_000)),
             new Attack("a form", 415, bearer(AccessRole.ADMIN), validBody),

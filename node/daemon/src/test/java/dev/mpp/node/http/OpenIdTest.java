@@ -205,7 +205,9 @@ final class OpenIdTest {
       String link = request(foreign, "").location();
       assertEquals(403, request(link, "").status(), "no cookie, and not '" + secret + "'");
       assertEquals(
-          403, request(link, "", "Cookie", cookie.replaceFirst("=.*", "=")).status(), "a cookie without a value");
+          403,
+          request(link, "", "Cookie", cookie.replaceFirst("=.*", "=")).status(),
+          "a cookie without a value");
     }
     assertEquals(303, request(callback, "", "Cookie", cookie).status());
     assertEquals(502, request(callback, "", "Cookie", cookie).status(), "a code counts once");

@@ -57,6 +57,13 @@ public final class FailoverPlanner {
     return new FailoverPlanner(new LossScenario(settings, known, lostSites)).createPlan(lostSites);
   }
 
+  /** Returns whether one of the candidates would have no blocker after the loss of a site. */
+  public static boolean canAnyTakeOver(
+      List<SiteId> candidates, PlanSettings settings, KnownState known, SiteId lostSite) {
+    var blockers = new ForecastBlockers(new LossScenario(settings, known, Set.of(lostSite)));
+    return candidates.stream().anyMatch(site -> blockers.find(site).isEmpty());
+  }
+
   private FailoverPlan createPlan(Set<SiteId> lostSites) {
     Optional<SiteId> nextActiveSite =
         scenario.hasQuorum()

@@ -1,6 +1,7 @@
 package dev.mpp.view.snapshot;
 
 import dev.mpp.core.Buildable;
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreHealth;
 import dev.mpp.core.lease.ManagementState;
@@ -336,6 +337,7 @@ public record NodeSnapshot(
    * @param validUntilNanos expiry of the local lease; meaningful only if {@code holdsLease}
    * @param summary the latest decision and its reason
    * @param autoRejoin whether this node's configuration turns on automatic rejoin
+   * @param failoverSettings empty while a reload is removing the service
    */
   @Buildable
   public record Service(
@@ -346,7 +348,8 @@ public record NodeSnapshot(
       long validUntilNanos,
       String summary,
       List<SiteAddress> addresses,
-      @Initializer(source = Buildable.class, value = "FALSE") boolean autoRejoin) {
+      @Initializer(source = Buildable.class, value = "FALSE") boolean autoRejoin,
+      Optional<FailoverPlan.PlanSettings> failoverSettings) {
     public Service {
       addresses = List.copyOf(addresses);
     }

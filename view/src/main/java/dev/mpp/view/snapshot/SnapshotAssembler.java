@@ -1,5 +1,6 @@
 package dev.mpp.view.snapshot;
 
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.instance.InstanceElection;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -37,6 +39,7 @@ public final class SnapshotAssembler {
       List<PeerSite> peers,
       Map<ServiceName, List<SiteAddress>> services,
       Predicate<ServiceName> hasAutoRejoin,
+      Function<ServiceName, Optional<FailoverPlan.PlanSettings>> failoverSettings,
       boolean insecure) {}
 
   /**
@@ -74,8 +77,7 @@ public final class SnapshotAssembler {
         .forEach(
             (name, sites) -> {
               if (controller.hasService(name)) {
-                boolean autoRejoin = configuration.hasAutoRejoin().test(name);
-                services.add(serviceSnapshot(name, sites, autoRejoin, view, nowNanos));
+                services.add(serviceSnapshot(name, sites, configuration, view, nowNanos));
               }
             });
     return new NodeSnapshot(
@@ -140,7 +142,7 @@ public final class SnapshotAssembler {
   private NodeSnapshot.Service serviceSnapshot(
       ServiceName name,
       List<SiteAddress> sites,
-      boolean autoRejoin,
+      Configuration configuration,
       SiteView localView,
       long nowNanos) {
     LeaseClock lease = controller.lease(name);
@@ -153,7 +155,8 @@ public final class SnapshotAssembler {
         controller.isActing() ? lease.validUntilNanos() : lease.earliestLeaseEndNanos(),
         controller.summary(name, nowNanos),
         sites.stream().map(a -> resolveAddress(name, a, localView)).toList(),
-        autoRejoin);
+        configuration.hasAutoRejoin().test(name),
+        configuration.failoverSettings().apply(name));
   }
 
   private SiteAddress resolveAddress(ServiceName name, SiteAddress configured, SiteView localView) {

@@ -49,6 +49,23 @@ public final class FailoverForecast {
     return FailoverPlanner.plan(settings, known, known.activeSite().map(Set::of).orElse(Set.of()));
   }
 
+  /** Returns whether one of the candidates could take over if the given site were lost now. */
+  static boolean canAnyReplaceLostSite(
+      List<SiteId> candidates,
+      SiteId lostSite,
+      NodeSnapshot snapshot,
+      Service service,
+      long nowNanos) {
+    return service.failoverSettings().stream()
+        .allMatch(
+            settings ->
+                FailoverPlanner.canAnyTakeOver(
+                    candidates,
+                    settings,
+                    knownState(snapshot, service.name(), nowNanos),
+                    lostSite));
+  }
+
   private static FailoverPlan.KnownState knownState(
       NodeSnapshot snapshot, ServiceName name, long nowNanos) {
     Service service = snapshot.service(name);

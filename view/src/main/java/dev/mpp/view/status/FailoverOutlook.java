@@ -7,6 +7,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Whether a writable service would survive the failure of its ACTIVE server.
@@ -21,6 +22,8 @@ record FailoverOutlook(Kind kind, List<String> targets, List<String> obstacles) 
     LAST_RESORT,
     /** A readiness check or the last promotion of a standby has failed. */
     DOUBTFUL,
+    /** The loss of the whole site could not be proven, or would exceed the RPO bound. */
+    SERVER_FAILURE_ONLY,
     NO_TARGET
   }
 
@@ -48,6 +51,11 @@ record FailoverOutlook(Kind kind, List<String> targets, List<String> obstacles) 
     List<SiteId> eligible =
         StandbySites.findEligible(
             evidence.snapshot(), evidence.service(), Optional.of(active), evidence.nowNanos());
+    if (!eligible.isEmpty()
+        && !FailoverForecast.canAnyReplaceLostSite(
+            eligible, active, evidence.snapshot(), evidence.service(), evidence.nowNanos())) {
+      return Kind.SERVER_FAILURE_ONLY;
+    }
     boolean lastResort =
         !eligible.isEmpty()
             && eligible.stream()
@@ -57,5 +65,39 @@ record FailoverOutlook(Kind kind, List<String> targets, List<String> obstacles) 
                         pool.status() == HealthLevel.FAIL
                             || pool.hasAlert(NetworkAlert.Kind.ADDRESS_FAILING));
     return lastResort ? Kind.LAST_RESORT : Kind.READY;
+  }
+
+  /** Returns the outlook as one clause, without the obstacles. */
+  String describe(ServiceEvidence evidence, SiteId active) {
+    String names = String.join(", ", targets);
+    return switch (kind) {
+      case NO_TARGET -> describeMissingTarget(evidence, active);
+      case DOUBTFUL -> names + " would be tried in a failover";
+      case LAST_RESORT -> names + " would take over only as a last resort";
+      case SERVER_FAILURE_ONLY ->
+          names + " can take over if the server fails, but not if all of " + active + " is lost";
+      case READY -> names + describeReadyTarget(evidence);
+    };
+  }
+
+  private static String describeReadyTarget(ServiceEvidence evidence) {
+    return FailoverPrediction.of(evidence.snapshot(), evidence.service(), evidence.nowNanos())
+        .flatMap(FailoverPrediction::describeDelay)
+        .map(delay -> " can take over, but " + delay)
+        .orElse(" ready to take over");
+  }
+
+  /** Distinguishes a missing standby site from a missing standby server. */
+  private static String describeMissingTarget(ServiceEvidence evidence, SiteId active) {
+    if (evidence.isSingleSite()) {
+      return "no server to fail over to";
+    }
+    String localStandbys =
+        evidence
+            .readyStandbys(active)
+            .map(server -> server.address().toString())
+            .collect(Collectors.joining(", "));
+    return "no site to fail over to"
+        + (localStandbys.isEmpty() ? "" : " (local standby: " + localStandbys + ")");
   }
 }

@@ -84,7 +84,8 @@ record FailoverVerdict(
     }
     ServiceVerdict verdict =
         ServiceVerdict.degraded(fault.code(), problems.toText(fault).withDetail(outlook), remedy)
-            .withDurationMillis(problems.durationMillis(fault));
+            .withDurationMillis(problems.durationMillis(fault))
+            .withRecoversAutomatically(remedy.isEmpty() && !evidence.snapshot().runsWithoutRaft());
     return problems.addOthers(verdict, other -> !other.site().equals(active));
   }
 

@@ -3,7 +3,6 @@ package dev.mpp.view.status;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.LossReport;
-import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.SiteId;
@@ -19,7 +18,8 @@ import java.util.OptionalLong;
  * Describes a service that is DOWN for a reason that a failover would not remove, or whose state
  * the queried node cannot know. Also supplies the parts that all DOWN verdicts share.
  */
-record OutageVerdict(ServiceEvidence evidence, ServiceProblems problems, OutageHistory history) {
+record OutageVerdict(
+    ServiceEvidence evidence, ServiceProblems problems, OutageHistory history, WriteStatus writes) {
   /** An outage that lasts longer is no longer expected to end without an operator. */
   private static final long EXPECTED_RECOVERY_MILLIS = 20_000;
 
@@ -141,14 +141,15 @@ record OutageVerdict(ServiceEvidence evidence, ServiceProblems problems, OutageH
         history.outageDurationMillis(evidence.name(), evidence.nowNanos());
     boolean overdue = remedySteps.isEmpty() && durationMillis.orElse(0) >= EXPECTED_RECOVERY_MILLIS;
     return ServiceVerdict.down(
-        code,
-        text,
-        durationMillis,
-        overdue
-            ? List.of(
-                "recovery is taking longer than expected",
-                "run mpp ready --blockers " + evidence.name())
-            : remedySteps);
+            code,
+            text,
+            durationMillis,
+            overdue
+                ? List.of(
+                    "recovery is taking longer than expected",
+                    "run mpp ready --blockers " + evidence.name())
+                : remedySteps)
+        .withRecoversAutomatically(remedySteps.isEmpty());
   }
 
   /** Returns the code of a promotion in progress, which depends on whether it was requested. */
@@ -165,37 +166,19 @@ record OutageVerdict(ServiceEvidence evidence, ServiceProblems problems, OutageH
    * server may still be writable.
    */
   String headlinePrefix() {
-    Optional<ServerView> unfenced = findUnfencedServer();
+    Optional<ServerView> unfenced = evidence.findUnfencedServer();
     if (unfenced.isPresent()) {
       return unfenced.get().address() + " may still be writable: ";
     }
+    if (writes.state() == WriteStatus.State.WRITABLE) {
+      return writes.servers().getFirst() + " is still writable: ";
+    }
     OptionalLong since = history.outageDurationMillis(evidence.name(), evidence.nowNanos());
-    boolean peerUnreachable =
-        evidence.snapshot().runsWithoutRaft() && !evidence.unreachableSiteNames().isEmpty();
+    boolean unknown = writes.state() == WriteStatus.State.UNKNOWN;
     return since.isPresent() && since.getAsLong() >= 1_000
-        ? (peerUnreachable ? "no writes seen for " : "no writes for ")
+        ? (unknown ? "no writes seen for " : "no writes for ")
             + ElapsedTime.formatWholeUnits(since.getAsLong())
             + ": "
-        : "not writable: ";
-  }
-
-  /** A running server that MPP can no longer control, for example after its grants were lost. */
-  private Optional<ServerView> findUnfencedServer() {
-    for (SiteId site : evidence.sites().toList()) {
-      boolean fenceFails =
-          evidence.findBlocker(site, PromotionBlocker.Kind.FENCE_FAILED).isPresent();
-      for (ServerView server : evidence.servers(site).toList()) {
-        // A poll reports MISSING_PRIVILEGES only after it has read read_only=0.
-        boolean reportsWritable =
-            server.pollFailure().equals(Optional.of(PollFailure.MISSING_PRIVILEGES));
-        boolean lastSeenWritable =
-            server.pollFailure().stream().allMatch(PollFailure::provesServerAlive)
-                && server.facts().filter(f -> f.access() == WriteAccess.ALL).isPresent();
-        if (reportsWritable || (fenceFails && lastSeenWritable)) {
-          return Optional.of(server);
-        }
-      }
-    }
-    return Optional.empty();
+        : unknown ? "writes are unconfirmed: " : "not writable: ";
   }
 }

@@ -1,7 +1,9 @@
 package dev.mpp.view.status;
 
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
+import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -11,6 +13,7 @@ import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -124,5 +127,51 @@ record ServiceEvidence(NodeSnapshot snapshot, Service service, long nowNanos) {
         : StandbySites.findEligible(snapshot, service, active, nowNanos).stream()
             .map(SiteId::name)
             .toList();
+  }
+
+  /** A running server that MPP can no longer control, for example after its grants were lost. */
+  Optional<ServerView> findUnfencedServer() {
+    for (SiteId site : sites().toList()) {
+      boolean fenceFails = findBlocker(site, PromotionBlocker.Kind.FENCE_FAILED).isPresent();
+      for (ServerView server : servers(site).toList()) {
+        // A poll reports MISSING_PRIVILEGES only after it has read read_only=0.
+        boolean reportsWritable =
+            server.pollFailure().equals(Optional.of(PollFailure.MISSING_PRIVILEGES));
+        boolean lastSeenWritable =
+            server.pollFailure().stream().allMatch(PollFailure::provesServerAlive)
+                && server.facts().filter(f -> f.access() == WriteAccess.ALL).isPresent();
+        if (reportsWritable || (fenceFails && lastSeenWritable)) {
+          return Optional.of(server);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the time since the site's last view arrived, or empty if none has. */
+  OptionalLong reportAgeMillis(SiteId site) {
+    return ageMillis(
+        site.equals(localSite())
+            ? snapshot.takenAtNanos()
+            : snapshot.peer(site).map(NodeSnapshot.Peer::lastContactNanos).orElse(Long.MIN_VALUE));
+  }
+
+  /** Returns the age of the oldest view among the reachable sites that have a pool. */
+  OptionalLong oldestReportAgeMillis() {
+    return sites()
+        .filter(site -> pool(site).isPresent())
+        .flatMapToLong(site -> reportAgeMillis(site).stream())
+        .max();
+  }
+
+  /** Returns the time since the lease store was known to be current, or empty if it never was. */
+  OptionalLong leaseStoreAgeMillis() {
+    return ageMillis(snapshot.leaseStoreFreshAtNanos());
+  }
+
+  private OptionalLong ageMillis(long atNanos) {
+    return atNanos == Long.MIN_VALUE
+        ? OptionalLong.empty()
+        : OptionalLong.of(Math.max(0, nowNanos - atNanos) / 1_000_000);
   }
 }

@@ -22,6 +22,10 @@ import java.util.OptionalLong;
  * @param dataRisks what was lost or is at risk, one fact per entry
  * @param remedySteps what the operator should do, one step or alternative per entry
  * @param recentOutages the outages that are still worth showing, oldest first
+ * @param writes where writes go; unlike the level, it tells an outage from missing knowledge
+ * @param failover whether another failure would be survived
+ * @param recoversAutomatically whether the text tells the operator that MPP is about to restore
+ *     writes
  */
 @Buildable
 public record ServiceVerdict(
@@ -31,7 +35,10 @@ public record ServiceVerdict(
     OptionalLong durationMillis,
     List<String> dataRisks,
     List<String> remedySteps,
-    List<RecentOutage> recentOutages)
+    List<RecentOutage> recentOutages,
+    WriteStatus writes,
+    FailoverStatus failover,
+    boolean recoversAutomatically)
     implements ServiceVerdictBuilder.With {
 
   public ServiceVerdict {
@@ -48,32 +55,41 @@ public record ServiceVerdict(
     OBSERVING,
     /** Writable, but the next failure may need an operator. */
     DEGRADED,
-    /** Not writable according to the queried node. */
+    /** Not writable, or the queried node cannot know; {@link #writes()} tells which. */
     DOWN
   }
 
   /** Creates a verdict without a fault, whose level is OK or OBSERVING. */
   static ServiceVerdict healthy(Level level, VerdictText text) {
-    return new ServiceVerdict(
-        level, Optional.empty(), text, OptionalLong.empty(), List.of(), List.of(), List.of());
+    return create(level, Optional.empty(), text, List.of());
   }
 
   /** Creates a DEGRADED verdict of unknown duration. */
   static ServiceVerdict degraded(FaultCode code, VerdictText text, List<String> remedySteps) {
-    return new ServiceVerdict(
-        Level.DEGRADED,
-        Optional.of(code),
-        text,
-        OptionalLong.empty(),
-        List.of(),
-        remedySteps,
-        List.of());
+    return create(Level.DEGRADED, Optional.of(code), text, remedySteps);
   }
 
   static ServiceVerdict down(
       FaultCode code, VerdictText text, OptionalLong durationMillis, List<String> remedySteps) {
+    return create(Level.DOWN, Optional.of(code), text, remedySteps)
+        .withDurationMillis(durationMillis)
+        .withRecoversAutomatically(remedySteps.isEmpty());
+  }
+
+  /** {@link VerdictEvaluator} fills in the write status and the failover status last. */
+  private static ServiceVerdict create(
+      Level level, Optional<FaultCode> code, VerdictText text, List<String> remedySteps) {
     return new ServiceVerdict(
-        Level.DOWN, Optional.of(code), text, durationMillis, List.of(), remedySteps, List.of());
+        level,
+        code,
+        text,
+        OptionalLong.empty(),
+        List.of(),
+        remedySteps,
+        List.of(),
+        WriteStatus.NOT_EVALUATED,
+        FailoverStatus.NOT_EVALUATED,
+        false);
   }
 
   /** Returns the remedy in one line, or an empty string if there is nothing to do. */

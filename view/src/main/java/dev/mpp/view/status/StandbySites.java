@@ -1,5 +1,6 @@
 package dev.mpp.view.status;
 
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.SuccessorRanking;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -9,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Forecasts which sites would claim the lease if the ACTIVE site were lost. */
 public final class StandbySites {
@@ -44,9 +46,17 @@ public final class StandbySites {
     for (SiteId site : service.sitesExcept(active)) {
       snapshot
           .freshPool(site, service.name(), nowNanos)
-          .filter(PoolView::isReadyInOutage)
+          .filter(pool -> pool.isReadyInOutage() && !hasLeftInSyncSet(service, site))
           .ifPresent(pool -> eligible.put(site, pool));
     }
     return eligible;
+  }
+
+  /** A site still reports being eligible until it has applied the entry that removes it. */
+  private static boolean hasLeftInSyncSet(Service service, SiteId site) {
+    Set<SiteId> inSync = service.entry().inSyncSites();
+    return service.failoverSettings().filter(FailoverPlan.PlanSettings::rpoZero).isPresent()
+        && !inSync.isEmpty()
+        && !inSync.contains(site);
   }
 }

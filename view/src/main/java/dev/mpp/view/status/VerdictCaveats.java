@@ -94,14 +94,14 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
                 "only direct connections can write" + LocationText.describe(evidence, fault.site()))
             .withDetails(problems.describeRemaining(others))
             .withDetails(problems.describeFailedChecks());
-    return new ServiceVerdict(
-        Level.DOWN,
-        Optional.of(fault.code()),
-        text,
-        problems.durationMillis(fault),
-        base.dataRisks(),
-        problems.remedyFor(fault),
-        base.recentOutages());
+    return base.with()
+        .level(Level.DOWN)
+        .code(Optional.of(fault.code()))
+        .text(text)
+        .durationMillis(problems.durationMillis(fault))
+        .remedySteps(problems.remedyFor(fault))
+        .recoversAutomatically(false)
+        .build();
   }
 
   /**
@@ -126,14 +126,15 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
     if (down || !splitBrain) {
       remedy.addAll(base.remedySteps());
     }
-    return new ServiceVerdict(
-        down ? Level.DOWN : Level.DEGRADED,
-        Optional.of(first.code()),
-        text,
-        down ? base.durationMillis() : problems.durationMillis(first),
-        splitBrain ? List.of() : base.dataRisks(),
-        remedy,
-        splitBrain ? List.of() : base.recentOutages());
+    return base.with()
+        .level(down ? Level.DOWN : Level.DEGRADED)
+        .code(Optional.of(first.code()))
+        .text(text)
+        .durationMillis(down ? base.durationMillis() : problems.durationMillis(first))
+        .dataRisks(splitBrain ? List.of() : base.dataRisks())
+        .remedySteps(remedy)
+        .recentOutages(splitBrain ? List.of() : base.recentOutages())
+        .build();
   }
 
   /**
@@ -198,14 +199,13 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
         descriptions.stream().filter(description -> !description.equals(worst.describe())).toList();
     VerdictText text =
         VerdictText.of(worst.describe()).withDetails(others).withDetails(base.text().clauses());
-    return new ServiceVerdict(
-        Level.DEGRADED,
-        Optional.of(worst.code()),
-        text,
-        OptionalLong.empty(),
-        base.dataRisks(),
-        Clauses.split(worst.remedy()),
-        base.recentOutages());
+    return base.with()
+        .level(Level.DEGRADED)
+        .code(Optional.of(worst.code()))
+        .text(text)
+        .durationMillis(OptionalLong.empty())
+        .remedySteps(Clauses.split(worst.remedy()))
+        .build();
   }
 
   /** Names the checks that the status OK does not cover. */

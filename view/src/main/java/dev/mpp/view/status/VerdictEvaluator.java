@@ -27,7 +27,8 @@ import dev.mpp.view.status.ServiceCondition.WritesSuspended;
 /**
  * Computes the {@link ServiceVerdict} of a service in three steps: {@link ConditionClassifier}
  * chooses the condition, the class for that condition describes it, and {@link VerdictCaveats} adds
- * the problems that can accompany any condition.
+ * the problems that can accompany any condition. {@link WriteStatusEvaluator} and {@link
+ * FailoverStatusEvaluator} supply the typed fields.
  */
 public final class VerdictEvaluator {
   private VerdictEvaluator() {}
@@ -51,7 +52,12 @@ public final class VerdictEvaluator {
     ServiceEvidence evidence = new ServiceEvidence(snapshot, service, nowNanos);
     ServiceProblems problems = new ServiceProblems(evidence, outageHistory, readiness);
     ServiceCondition condition = ConditionClassifier.classify(evidence);
-    ServiceVerdict verdict = describe(condition, evidence, problems, outageHistory);
+    WriteStatus writes = new WriteStatusEvaluator(evidence).evaluate(condition);
+    ServiceVerdict verdict =
+        describe(condition, evidence, problems, outageHistory, writes)
+            .withWrites(writes)
+            .withFailover(
+                new FailoverStatusEvaluator(evidence, readiness).evaluate(condition, writes));
     if (followsFailovers(condition)) {
       verdict =
           verdict
@@ -66,8 +72,9 @@ public final class VerdictEvaluator {
       ServiceCondition condition,
       ServiceEvidence evidence,
       ServiceProblems problems,
-      OutageHistory history) {
-    OutageVerdict outage = new OutageVerdict(evidence, problems, history);
+      OutageHistory history,
+      WriteStatus writes) {
+    OutageVerdict outage = new OutageVerdict(evidence, problems, history, writes);
     FailoverVerdict failover = new FailoverVerdict(evidence, problems, history, outage);
     WritableVerdict writable = new WritableVerdict(evidence, problems);
     return switch (condition) {

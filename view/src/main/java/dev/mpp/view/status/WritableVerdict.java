@@ -15,7 +15,6 @@ import dev.mpp.view.status.ServiceVerdict.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * Describes a service that accepts writes. The first matching row is the headline, and the other
@@ -61,7 +60,7 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
   private ServiceVerdict describeWorstProblem(SiteId active) {
     FailoverOutlook outlook = FailoverOutlook.of(evidence, problems.readiness(), active);
     String writable = "writable" + LocationText.describe(evidence, active);
-    String standby = describeOutlook(outlook, active);
+    String standby = outlook.describe(evidence, active);
     boolean hasRegularTarget = hasTargetOutsideHoldDown(active);
     List<Fault> faults =
         problems.faults().stream()
@@ -161,37 +160,6 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
   /** Returns whether a server or pool is in its hold-down, as opposed to the site's network. */
   private boolean isServerRecovery(Fault fault) {
     return fault.code() == FaultCode.RECOVERING && !problems.networkFaults().contains(fault);
-  }
-
-  private String describeOutlook(FailoverOutlook outlook, SiteId active) {
-    String targets = String.join(", ", outlook.targets());
-    return switch (outlook.kind()) {
-      case NO_TARGET -> describeMissingTarget(active);
-      case DOUBTFUL -> targets + " would be tried in a failover";
-      case LAST_RESORT -> targets + " would take over only as a last resort";
-      case READY -> targets + describeReadyTarget();
-    };
-  }
-
-  private String describeReadyTarget() {
-    return FailoverPrediction.of(evidence.snapshot(), evidence.service(), evidence.nowNanos())
-        .flatMap(FailoverPrediction::describeDelay)
-        .map(delay -> " can take over, but " + delay)
-        .orElse(" ready to take over");
-  }
-
-  /** Distinguishes a missing standby site from a missing standby server. */
-  private String describeMissingTarget(SiteId active) {
-    if (evidence.isSingleSite()) {
-      return "no server to fail over to";
-    }
-    String localStandbys =
-        evidence
-            .readyStandbys(active)
-            .map(server -> server.address().toString())
-            .collect(Collectors.joining(", "));
-    return "no site to fail over to"
-        + (localStandbys.isEmpty() ? "" : " (local standby: " + localStandbys + ")");
   }
 
   /** Describes the current risk to acknowledged commits, and the reported losses. */

@@ -216,6 +216,15 @@ public final class SnapshotFixtures {
         base, "services", base.services().stream().map(service -> with(service, changes)).toList());
   }
 
+  /** Returns a copy in which the last polls found all local servers read-only. */
+  public static NodeSnapshot withLocalServersFenced(NodeSnapshot base) {
+    List<SiteView.ServerView> fenced =
+        base.localView().pools().getFirst().servers().stream()
+            .map(s -> s.withFacts(s.facts().map(facts -> facts.withAccess(WriteAccess.NOBODY))))
+            .toList();
+    return with(base, "localView", withPoolChanges(base.localView(), "servers", fenced));
+  }
+
   public static NodeSnapshot standard() {
     return snapshot(
         List.of(

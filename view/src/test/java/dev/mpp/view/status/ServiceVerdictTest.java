@@ -51,6 +51,8 @@ import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests the one-line service status and its suggested remedy. */
@@ -194,6 +196,58 @@ public class ServiceVerdictTest {
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
         healthySnapshot());
+  }
+
+  @Test
+  void typedFieldsNameTheWriterAndItsSuccessor() {
+    ServiceVerdict verdict = evaluate(healthySnapshot());
+    assertEquals(WriteStatus.State.WRITABLE, verdict.writes().state());
+    assertEquals(List.of(SnapshotFixtures.SITE1_PRIMARY), verdict.writes().servers());
+    assertEquals(OptionalLong.of(100), verdict.writes().evidenceAgeMillis());
+    assertEquals(FailoverStatus.State.READY, verdict.failover().state());
+    assertEquals(List.of("site2"), verdict.failover().targets());
+    assertEquals(
+        FailoverStatus.State.NOT_READY,
+        evaluate(SnapshotFixtures.paused(healthySnapshot())).failover().state());
+  }
+
+  @Test
+  void isolatedNodeDoesNotKnowWhereWritesGo() {
+    long longAgoNanos = SnapshotFixtures.NOW_NANOS - 30 * SECOND_NANOS;
+    NodeSnapshot isolated =
+        withSite2Pool(
+            SnapshotFixtures.withLeaseEnd(healthySnapshot(STANDBY), longAgoNanos),
+            "eligible",
+            false);
+    isolated =
+        with(
+            isolated,
+            "localView",
+            SnapshotFixtures.withPoolChanges(
+                isolated.localView(), "alerts", alert(NetworkAlert.Kind.ISOLATED, "no uplink")),
+            "leaseStoreFreshAtNanos",
+            longAgoNanos);
+    ServiceVerdict verdict = evaluate(isolated);
+    assertEquals(Optional.of(FaultCode.SITE_ISOLATED), verdict.code());
+    assertEquals(WriteStatus.State.UNKNOWN, verdict.writes().state());
+    assertEquals(OptionalLong.of(30_000), verdict.writes().evidenceAgeMillis());
+    assertEquals(FailoverStatus.State.UNKNOWN, verdict.failover().state());
+  }
+
+  @Test
+  void pairWithoutIndependentPathIsNotCalledReady() {
+    var settings =
+        with(
+            SnapshotFixtures.pairSetting(SnapshotFixtures.SERVICE),
+            "withoutIndependentPath",
+            Set.of(new SiteId("site1")));
+    ServiceVerdict verdict =
+        evaluate(withService(healthySnapshot(), "failoverSettings", Optional.of(settings)));
+    assertEquals(FailoverStatus.State.DOUBTFUL, verdict.failover().state());
+    assertEquals(
+        "writable at site1 (10.1.0.1); site2 can take over if the server fails, but not if all of"
+            + " site1 is lost",
+        verdict.text().headline());
   }
 
   private static ServerView standbyWithBacklog(ApplyBacklog.State state, long catchUpMillis) {
@@ -632,7 +686,7 @@ public class ServiceVerdictTest {
   @Test
   void downWhenNoSiteIsActive() {
     assertVerdict(
-        "DOWN mysql.eraser.com not writable: no site is ACTIVE (last: site1); site1 will "
+        "DOWN mysql.eraser.com 10.1.0.1:3306 is still writable: no site is ACTIVE (last: site1); site1 will "
             + "take over [failover-in-progress]",
         SnapshotFixtures.withLeaseEnd(
             healthySnapshot(), SnapshotFixtures.NOW_NANOS - SECOND_NANOS));
@@ -712,13 +766,13 @@ public class ServiceVerdictTest {
   void downDuringTakeover() {
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1 is taking over [failover-in-progress]",
-        withLease(healthySnapshot(), "serving", false));
+        withLease(SnapshotFixtures.withLocalServersFenced(healthySnapshot()), "serving", false));
   }
 
   @Test
   void downWhenActiveServerFailsPolls() {
     assertVerdict(
-        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 is unreachable "
+        "DOWN mysql.eraser.com writes are unconfirmed: 10.1.0.1:3306 at site1 is unreachable "
             + "(refused); site2 will take over [server-unreachable]",
         healthySnapshot(
             SnapshotFixtures.server(
@@ -965,7 +1019,7 @@ public class ServiceVerdictTest {
             + "mpp server unset 10.1.0.1:3306 [server-override]",
         healthySnapshot(pinned, STANDBY));
     assertVerdict(
-        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 is unreachable; "
+        "DOWN mysql.eraser.com writes are unconfirmed: 10.1.0.1:3306 at site1 is unreachable; "
             + "10.1.0.1:3306 is pinned ACTIVE by ann; automatic failover is disabled -> restart "
             + "the server at 10.1.0.1:3306, or on the MPP host of site1: mpp server unset "
             + "10.1.0.1:3306 [server-unreachable]",

@@ -74,7 +74,8 @@ final class SimSnapshots {
       Map<ServiceName, Map<SiteId, List<ServerAddress>>> pools) {
     Map<ServiceName, List<SiteAddress>> addresses = new TreeMap<>();
     pools.forEach((service, sites) -> addresses.put(service, toAddresses(sites)));
-    return new SnapshotAssembler.Configuration(peers, addresses, _ -> false, false);
+    return new SnapshotAssembler.Configuration(
+        peers, addresses, _ -> false, _ -> Optional.empty(), false);
   }
 
   private List<SiteAddress> toAddresses(Map<SiteId, List<ServerAddress>> pools) {

@@ -562,11 +562,12 @@ public final class RoleDecider {
               .formatted(failsafe.findLaggingReplica().orElseThrow());
     }
     String reason =
-        "the server at %s is still writable in failsafe mode; this site %s"
-            .formatted(holder, outlook);
+        "the server at %s is still writable in failsafe mode; %s %s"
+            .formatted(holder, topology.localSite(), outlook);
     String remedy =
-        "start or reconnect the MPP node at %s; to take over now, run here: mpp takeover %s --force"
-            .formatted(holder, topology.name());
+        ("start or reconnect the MPP node at %s; to take over now, run on the MPP host of %s:"
+                + " mpp takeover %s --force")
+            .formatted(holder, topology.localSite(), topology.name());
     return deferredClaim(
         LeaseClock.NEVER, reason, PromotionBlocker.Kind.LEASE_HELD, reason, remedy);
   }

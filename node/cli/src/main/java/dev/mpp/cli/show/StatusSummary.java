@@ -84,6 +84,10 @@ public final class StatusSummary {
     for (ServiceStatus service : worstFirst(reply)) {
       Verdict verdict = service.getVerdict();
       lines.addAll(CliText.wrapWithHangingIndent(withLevel(service, verdict.getHeadline()), width));
+      // Every other headline states where writes go.
+      if (hasUnknownWrites(service)) {
+        lines.addAll(labelled("Writes", List.of(verdict.getWrites().getDescription()), width));
+      }
       lines.addAll(labelled("Detail", verdict.getDetailsList(), width));
       lines.addAll(labelled("Data", verdict.getDataRisksList(), width));
       lines.addAll(labelled("Action", verdict.getRemedyStepsList(), width));
@@ -160,6 +164,12 @@ public final class StatusSummary {
         && s.getActiveConfirmed()
         && holdsLease
         && !isPoolFailed(pool);
+  }
+
+  /** Returns whether the queried node reports that it cannot know where writes go. */
+  public static boolean hasUnknownWrites(ServiceStatus s) {
+    return s.getVerdict().hasWrites()
+        && s.getVerdict().getWrites().getState() == Verdict.Writes.State.UNKNOWN;
   }
 
   /** Returns whether the recorded holder's server is writable without a lease. */

@@ -245,10 +245,19 @@ public final class StatusCommand extends Subcommand.WithOutput {
       }
       if (s.getActiveSite().isEmpty()) {
         String last = s.getHolder().isEmpty() ? s.getLastActiveSite() : s.getHolder();
-        return page.paint.bad("NO ACTIVE SITE" + (last.isEmpty() ? "" : " (last: " + last + ")"));
+        String role = StatusSummary.hasUnknownWrites(s) ? "ACTIVE SITE UNKNOWN" : "NO ACTIVE SITE";
+        return page.paint.bad(role + (last.isEmpty() ? "" : " (last: " + last + ")"));
       }
       String at = "ACTIVE at " + s.getHolder();
-      return s.getActiveConfirmed() && s.getVerdict().getLevel() != Verdict.Level.DOWN
+      if (StatusSummary.hasUnknownWrites(s)) {
+        return page.paint.warning(at + ", writes unknown");
+      }
+      // Version 0.1.0 reports only the level.
+      boolean serving =
+          s.getVerdict().hasWrites()
+              ? s.getVerdict().getWrites().getState() == Verdict.Writes.State.WRITABLE
+              : s.getActiveConfirmed() && s.getVerdict().getLevel() != Verdict.Level.DOWN;
+      return serving
           ? page.paint.good(at + ", serving")
           : page.paint.warning(
               at + (s.getActiveConfirmed() ? ", not serving" : ", not serving yet"));

@@ -120,7 +120,8 @@ final class StatusScreensTest extends CliTestBase {
     CliResult down =
         status(
             SnapshotFixtures.withLeaseEnd(
-                SnapshotFixtures.standard(), SnapshotFixtures.NOW_NANOS - 1_000_000_000L));
+                SnapshotFixtures.withLocalServersFenced(SnapshotFixtures.standard()),
+                SnapshotFixtures.NOW_NANOS - 1_000_000_000L));
     assertMatchesGolden("status-down", 2, down);
     GoldenScreens.assertFits(down.out(), 80, 24);
     CliResult paused = status(SnapshotFixtures.paused(healthySnapshot()));

@@ -39,12 +39,14 @@ import dev.mpp.view.status.BlockerReport;
 import dev.mpp.view.status.FailoverForecast;
 import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.FailoverPrediction;
+import dev.mpp.view.status.FailoverStatus;
 import dev.mpp.view.status.ReadinessEvaluator;
 import dev.mpp.view.status.ReadinessReport;
 import dev.mpp.view.status.RecentEvent;
 import dev.mpp.view.status.RecentRevert;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.VerdictEvaluator;
+import dev.mpp.view.status.WriteStatus;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -241,12 +243,47 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setRunbook(verdict.code().map(FaultCode::runbook).orElse(""))
             .addAllDataRisks(verdict.dataRisks())
             .setRemedy(verdict.remedy())
-            .addAllRemedySteps(verdict.remedySteps());
+            .addAllRemedySteps(verdict.remedySteps())
+            .setWrites(encodeWrites(verdict.writes()))
+            .setFailover(encodeFailover(verdict.failover()))
+            .setRecoversAutomatically(verdict.recoversAutomatically());
     List<RecentRevert> reverts = RecentRevert.find(snapshot, service.name(), wallMillis);
     for (RecentEvent event : RecentEvent.list(verdict.recentOutages(), reverts)) {
       builder.addRecentEventsBuilder().setKind(event.kind()).addAllFacts(event.facts());
     }
     verdict.durationMillis().ifPresent(millis -> builder.setSinceWallMillis(wallMillis - millis));
+    return builder.build();
+  }
+
+  private static Verdict.Writes encodeWrites(WriteStatus writes) {
+    var builder =
+        Verdict.Writes.newBuilder()
+            .setState(
+                switch (writes.state()) {
+                  case UNKNOWN -> Verdict.Writes.State.UNKNOWN;
+                  case WRITABLE -> Verdict.Writes.State.WRITABLE;
+                  case NOT_WRITABLE -> Verdict.Writes.State.NOT_WRITABLE;
+                })
+            .setSite(siteNameOrEmpty(writes.site()))
+            .setDescription(writes.description());
+    writes.servers().forEach(server -> builder.addServers(server.toString()));
+    writes.evidenceAgeMillis().ifPresent(builder::setEvidenceAgeMillis);
+    return builder.build();
+  }
+
+  private static Verdict.Failover encodeFailover(FailoverStatus failover) {
+    var builder =
+        Verdict.Failover.newBuilder()
+            .setState(
+                switch (failover.state()) {
+                  case UNKNOWN -> Verdict.Failover.State.UNKNOWN;
+                  case READY -> Verdict.Failover.State.READY;
+                  case DOUBTFUL -> Verdict.Failover.State.DOUBTFUL;
+                  case NOT_READY -> Verdict.Failover.State.NOT_READY;
+                })
+            .addAllTargets(failover.targets())
+            .setDescription(failover.description());
+    failover.evidenceAgeMillis().ifPresent(builder::setEvidenceAgeMillis);
     return builder.build();
   }
 

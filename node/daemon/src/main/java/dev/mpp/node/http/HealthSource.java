@@ -52,9 +52,11 @@ public record HealthSource(
               "mpp_readiness_blockers",
               "Findings of mpp ready with the severity ERROR",
               readiness.blockers().size());
+      ServiceVerdict verdict =
+          VerdictEvaluator.evaluate(current, v, outageHistory, readiness, nowNanos);
+      collectVerdictMetrics(samples.withLabel("service", v.name().name()), verdict);
       int level =
-          switch (VerdictEvaluator.evaluate(current, v, outageHistory, readiness, nowNanos)
-              .level()) {
+          switch (verdict.level()) {
             case OK -> 0;
             case DEGRADED -> 1;
             case DOWN -> 2;
@@ -65,6 +67,35 @@ public record HealthSource(
           .gauge(
               "mpp_service_status", "Service status: 0 OK, 1 DEGRADED, 2 DOWN, 3 OBSERVING", level);
     }
+  }
+
+  private static void collectVerdictMetrics(MetricSamples samples, ServiceVerdict verdict) {
+    samples.gauge(
+        "mpp_service_writes",
+        "Whether clients can write: 0 unknown to this node, 1 yes, 2 no",
+        switch (verdict.writes().state()) {
+          case UNKNOWN -> 0;
+          case WRITABLE -> 1;
+          case NOT_WRITABLE -> 2;
+        });
+    verdict
+        .writes()
+        .evidenceAgeMillis()
+        .ifPresent(
+            millis ->
+                samples.gauge(
+                    "mpp_service_writes_evidence_age_seconds",
+                    "Age of the evidence for mpp_service_writes; absent if there has been none",
+                    millis / 1e3));
+    samples.gauge(
+        "mpp_service_failover",
+        "Whether a failover would work: 0 unknown to this node, 1 yes, 2 doubtful, 3 no",
+        switch (verdict.failover().state()) {
+          case UNKNOWN -> 0;
+          case READY -> 1;
+          case DOUBTFUL -> 2;
+          case NOT_READY -> 3;
+        });
   }
 
   /**

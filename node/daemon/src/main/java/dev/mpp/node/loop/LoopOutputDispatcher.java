@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.JournalThrottle;
 import dev.mpp.core.event.SiteCommand;
@@ -26,6 +27,7 @@ import dev.mpp.view.status.JournalSummaries;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -298,6 +300,11 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
   public boolean hasAutoRejoin(ServiceName service) {
     ServiceConfig config = node.settings().services().get(service);
     return config != null && config.autoRejoin().isPresent();
+  }
+
+  @Override
+  public Optional<FailoverPlan.PlanSettings> findFailoverSettings(ServiceName service) {
+    return Optional.ofNullable(node.settings().failoverSettings().get(service));
   }
 
   // Called for operator requests.

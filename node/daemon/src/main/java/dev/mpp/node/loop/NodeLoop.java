@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -106,6 +107,9 @@ public final class NodeLoop implements AutoCloseable {
 
     /** Returns whether the configuration turns on automatic rejoin for the service. */
     boolean hasAutoRejoin(ServiceName service);
+
+    /** Returns the settings for failover forecasts, or empty if the service is not configured. */
+    Optional<FailoverPlan.PlanSettings> findFailoverSettings(ServiceName service);
   }
 
   private final SiteController controller;
@@ -476,6 +480,7 @@ public final class NodeLoop implements AutoCloseable {
                     .toList(),
                 services.get(),
                 output::hasAutoRejoin,
+                output::findFailoverSettings,
                 insecure),
             new SnapshotAssembler.ProcessStatus(
                 leaseStoreHealth, output.nodeProblems(), lastEventSequence),

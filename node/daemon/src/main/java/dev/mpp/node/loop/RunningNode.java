@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeFault;
@@ -14,11 +15,11 @@ import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.peers.PeerExchangeConfig;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.routing.RouterRegistry;
+import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
 import java.security.SecureRandom;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,12 +49,15 @@ public final class RunningNode {
       Map<ServiceName, ServiceConfig> services,
       Map<ServiceName, Set<ServerAddress>> servers,
       Map<ServiceName, List<SiteAddress>> addresses,
+      Map<ServiceName, FailoverPlan.PlanSettings> failoverSettings,
       Optional<DnsTables> zone,
       PeerExchangeConfig.SharedConfiguration shared) {
     public static Settings of(MppConfig config, Optional<DnsTables> zone) {
       Map<ServiceName, ServiceConfig> services = new HashMap<>();
       Map<ServiceName, Set<ServerAddress>> servers = new HashMap<>();
+      Map<ServiceName, FailoverPlan.PlanSettings> failoverSettings = new HashMap<>();
       for (ServiceConfig service : config.services()) {
+        failoverSettings.put(service.name(), ServiceWiring.failoverSettings(config, service));
         services.put(service.name(), service);
         servers.put(service.name(), Set.copyOf(service.servers()));
       }
@@ -66,23 +70,13 @@ public final class RunningNode {
                   cached -> cached == null ? ConfigKeys.flattenShared(config) : cached);
       var shared = new PeerExchangeConfig.SharedConfiguration(config.configHash(), keys);
       return new Settings(
-          config, Map.copyOf(services), Map.copyOf(servers), addresses(config), zone, shared);
-    }
-
-    /** Returns each service's addresses at all sites, in configuration order. */
-    public static Map<ServiceName, List<SiteAddress>> addresses(MppConfig config) {
-      Map<ServiceName, List<SiteAddress>> addressesByService = new LinkedHashMap<>();
-      for (ServiceConfig service : config.services()) {
-        addressesByService.put(
-            service.name(), service.sites().stream().map(Settings::address).toList());
-      }
-      return addressesByService;
-    }
-
-    private static SiteAddress address(ServiceConfig.ServiceSite site) {
-      return site.usesServerAddresses()
-          ? SiteAddress.ofServers(site.site(), site.servers())
-          : new SiteAddress(site.site(), site.addresses(), site.servers());
+          config,
+          Map.copyOf(services),
+          Map.copyOf(servers),
+          ServiceWiring.addresses(config),
+          Map.copyOf(failoverSettings),
+          zone,
+          shared);
     }
 
     /** See {@link MppConfig#configHash}. */

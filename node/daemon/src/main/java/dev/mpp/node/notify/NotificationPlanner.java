@@ -25,6 +25,7 @@ import dev.mpp.view.status.OutageHistory;
 import dev.mpp.view.status.RecentRevert;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.VerdictEvaluator;
+import dev.mpp.view.status.WriteStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -680,6 +681,10 @@ final class NotificationPlanner {
     ServiceVerdict verdict =
         VerdictEvaluator.evaluate(snapshot, service, outageHistory, readiness, nowNanos);
     boolean down = verdict.level() == ServiceVerdict.Level.DOWN;
+    String downPrefix =
+        verdict.writes().state() == WriteStatus.State.NOT_WRITABLE
+            ? " is DOWN: "
+            : " may be DOWN: ";
     // The lease holder knows whether its server is writable. Other sites may merely be isolated
     // from it.
     List<SiteId> senderSites =
@@ -698,7 +703,7 @@ final class NotificationPlanner {
                 senderSites,
                 "mpp ready --blockers " + name,
                 verdict.code()),
-            down ? Optional.of(name + " is DOWN: " + verdict.toSingleLine()) : Optional.empty(),
+            down ? Optional.of(name + downPrefix + verdict.toSingleLine()) : Optional.empty(),
             name + " is no longer DOWN: " + verdict.toSingleLine());
     if (down || service.activeSite(nowNanos).isEmpty()) {
       return List.of(writable);

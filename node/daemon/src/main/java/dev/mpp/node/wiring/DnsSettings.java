@@ -24,7 +24,6 @@ import dev.mpp.node.config.Secret;
 import dev.mpp.node.dns.DnsOutbound;
 import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.dns.StaticRecordValidator;
-import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.resolve.HostPort;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.io.IOException;
@@ -140,7 +139,7 @@ public final class DnsSettings {
       throws IOException {
     DnsTables tables = new DnsTables(tableSettings(config), signer);
     try {
-      StaticRecordValidator.validate(tables, config.site(), RunningNode.Settings.addresses(config));
+      StaticRecordValidator.validate(tables, config.site(), ServiceWiring.addresses(config));
     } catch (IllegalArgumentException e) {
       throw new IOException("the DNS zone cannot be served: " + e.getMessage(), e);
     }

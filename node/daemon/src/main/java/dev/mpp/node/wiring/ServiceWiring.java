@@ -27,6 +27,7 @@ import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.store.ServerRecord;
+import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -142,9 +143,13 @@ public final class ServiceWiring {
 
   /** Returns the settings that determine a failover of the service between sites. */
   public static FailoverPlan.PlanSettings failoverSettings(MppConfig config, ServiceName name) {
-    ServiceConfig service = config.service(name).orElseThrow();
+    return failoverSettings(config, config.service(name).orElseThrow());
+  }
+
+  public static FailoverPlan.PlanSettings failoverSettings(
+      MppConfig config, ServiceConfig service) {
     return new FailoverPlan.PlanSettings(
-        name,
+        service.name(),
         members(config),
         service.siteIds(),
         service.rpo() == ServiceConfig.Rpo.ZERO,
@@ -269,5 +274,21 @@ public final class ServiceWiring {
     return CheckpointTiming.ofSite(
         CheckpointSpecResolver.resolveAll(config, site),
         config.services().stream().map(ServiceConfig::requireReachability).toList());
+  }
+
+  /** Returns each service's addresses at all sites, in configuration order. */
+  public static Map<ServiceName, List<SiteAddress>> addresses(MppConfig config) {
+    Map<ServiceName, List<SiteAddress>> addressesByService = new LinkedHashMap<>();
+    for (ServiceConfig service : config.services()) {
+      addressesByService.put(
+          service.name(), service.sites().stream().map(ServiceWiring::address).toList());
+    }
+    return addressesByService;
+  }
+
+  private static SiteAddress address(ServiceConfig.ServiceSite site) {
+    return site.usesServerAddresses()
+        ? SiteAddress.ofServers(site.site(), site.servers())
+        : new SiteAddress(site.site(), site.addresses(), site.servers());
   }
 }

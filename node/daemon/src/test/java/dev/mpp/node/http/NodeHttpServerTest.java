@@ -12,6 +12,7 @@ import dev.mpp.CloseableStack;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.readiness.StandbyReadiness;
@@ -384,7 +385,9 @@ final class NodeHttpServerTest {
   @Test
   void expiredLeaseIsUnhealthyWithNoActiveSite() throws Exception {
     CONTROL.snapshot =
-        SnapshotFixtures.withLeaseEnd(SnapshotFixtures.standard(), SnapshotFixtures.NOW_NANOS - 1);
+        SnapshotFixtures.withLeaseEnd(
+            SnapshotFixtures.withLocalServersFenced(SnapshotFixtures.standard()),
+            SnapshotFixtures.NOW_NANOS - 1);
     assertHealth(503, "\"problems\":[\"mysql.eraser.com: not writable", "\"lease_expired\":true");
     assertContains(
         get("/metrics").body(),
@@ -407,9 +410,13 @@ final class NodeHttpServerTest {
             HealthLevel.OK_CRITICAL,
             ServerState.ACTIVE,
             "Connection refused");
-    CONTROL.snapshot = SnapshotFixtures.paused(SnapshotFixtures.snapshot(List.of(failing), true));
+    var refusing = failing.withPollFailure(Optional.of(PollFailure.REFUSED));
+    CONTROL.snapshot = SnapshotFixtures.paused(SnapshotFixtures.snapshot(List.of(refusing), true));
     assertHealth(503, "not writable", "paused by ann");
     assertContains(get("/metrics").body(), "mpp_service_status{service=\"mysql.eraser.com\"} 2.0");
+    assertContains(get("/metrics").body(), "mpp_service_writes{service=\"mysql.eraser.com\"} 2.0");
+    assertContains(
+        get("/metrics").body(), "mpp_service_failover{service=\"mysql.eraser.com\"} 3.0");
   }
 
   @Test

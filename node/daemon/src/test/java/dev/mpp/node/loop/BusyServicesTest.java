@@ -3,6 +3,7 @@ package dev.mpp.node.loop;
 import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteCommand;
@@ -22,6 +23,7 @@ import dev.mpp.node.wire.SiteViews;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -209,6 +211,11 @@ class BusyServicesTest {
     @Override
     public List<NodeFault> nodeProblems() {
       return List.of();
+    }
+
+    @Override
+    public Optional<FailoverPlan.PlanSettings> findFailoverSettings(ServiceName service) {
+      return Optional.empty();
     }
 
     @Override

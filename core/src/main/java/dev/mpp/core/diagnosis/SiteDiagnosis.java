@@ -11,6 +11,7 @@ import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.PromotionBlocker.Kind;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.text.ElapsedTime;
@@ -47,6 +48,15 @@ public final class SiteDiagnosis {
     String remedy = FaultCode.SITE_UNREACHABLE.remedyFor(site);
     return new Fault(
         site, Optional.empty(), FaultCode.SITE_UNREACHABLE, displayName, "", remedy, false);
+  }
+
+  /** Like {@link #ofUnreachableSite}, with the cause if the observer's handshakes fail. */
+  public static Fault ofUnreachableSite(SiteId site, boolean witness, SiteView observer) {
+    Fault fault = ofUnreachableSite(site, witness);
+    return observer
+        .findHandshakeFailure(site)
+        .map(failure -> fault.with().detail(failure.problem()).remedy(failure.remedy()).build())
+        .orElse(fault);
   }
 
   /** Returns the fault for a site that is drained or in maintenance. */

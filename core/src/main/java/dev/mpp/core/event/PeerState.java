@@ -1,6 +1,7 @@
 package dev.mpp.core.event;
 
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -27,6 +28,9 @@ public final class PeerState {
 
   /** The peer's latest rejection of this node; cleared when a view arrives. */
   public SiteEvent.@Nullable RejectedByPeer rejection;
+
+  /** Why the peer cannot be connected although it answers. For display only. */
+  public Optional<HandshakeFailure> handshakeFailure = Optional.empty();
 
   private long lastContactAtNanos = LeaseClock.NEVER;
   private Object contactToken = new Object();

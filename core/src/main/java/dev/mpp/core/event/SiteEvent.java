@@ -9,6 +9,7 @@ import dev.mpp.core.model.ClusterHistory;
 import dev.mpp.core.model.DataDeclaration;
 import dev.mpp.core.model.ErrantInspection;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
@@ -141,6 +142,10 @@ public sealed interface SiteEvent {
   record PeerViewReceived(SiteView view) implements SiteEvent {}
 
   record PeerLinkChanged(SiteId peer, boolean up, long rttMicros) implements SiteEvent {}
+
+  /** Says why a peer that answers cannot be connected; empty once that has ended. For display. */
+  record PeerHandshakeChanged(SiteId peer, Optional<HandshakeFailure> failure)
+      implements SiteEvent {}
 
   /**
    * A running peer has rejected this node because its configuration does not include it.

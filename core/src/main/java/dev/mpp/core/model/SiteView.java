@@ -493,7 +493,26 @@ public record SiteView(
    * @param rttMicros the median round-trip time of the recent echoes; -1 if unknown
    * @param ageMillis the time since the peer's last message; -1 if there was none
    * @param afterView the peer's newest view, received at least {@code ageMillis} ago
+   * @param handshakeFailure why the link is down although the peer answers
    */
   public record LinkView(
-      SiteId peer, boolean up, long rttMicros, long ageMillis, ViewId afterView) {}
+      SiteId peer,
+      boolean up,
+      long rttMicros,
+      long ageMillis,
+      ViewId afterView,
+      Optional<HandshakeFailure> handshakeFailure) {
+    /** Creates a link without a handshake failure. */
+    public LinkView(SiteId peer, boolean up, long rttMicros, long ageMillis, ViewId afterView) {
+      this(peer, up, rttMicros, ageMillis, afterView, Optional.empty());
+    }
+  }
+
+  /** Returns why this site cannot connect to the peer although the peer answers. */
+  public Optional<HandshakeFailure> findHandshakeFailure(SiteId peer) {
+    return links.stream()
+        .filter(link -> link.peer().equals(peer))
+        .flatMap(link -> link.handshakeFailure().stream())
+        .findFirst();
+  }
 }

@@ -246,6 +246,10 @@ public final class SiteController {
       case SiteEvent.PeerLinkChanged link -> {
         return peer(link.peer()).updateLink(link.up(), link.rttMicros()) || hasFewServices();
       }
+      case SiteEvent.PeerHandshakeChanged handshake -> {
+        peer(handshake.peer()).handshakeFailure = handshake.failure();
+        return false;
+      }
       case SiteEvent.RejectedByPeer rejection -> {
         // A reachable peer that rejects this node has a second instance with an older file.
         boolean isNew =
@@ -489,7 +493,9 @@ public final class SiteController {
     PoolHealth health =
         checkpoints.poolHealth(controller.service(), controller.pool(), disconnected);
     if (!health.ok()) {
-      String remedy = "repair the site's network; mpp list checkpoint shows the probe results";
+      String remedy =
+          "repair the site's network; mpp list checkpoint --at %s shows the probe results"
+              .formatted(services.config.localSite());
       blockers.add(new PromotionBlocker(PromotionBlocker.Kind.ISOLATED, health.reason(), remedy));
     }
     boolean unanswered =
@@ -747,7 +753,8 @@ public final class SiteController {
               peer.isLinkUp(),
               peer.rttMicros(),
               ageMillis,
-              peer.newestViewReceivedBy(nowNanos)));
+              peer.newestViewReceivedBy(nowNanos),
+              peer.handshakeFailure.filter(_ -> !peer.isLinkUp())));
     }
     return new SiteView(
         config.localSite(),

@@ -46,6 +46,23 @@ public final class HandshakeFailures {
         .findFirst();
   }
 
+  /** Returns whether the peer answered with something other than TLS. */
+  public static boolean isPlaintextPeer(Throwable cause) {
+    return causeChain(cause).stream().anyMatch(HandshakeFailures::isNotTlsRecord);
+  }
+
+  /** Returns whether the peer sent an alert about this side's certificate (RFC 8446, 6.2). */
+  public static boolean isRejectedByPeer(Throwable cause) {
+    return causeChain(cause).stream()
+        .filter(t -> t instanceof SSLException)
+        .map(t -> String.valueOf(t.getMessage()).toLowerCase(Locale.ROOT))
+        .anyMatch(text -> text.matches("(?s).*alert.*(certificate|unknown_ca|decrypt_error).*"));
+  }
+
+  private static boolean isNotTlsRecord(Throwable failure) {
+    return failure.getClass().getSimpleName().equals("NotSslRecordException");
+  }
+
   /** Returns the exception and its causes, root cause last, up to 20 in total. */
   public static List<Throwable> causeChain(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(20).toList();
@@ -57,7 +74,7 @@ public final class HandshakeFailures {
    */
   private static Optional<String> protocolFailure(Throwable cause) {
     for (Throwable t : causeChain(cause)) {
-      if (t.getClass().getSimpleName().equals("NotSslRecordException")) {
+      if (isNotTlsRecord(t)) {
         // Do not quote the message, which contains the received bytes.
         return Optional.of("the peer does not use TLS");
       }

@@ -6,6 +6,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
 import dev.mpp.core.lease.LeaseStoreState;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pair.PairConfig;
@@ -378,6 +379,11 @@ record PeerWiring(
     @Override
     public void onLinkChanged(SiteId peer, boolean up, long rttMicros) {
       node.post(new SiteEvent.PeerLinkChanged(peer, up, rttMicros));
+    }
+
+    @Override
+    public void onHandshakeFailureChanged(SiteId peer, Optional<HandshakeFailure> failure) {
+      node.post(new SiteEvent.PeerHandshakeChanged(peer, failure));
     }
 
     @Override

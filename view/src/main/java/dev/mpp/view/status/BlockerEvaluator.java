@@ -2,6 +2,7 @@ package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.SiteId;
@@ -95,6 +96,11 @@ public record BlockerEvaluator(
           PromotionBlocker.Kind.UNREACHABLE,
           "the event loop of " + site + " has been stalled for " + elapsed,
           "restart MPP at that site; its reported state is out of date");
+    }
+    HandshakeFailure failure = snapshot.localView().findHandshakeFailure(site).orElse(null);
+    if (failure != null) {
+      return new PromotionBlocker(
+          PromotionBlocker.Kind.UNREACHABLE, failure.problem(), failure.remedy());
     }
     return new PromotionBlocker(
         PromotionBlocker.Kind.UNREACHABLE,

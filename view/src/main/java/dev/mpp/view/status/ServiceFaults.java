@@ -26,7 +26,9 @@ public final class ServiceFaults {
       found.sort(Comparator.comparing(Fault::code));
       snapshot.peers().stream()
           .filter(p -> p.witness() && !p.isFresh(nowNanos))
-          .forEach(p -> found.add(SiteDiagnosis.ofUnreachableSite(p.site(), true)));
+          .forEach(
+              p ->
+                  found.add(SiteDiagnosis.ofUnreachableSite(p.site(), true, snapshot.localView())));
     }
     return found;
   }
@@ -35,7 +37,7 @@ public final class ServiceFaults {
   public static List<Fault> find(
       NodeSnapshot snapshot, Service service, SiteId site, long nowNanos) {
     if (snapshot.freshView(site, nowNanos).isEmpty()) {
-      return List.of(SiteDiagnosis.ofUnreachableSite(site, false));
+      return List.of(SiteDiagnosis.ofUnreachableSite(site, false, snapshot.localView()));
     }
     boolean isActiveSite =
         WriterEvidence.findWriterSite(snapshot, service, nowNanos).filter(site::equals).isPresent();

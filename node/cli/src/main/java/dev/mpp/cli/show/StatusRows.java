@@ -95,7 +95,8 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
       return "connected to " + l.getPeer() + (l.getRttMicros() < 0 ? "" : rtt);
     }
     String since = l.getAgeMillis() < 0 ? "" : " for " + ElapsedTime.formatMillis(l.getAgeMillis());
-    return "NO contact with " + l.getPeer() + since;
+    String cause = l.getHandshakeProblem().isEmpty() ? "" : " (" + l.getHandshakeProblem() + ")";
+    return "NO contact with " + l.getPeer() + since + cause;
   }
 
   private ObjectNode poolRow(ReportedSiteView site, PoolView pool) {
@@ -178,6 +179,10 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
   private ObjectNode checkpointRow(ReportedSiteView site, CheckpointView c) {
     String status = CliText.enumName(c.getStatus());
     ObjectNode row = row(site, "checkpoint", c.getSpec(), "", status, c.getMessage(), c);
+    if (site.stale()) {
+      // A site that is cut off last reported working checkpoints.
+      row.put("status", "UNKNOWN").put("message", site.withAgeIfStale("was " + status));
+    }
     return withPollColumns(row, c.getConsecutiveFailures(), c.getLastWallMillis());
   }
 

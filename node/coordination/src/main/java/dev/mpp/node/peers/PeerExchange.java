@@ -2,6 +2,7 @@ package dev.mpp.node.peers;
 
 import static dev.mpp.node.peers.PeerStream.NO_RTT;
 
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServiceName;
@@ -95,6 +96,13 @@ public final class PeerExchange implements AutoCloseable {
      */
     default void onRejectedAsUnknown(SiteId rejectingSite, boolean hasActiveServer) {}
 
+    /**
+     * Called when the reason why a peer cannot be connected changes.
+     *
+     * @param failure empty once the peer is up, or no longer answers
+     */
+    default void onHandshakeFailureChanged(SiteId peer, Optional<HandshakeFailure> failure) {}
+
     /** Called when a peer sends the traits of one of its servers, initially and after changes. */
     default void onTraitsReceived(SiteId peer, ServerProfile traits) {}
 
@@ -134,6 +142,9 @@ public final class PeerExchange implements AutoCloseable {
   private static final long STREAM_TIMEOUT_NANOS = 4 * HEARTBEAT_NANOS;
 
   private static final long TICK_NANOS = HEARTBEAT_NANOS / 2;
+
+  /** Bridges attempts that end without a reason, or that go to the peer's other addresses. */
+  private static final long HANDSHAKE_FAILURE_EXPIRY_NANOS = 3 * STREAM_TIMEOUT_NANOS;
 
   /** Allows one stream and one request. Incomplete calls occupy memory. */
   private static final int MAX_CALLS_PER_CONNECTION = 2;
@@ -440,6 +451,7 @@ public final class PeerExchange implements AutoCloseable {
         Status reason = Status.UNAVAILABLE.withDescription("the trusted CAs changed");
         streams().stream().filter(s -> s.outbound).forEach(s -> s.close(reason));
       }
+      links.values().forEach(link -> link.expireHandshakeFailure(nowNanos));
       for (ExchangeStream stream : streams()) {
         long silentNanos = stream.silentNanos(nowNanos);
         if (nowNanos - timeoutsFromNanos >= 0 && silentNanos > STREAM_TIMEOUT_NANOS) {
@@ -605,6 +617,9 @@ public final class PeerExchange implements AutoCloseable {
         return Optional.empty();
       }
       refused = true;
+      if (link != null) {
+        link.recordHandshakeFailure(link.diagnosis.ofRefusal(config.self(), reason));
+      }
       warnOnce("refused a peer at " + host() + ": " + reason);
       transport.reportRejection(ENDPOINT_NAME, host(), reason);
       return Optional.of(status.withDescription(reason));
@@ -668,6 +683,8 @@ public final class PeerExchange implements AutoCloseable {
           && link != null
           && !refused) {
         warnOnce("peer " + link.site + " refuses this site: " + reason.getDescription());
+        link.recordHandshakeFailure(
+            link.diagnosis.ofRefusal(link.site, String.valueOf(reason.getDescription())));
         if (link.site.name().equals(trailers.get(UNKNOWN_TO_SITE))) {
           listener.onRejectedAsUnknown(
               link.site, Boolean.parseBoolean(trailers.get(HAS_ACTIVE_SERVER)));
@@ -677,7 +694,8 @@ public final class PeerExchange implements AutoCloseable {
       if (link != null) {
         link.detach(this, reason);
       }
-      if (outbound && reason.getCause() != null) {
+      if (outbound && link != null && reason.getCause() != null) {
+        link.diagnosis.ofException(reason.getCause()).ifPresent(link::recordHandshakeFailure);
         // Report an unexpected certificate at the peer's address.
         HandshakeFailures.certificateRejection(reason.getCause())
             .ifPresent(
@@ -721,10 +739,39 @@ public final class PeerExchange implements AutoCloseable {
     private boolean up;
     private long reportedRttMicros = NO_RTT;
     private final RoundTripFilter roundTrips = new RoundTripFilter();
+    private final HandshakeDiagnosis diagnosis;
+    private Optional<HandshakeFailure> handshakeFailure = Optional.empty();
+    private long handshakeFailedAtNanos;
 
     PeerLink(PeerExchangeConfig.Peer peer) {
       this.peer = peer;
       this.site = peer.site();
+      this.diagnosis = new HandshakeDiagnosis(config.self(), site);
+    }
+
+    void recordHandshakeFailure(HandshakeFailure failure) {
+      handshakeFailedAtNanos = clock.getAsLong();
+      setHandshakeFailure(Optional.of(failure).filter(_ -> !up));
+    }
+
+    void expireHandshakeFailure(long nowNanos) {
+      if (up || nowNanos - handshakeFailedAtNanos > HANDSHAKE_FAILURE_EXPIRY_NANOS) {
+        setHandshakeFailure(Optional.empty());
+      }
+    }
+
+    private void setHandshakeFailure(Optional<HandshakeFailure> failure) {
+      if (!failure.equals(handshakeFailure)) {
+        handshakeFailure = failure;
+        Optional<HandshakeFailure> ofAnyInstance =
+            links.values().stream()
+                .filter(link -> link.site.equals(site))
+                .flatMap(link -> link.handshakeFailure.stream())
+                .findFirst();
+        notifyListener(
+            "a failed handshake with",
+            () -> listener.onHandshakeFailureChanged(site, ofAnyInstance));
+      }
     }
 
     /** Opens an outbound stream to the peer, trying its next address on each attempt. */

@@ -19,6 +19,7 @@ import dev.mpp.core.model.FailsafeStatus;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
@@ -244,6 +245,8 @@ public final class ViewCodec {
       link.setRttMicros(l.rttMicros()).setAgeMillis(l.ageMillis());
       link.setSeenViewIncarnation(l.afterView().incarnation())
           .setSeenViewSequence(l.afterView().sequence());
+      l.handshakeFailure()
+          .ifPresent(f -> link.setHandshakeProblem(f.problem()).setHandshakeRemedy(f.remedy()));
     }
     view.roles()
         .forEach(r -> builder.addRolesBuilder().setService(r.service().name()).setEpoch(r.epoch()));
@@ -902,7 +905,13 @@ public final class ViewCodec {
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {
     var after = new SiteView.ViewId(l.getSeenViewIncarnation(), l.getSeenViewSequence());
     return new LinkView(
-        new SiteId(l.getPeer()), l.getUp(), l.getRttMicros(), l.getAgeMillis(), after);
+        new SiteId(l.getPeer()),
+        l.getUp(),
+        l.getRttMicros(),
+        l.getAgeMillis(),
+        after,
+        Optional.of(new HandshakeFailure(l.getHandshakeProblem(), l.getHandshakeRemedy()))
+            .filter(_ -> l.hasHandshakeProblem()));
   }
 
   public static dev.mpp.proto.v1.ServerProfile encode(ServerProfile profile) {

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,6 +93,43 @@ final class ExchangeTlsTest {
         TIMEOUT_MILLIS,
         () -> site1.hasViewFrom("site2", "hello") && site2.isConnectedTo("site1"));
     rejections.assertEmpty();
+  }
+
+  @Test
+  void bothSitesNameWrongClockUntilItIsCorrected() throws Exception {
+    Duration clockError = Duration.ofDays(2);
+    CertificateIdentity identity = CertificateIdentity.site(DEPLOYMENT, "site2");
+    // For site1, this is the same as a clock that is two days behind.
+    TlsFiles files = ca.issue(identity, Duration.ofDays(60), Instant.now().plus(clockError));
+    PeerExchangeFixture site1 = site1(ca.siteTls("site1"));
+    PeerExchangeFixture site2 =
+        site2(transportFor(SiteTls.open(files, identity, () -> Instant.now().plus(clockError))));
+    awaitAdvice(
+        site1, "TLS with site2 fails: .* is not valid before .* -> correct the clock at site1.*");
+    awaitAdvice(
+        site2,
+        "TLS with site1 fails: site1 rejects the certificate of site2 -> check the clock at site1 .*");
+
+    TestCertificates.replace(files, ca.issue(identity, Duration.ofDays(60), Instant.now()));
+    awaitAdvice(site1, "");
+    awaitAdvice(site2, "");
+    await("the link", TIMEOUT_MILLIS, () -> site1.isConnectedTo("site2"));
+  }
+
+  @Test
+  void namesPeerWithoutTls() throws Exception {
+    site2(GrpcTransport.plaintext());
+    awaitAdvice(site1(ca.siteTls("site1")), ".*site2 does not use TLS -> configure TLS .*");
+  }
+
+  private static void awaitAdvice(PeerExchangeFixture site, String pattern) {
+    Awaitility.await()
+        .atMost(Duration.ofMillis(TIMEOUT_MILLIS))
+        .untilAsserted(
+            () ->
+                assertTrue(
+                    site.handshakeAdvice.matches(pattern),
+                    site.site + ": " + site.handshakeAdvice));
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.mpp.node.peers;
 
 import static dev.mpp.Records.with;
 
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.ServerProfile;
@@ -15,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +39,7 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
   final List<SiteView> receivedViews = new CopyOnWriteArrayList<>();
   final Map<Integer, String> profileVersions = new ConcurrentHashMap<>();
   final Map<SiteId, DeliveryState> deliveries = new ConcurrentHashMap<>();
+  volatile String handshakeAdvice = "";
   private final AtomicLong sequence = new AtomicLong();
 
   PeerExchangeFixture(String name, String deployment, int port, List<PeerExchangeConfig.Peer> peers)
@@ -105,6 +108,11 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
   public void onViewReceived(SiteView view) {
     receivedViews.add(view);
     views.put(view.site(), view);
+  }
+
+  @Override
+  public void onHandshakeFailureChanged(SiteId peer, Optional<HandshakeFailure> failure) {
+    handshakeAdvice = failure.map(f -> f.problem() + " -> " + f.remedy()).orElse("");
   }
 
   @Override

@@ -15,7 +15,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that links into the manual name an existing page and heading. MkDocs checks no heading. */
+/**
+ * Checks that links into the manual name an existing page and heading. MkDocs checks no heading.
+ */
 final class ManualLinksTest {
   private static final Path REPOSITORY = Path.of("../..");
   private static final Pattern PRINTED_LINK =

@@ -40,6 +40,7 @@ import dev.mpp.view.status.FailoverForecast;
 import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.FailoverPrediction;
 import dev.mpp.view.status.FailoverStatus;
+import dev.mpp.view.status.PendingSwitchover;
 import dev.mpp.view.status.ReadinessEvaluator;
 import dev.mpp.view.status.ReadinessReport;
 import dev.mpp.view.status.RecentEvent;
@@ -201,6 +202,30 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
           .setReason(m.reason())
           .setHandedOver(m.position().isPresent());
     }
+    entry
+        .settings()
+        .lastSwitchover()
+        .ifPresent(
+            last ->
+                builder
+                    .getLastSwitchoverBuilder()
+                    .setId(last.id())
+                    .setTarget(last.target().name())
+                    .setSucceeded(last.succeeded())
+                    .setReason(last.reason()));
+    PendingSwitchover.find(
+            snapshot,
+            service,
+            control.siteFailbackDelay(service.name()),
+            readiness.blockedSites(),
+            nowNanos)
+        .ifPresent(
+            pending ->
+                builder
+                    .getPendingSwitchoverBuilder()
+                    .addAllTargets(pending.targets().stream().map(SiteId::name).toList())
+                    .setBlocked(pending.blocked())
+                    .setDescription(pending.description()));
     if (FailsafeCondition.isWritableByHeartbeats(snapshot, service, nowNanos)) {
       FailsafeWriter.findRecorded(snapshot, service, nowNanos)
           .ifPresent(writer -> builder.setFailsafeWriter(writer.server().toString()));

@@ -12,6 +12,7 @@ import dev.mpp.node.mysql.check.RequirementsBuilder;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.check.ServerCheck.ServerUsage;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.UserAccounts;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 
 /**
  * Finds the changes that one service needs. Checks its writers, replication topology and GTID use,
@@ -32,6 +34,8 @@ record SurveyedTopologyCheck(
     SiteLayout sites,
     InitFindings changes,
     List<String> allowedUntestedSeries) {
+  private static final int CONCURRENT_SERVERS = 8;
+
   private static final CheckId CHAIN = new CheckId("CHAIN");
   private static final CheckId CIRCULAR = new CheckId("CIRCULAR");
   private static final CheckId NEVER_ACTIVE = new CheckId("NEVER_ACTIVE");
@@ -207,21 +211,21 @@ record SurveyedTopologyCheck(
   private boolean checkEachServer(boolean migrationReported) {
     Map<SurveyedServer, List<Finding>> findings = new LinkedHashMap<>();
     Map<ServerAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
-    for (SurveyedServer m :
-        topology.allServers().stream().filter(m -> m.session.isPresent()).toList()) {
-      try {
-        readAccounts(m);
-        ServerCheck.Report report = ServerCheck.run(m.session.orElseThrow(), requirementsFor(m));
-        findings.put(m, new ArrayList<>(report.findings()));
-        identities.put(m.address(), report.identity());
-        m.optionFileLines =
-            OptionFilePlanner.readMissingLines(m.session.orElseThrow(), requirementsFor(m));
-      } catch (IOException e) {
+    for (Inspection inspection :
+        topology.allServers().stream()
+            .filter(m -> m.session.isPresent())
+            .gather(Gatherers.mapConcurrent(CONCURRENT_SERVERS, this::inspect))
+            .toList()) {
+      SurveyedServer m = inspection.server();
+      if (inspection.report().isPresent()) {
+        findings.put(m, new ArrayList<>(inspection.report().get().findings()));
+        identities.put(m.address(), inspection.report().get().identity());
+      } else {
         changes.report(
             m,
             Finding.error(
                 CheckId.UNREACHABLE,
-                "cannot check the server's settings: " + e.getMessage(),
+                "cannot check the server's settings: " + inspection.problem(),
                 "run mpp init again"));
       }
     }
@@ -242,6 +246,25 @@ record SurveyedTopologyCheck(
       serverFindings.forEach(f -> changes.add(List.of(m), f, List.of()));
     }
     return prepared;
+  }
+
+  private record Inspection(
+      SurveyedServer server, Optional<ServerCheck.Report> report, String problem) {}
+
+  /** Changes only this server's entry, so several servers can be inspected at once. */
+  private Inspection inspect(SurveyedServer m) {
+    ServerSession session = m.session.orElseThrow();
+    try {
+      return session.inspect(
+          _ -> {
+            readAccounts(m);
+            ServerCheck.Report report = ServerCheck.run(session, requirementsFor(m));
+            m.optionFileLines = OptionFilePlanner.readMissingLines(session, requirementsFor(m));
+            return new Inspection(m, Optional.of(report), "");
+          });
+    } catch (IOException e) {
+      return new Inspection(m, Optional.empty(), String.valueOf(e.getMessage()));
+    }
   }
 
   private void readAccounts(SurveyedServer m) throws IOException {

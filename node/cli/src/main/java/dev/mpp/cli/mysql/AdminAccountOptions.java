@@ -48,7 +48,7 @@ final class AdminAccountOptions {
    *
    * @throws IOException if the password cannot be read; the message never contains the password
    */
-  Credentials credentials(Terminal terminal) throws IOException {
+  synchronized Credentials credentials(Terminal terminal) throws IOException {
     String resolved = password == null ? readPassword(terminal) : password;
     password = resolved;
     try {

@@ -32,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -61,6 +62,8 @@ import picocli.CommandLine.Parameters;
           + " unreachable or login refused.",
     })
 public final class MySqlCheckCommand extends DirectSqlCommand {
+  private static final int CONCURRENT_SERVERS = 8;
+
   private static final CheckId IDENTITY = new CheckId("IDENTITY");
   private static final Duration CERTIFICATE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -112,7 +115,9 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
   @Override
   int run() throws InvalidSelectionException {
     List<ServerResult> results =
-        servers.select(serverAddresses).stream().map(this::checkServer).toList();
+        servers.select(serverAddresses).stream()
+            .gather(Gatherers.mapConcurrent(CONCURRENT_SERVERS, this::checkServer))
+            .toList();
     List<ServerResult> checked =
         results.stream().filter(result -> result.problem().isEmpty()).toList();
     List<ServerResult> compared = new ArrayList<>(results);

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.check;
 import dev.mpp.node.mysql.sql.AllowedSources;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadCache;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.SchemaVersion;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -84,6 +85,9 @@ record SchemaObjects(
   static SchemaObjects of(CheckContext context, PrepareSql sql) throws SQLException {
     SchemaVersion version = SchemaVersion.read(context.connection());
     String allowedSources = AllowedSources.read(context.connection()).orElse("");
+    ReadCache.prefetch(
+        context.connection(),
+        sql.tableDefinitions().keySet().stream().map(TableDefinitionCheck::query).toList());
     List<TableDefinitionCheck> mismatchedTables = new ArrayList<>();
     for (Map.Entry<String, String> table : sql.tableDefinitions().entrySet()) {
       mismatchedTables.add(

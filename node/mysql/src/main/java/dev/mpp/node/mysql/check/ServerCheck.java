@@ -148,7 +148,7 @@ public final class ServerCheck {
   public static Report run(ServerSession session, Requirements requirements) throws IOException {
     CheckContext context = new CheckContext(session);
     try {
-      return session.query(
+      return session.inspect(
           _ -> {
             runChecks(context, requirements);
             return new Report(context.readIdentity(), context.findings());

@@ -61,7 +61,7 @@ public final class ServerPreparation {
     if (!choices.allowDowngrade()) {
       SchemaDowngradeException.throwIfNewer(administrator, requirements);
     }
-    return administrator.query(
+    return administrator.inspect(
         _ -> buildPlan(administrator, manager, requirements, managerLoginWorks, choices));
   }
 
@@ -104,7 +104,7 @@ public final class ServerPreparation {
       throws IOException {
     SchemaDowngradeException.throwIfNewer(administrator, requirements);
     ServerAccounts accounts = new ServerAccounts(new CheckContext(administrator), manager.user());
-    return administrator.query(
+    return administrator.inspect(
         _ -> {
           List<String> existing = accounts.accountHosts(manager.user());
           if (existing.isEmpty() || IncompleteCopyMarker.isSet(administrator)) {

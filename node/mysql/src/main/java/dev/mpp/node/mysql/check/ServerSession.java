@@ -8,6 +8,7 @@ import dev.mpp.node.mysql.connection.JdbcSession;
 import dev.mpp.node.mysql.connection.ReconnectingSession;
 import dev.mpp.node.mysql.connection.ServerConnector;
 import dev.mpp.node.mysql.sql.PrepareSql;
+import dev.mpp.node.mysql.sql.ReadCache;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
@@ -258,6 +259,11 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
     } catch (SQLException e) {
       throw wrapFailure(e);
     }
+  }
+
+  /** Like {@link #query}, for many reads that change nothing; see {@link ReadCache}. */
+  public <T> T inspect(Query<T> inspection) throws IOException {
+    return ReadCache.during(connection(), () -> query(inspection));
   }
 
   /** Like {@link #query}, for an action without a result. */

@@ -26,6 +26,11 @@ public final class Rows {
    */
   public static List<List<Map<String, String>>> query(
       Connection connection, String sql, Object... parameters) throws SQLException {
+    return ReadCache.query(connection, sql, parameters);
+  }
+
+  static List<List<Map<String, String>>> queryUncached(
+      Connection connection, String sql, Object... parameters) throws SQLException {
     try {
       return execute(connection, sql, parameters);
     } catch (SQLException e) {

@@ -26,11 +26,16 @@ public record TableDefinitionCheck(String name, String createSql, List<String> a
   public static TableDefinitionCheck read(Connection connection, String name, String createSql)
       throws SQLException {
     ServerError.SqlSupplier<String> show =
-        () -> Rows.text(Rows.queryRow(connection, "SHOW CREATE TABLE " + name), "Create Table");
+        () -> Rows.text(Rows.queryRow(connection, query(name)), "Create Table");
     String actualSql =
         ServerError.DENIED.defaultOnError(
             createSql, () -> ServerError.NO_TABLE.defaultOnError("", show));
     return new TableDefinitionCheck(name, createSql, normalize(actualSql));
+  }
+
+  /** Returns the query that {@link #read} runs. */
+  public static String query(String name) {
+    return "SHOW CREATE TABLE " + name;
   }
 
   /** Returns the columns in order, the constraints and the engine in a canonical spelling. */

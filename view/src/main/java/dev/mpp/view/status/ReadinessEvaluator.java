@@ -118,6 +118,10 @@ public final class ReadinessEvaluator {
               prediction.get().describe() + (staysSlow ? " -> " + prediction.get().remedy() : ""));
     }
 
+    for (String clause : new RegionLossForecast(evidence, settings).describe()) {
+      answer = answer.and(clause);
+    }
+
     boolean ready =
         answer.possible()
             && statusOk

@@ -24,6 +24,7 @@ import dev.mpp.core.service.state.ServiceTopology;
 import dev.mpp.core.settings.Regions;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -444,9 +445,12 @@ public final class SemiSyncReplicaSelector {
   /** Returns the replicas that could acknowledge now or after catching up, best first. */
   List<ServerObservation> rankedCandidates(ServerAddress active, StepContext step) {
     List<ServerObservation> candidates = findCandidates(active, step);
+    // A rank needs a search of the links between all sites, so it is computed only once.
+    Map<ServerObservation, Rank> ranks = new IdentityHashMap<>();
     return candidates.stream()
         .sorted(
-            Comparator.comparing((ServerObservation replica) -> rank(replica, step))
+            Comparator.comparing(
+                    (ServerObservation replica) -> ranks.computeIfAbsent(replica, r -> rank(r, step)))
                 .thenComparing(ServerObservation::admitted)
                 .thenComparingInt(
                     replica -> backoffFor(replica.address()).consecutiveFailures(step.nowNanos()))
@@ -712,13 +716,22 @@ public final class SemiSyncReplicaSelector {
       ServerObservation current, ServerAddress active, ServerFacts activeFacts, StepContext step) {
     if (topology.service().pools().size() < 3
         || lease.entry().switchover().isPresent()
-        || ownership.isPaused()) {
+        || ownership.isPaused()
+        || !isAnySiteMuchNearerThan(current, step)) {
       return Optional.empty();
     }
     return findSuccessors(rank(current, step), active, activeFacts, step)
         .filter(replica -> isNearerEqual(replica, current, GAIN_TO_REPLACE, step))
         .filter(replica -> !hasSlowBacklog(replica, step))
         .findFirst();
+  }
+
+  private boolean isAnySiteMuchNearerThan(ServerObservation current, StepContext step) {
+    long currentMicros = roundTripMicros(current, step);
+    return topology
+        .otherSites()
+        .flatMap(site -> step.reachablePeer(site).stream())
+        .anyMatch(peer -> GAIN_TO_REPLACE.isReached(peer.rttMicros(), currentMicros));
   }
 
   private boolean hasSlowBacklog(ServerObservation replica, StepContext step) {

@@ -1,0 +1,107 @@
+package dev.mpp.view.status;
+
+import static dev.mpp.Records.with;
+import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.ServerState;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.ServerView;
+import dev.mpp.core.settings.SiteSettings.Member;
+import dev.mpp.view.snapshot.NodeSnapshot;
+import dev.mpp.view.snapshot.SnapshotFixtures;
+import dev.mpp.view.status.RegionStatus.Role;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** Tests the status of the ACTIVE region "west" and the asynchronous region "east". */
+final class RegionEvaluatorTest {
+  private static NodeSnapshot snapshot(HealthCause causeAtEast, int priorityOfEast) {
+    ServerView active =
+        with(
+            SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE),
+            "facts",
+            Optional.of(FactsBuilder.writable("0-1-500").build()));
+    ServerView replica =
+        with(
+            SnapshotFixtures.healthyServer(SnapshotFixtures.SITE2_PRIMARY, ServerState.STANDBY),
+            "facts",
+            Optional.of(
+                FactsBuilder.replica("0-1-100")
+                    .received("0-1-460")
+                    .lag(OptionalLong.of(35))
+                    .build()),
+            "cause",
+            causeAtEast);
+    NodeSnapshot base = SnapshotFixtures.snapshot(List.of(active), true);
+    NodeSnapshot.Peer east = base.peers().getFirst();
+    var view =
+        SnapshotFixtures.withPoolChanges(
+            east.view().orElseThrow(), "servers", List.of(replica), "eligible", false);
+    return with(
+        base,
+        "peers",
+        List.of(with(east, "view", Optional.of(view))),
+        "members",
+        Map.of(
+            new SiteId("site1"), new Member(false, 100, Optional.of("west")),
+            new SiteId("site2"), new Member(false, priorityOfEast, Optional.of("east"))));
+  }
+
+  private static List<RegionStatus> regions(NodeSnapshot snapshot) {
+    return RegionEvaluator.evaluate(snapshot, snapshot.services().getFirst(), NOW_NANOS);
+  }
+
+  @Test
+  void reportsLagAndTransactionsNotReceived() {
+    List<RegionStatus> regions = regions(snapshot(HealthCause.NONE, 50));
+
+    assertEquals(
+        List.of(
+            "region west is ACTIVE",
+            "region east is 35 s and 40 transactions behind, and takes over only on command"),
+        regions.stream().map(RegionStatus::describe).toList());
+    assertFalse(regions.getLast().lag().orElseThrow().beyondLimit());
+  }
+
+  @Test
+  void marksLagBeyondLimit() {
+    NodeSnapshot snapshot = snapshot(HealthCause.Kind.REPLICATION_LAG.withDetail(""), 50);
+    assertTrue(regions(snapshot).getLast().lag().orElseThrow().beyondLimit());
+  }
+
+  @Test
+  void errantServerGivesNoLag() {
+    NodeSnapshot snapshot = snapshot(HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-1"), 50);
+    assertEquals(Optional.empty(), regions(snapshot).getLast().lag());
+  }
+
+  @Test
+  void prefersNoRegionIfHighestPriorityIsInSeveral() {
+    assertTrue(regions(snapshot(HealthCause.NONE, 50)).getFirst().preferred());
+    assertTrue(regions(snapshot(HealthCause.NONE, 200)).getLast().preferred());
+    assertTrue(
+        regions(snapshot(HealthCause.NONE, 100)).stream().noneMatch(RegionStatus::preferred));
+  }
+
+  @Test
+  void nodeWithoutQuorumKnowsNoRole() {
+    NodeSnapshot snapshot =
+        with(snapshot(HealthCause.NONE, 50), "leaseStoreFreshAtNanos", NOW_NANOS / 2);
+    assertEquals(
+        List.of(Role.UNKNOWN, Role.UNKNOWN),
+        regions(snapshot).stream().map(RegionStatus::role).toList());
+  }
+
+  @Test
+  void listsNothingWithoutRegions() {
+    assertEquals(List.of(), regions(SnapshotFixtures.standard()));
+  }
+}

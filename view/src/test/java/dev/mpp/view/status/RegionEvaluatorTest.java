@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.fixture.FactsBuilder;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
@@ -23,21 +25,22 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the status of the ACTIVE region "west" and the asynchronous region "east". */
 final class RegionEvaluatorTest {
+  private static ServerView server(
+      ServerAddress address, ServerState state, String executed, String received) {
+    ServerView view = SnapshotFixtures.healthyServer(address, state);
+    ServerFacts facts = view.facts().orElseThrow().withLag(OptionalLong.of(35));
+    var replication = facts.replication().map(r -> with(r, "received", GtidSet.parse(received)));
+    return with(
+        view,
+        "facts",
+        Optional.of(with(facts, "executed", GtidSet.parse(executed), "replication", replication)));
+  }
+
   private static NodeSnapshot snapshot(HealthCause causeAtEast, int priorityOfEast) {
-    ServerView active =
-        with(
-            SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE),
-            "facts",
-            Optional.of(FactsBuilder.writable("0-1-500").build()));
+    ServerView active = server(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE, "0-1-500", "");
     ServerView replica =
         with(
-            SnapshotFixtures.healthyServer(SnapshotFixtures.SITE2_PRIMARY, ServerState.STANDBY),
-            "facts",
-            Optional.of(
-                FactsBuilder.replica("0-1-100")
-                    .received("0-1-460")
-                    .lag(OptionalLong.of(35))
-                    .build()),
+            server(SnapshotFixtures.SITE2_PRIMARY, ServerState.STANDBY, "0-1-100", "0-1-460"),
             "cause",
             causeAtEast);
     NodeSnapshot base = SnapshotFixtures.snapshot(List.of(active), true);

@@ -76,6 +76,7 @@ public final class VerdictEvaluator {
       WriteStatus writes) {
     OutageVerdict outage = new OutageVerdict(evidence, problems, history, writes);
     FailoverVerdict failover = new FailoverVerdict(evidence, problems, history, outage);
+    RegionEvaluator regions = new RegionEvaluator(evidence);
     WritableVerdict writable = new WritableVerdict(evidence, problems);
     return switch (condition) {
       case NodeStalled _ -> outage.describeStalledNode();
@@ -89,18 +90,18 @@ public final class VerdictEvaluator {
       case FailsafeLeaseUnconfirmed(FailsafeWriter writer) ->
           new FailsafeVerdict(evidence, problems, writer).describeUnconfirmedLease();
       case FailsafeUnknown(FailsafeWriter writer) ->
-          new FailsafeVerdict(evidence, problems, writer).describeUnknown();
+          regions.addRegionLoss(new FailsafeVerdict(evidence, problems, writer).describeUnknown());
       case PeerNotProvenDown _ -> outage.describeUnprovenPeerFailure();
       case QuorumLost _ -> outage.describeLostQuorum();
       case NodeStarting(SiteId holder) -> outage.describeStartingNode(holder);
-      case NoActiveSite _ -> failover.describeMissingActiveSite();
+      case NoActiveSite _ -> regions.addRegionLoss(failover.describeMissingActiveSite());
       case FenceFailed(SiteId site, PromotionBlocker blocker) ->
           outage.describeFailedFence(site, blocker);
       case TakingOver(SiteId site) -> outage.describeTakeover(site);
       case ActiveSiteUnreachable(SiteId site) -> failover.describeUnreachableSite(site);
       case WritesSuspended(PromotionBlocker blocker) -> outage.describeSuspendedWrites(blocker);
       case NoWritableServer(SiteId site) -> failover.describeUnwritableSite(site);
-      case Writable(SiteId site) -> writable.describe(site);
+      case Writable(SiteId site) -> writable.describe(site).withDetails(regions.describeDeviations(site));
     };
   }
 

@@ -101,7 +101,8 @@ public final class VerdictEvaluator {
       case ActiveSiteUnreachable(SiteId site) -> failover.describeUnreachableSite(site);
       case WritesSuspended(PromotionBlocker blocker) -> outage.describeSuspendedWrites(blocker);
       case NoWritableServer(SiteId site) -> failover.describeUnwritableSite(site);
-      case Writable(SiteId site) -> writable.describe(site).withDetails(regions.describeDeviations(site));
+      case Writable(SiteId site) ->
+          writable.describe(site).withDetails(regions.describeDeviations(site));
     };
   }
 

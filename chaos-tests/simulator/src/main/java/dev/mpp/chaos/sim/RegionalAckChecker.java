@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.core.lease.LeaseEntry;
+import java.util.Optional;
 
 /**
  * Checks that semi-sync ACKs come from the ACTIVE site's region soon after a replica at another
@@ -8,7 +9,10 @@ import dev.mpp.core.lease.LeaseEntry;
  * lease. Applies while no fault is active. Simulation thread only.
  */
 final class RegionalAckChecker {
-  private static final long LIMIT_NANOS = 10_000 * SimWorld.MS;
+  private static final long ACK_LIMIT_NANOS = 10_000 * SimWorld.MS;
+
+  /** After a handover between regions, R19 keeps a new replica out of the set for up to 12 s. */
+  private static final long IN_SYNC_LIMIT_NANOS = 15_000 * SimWorld.MS;
 
   private static final long SAMPLE_NANOS = 250 * SimWorld.MS;
 
@@ -23,40 +27,55 @@ final class RegionalAckChecker {
     this.service = service;
   }
 
-  /** Advances the time, and records a violation if the ACKs are overdue for more than 10 s. */
+  /** Advances the time, and records a violation if a limit is exceeded. */
   void observe(long durationNanos) {
-    long overdueNanos = 0;
+    long withoutAcksNanos = 0;
+    long notInSyncNanos = 0;
     for (long elapsedNanos = 0; elapsedNanos < durationNanos; elapsedNanos += SAMPLE_NANOS) {
       world.advance(SAMPLE_NANOS);
-      overdueNanos = isOverdue() ? overdueNanos + SAMPLE_NANOS : 0;
-      if (overdueNanos > LIMIT_NANOS) {
-        world.checker.recordClientViolation(
-            "%s has no in-sync replica in its region at %.3f s, %d s after one caught up"
-                .formatted(service.name, world.time.now() / 1e9, LIMIT_NANOS / 1_000_000_000));
+      boolean due = areRegionalAcksDue();
+      withoutAcksNanos =
+          due && findRegionalSender().isEmpty() ? withoutAcksNanos + SAMPLE_NANOS : 0;
+      notInSyncNanos = due && !hasRegionalAcks() ? notInSyncNanos + SAMPLE_NANOS : 0;
+      if (withoutAcksNanos > ACK_LIMIT_NANOS) {
+        report("takes no ACKs from its region, 10 s");
+        return;
+      }
+      if (notInSyncNanos > IN_SYNC_LIMIT_NANOS) {
+        report("has no in-sync replica in its region, 15 s");
         return;
       }
     }
   }
 
+  private void report(String finding) {
+    world.checker.recordClientViolation(
+        "%s %s after a replica there caught up (at %.3f s)"
+            .formatted(service.name, finding, world.time.now() / 1e9));
+  }
+
   /** Returns whether a replica at another site of the region sends the ACKs and is in sync. */
   boolean hasRegionalAcks() {
     LeaseEntry lease = world.leaseStore.latestLease(service.name);
-    SimServer active = service.writer().orElse(null);
-    return active != null
-        && service.servers.stream()
-            .anyMatch(
-                replica ->
-                    isInRegionOf(active, replica)
-                        && replica.sendsAcksTo(active)
-                        && lease.inSyncSites().contains(world.sites[replica.site].id));
+    return findRegionalSender()
+        .filter(replica -> lease.inSyncSites().contains(world.sites[replica.site].id))
+        .isPresent();
   }
 
-  private boolean isOverdue() {
-    LeaseEntry lease = world.leaseStore.latestLease(service.name);
+  private Optional<SimServer> findRegionalSender() {
+    return service
+        .writer()
+        .flatMap(
+            active ->
+                service.servers.stream()
+                    .filter(replica -> isInRegionOf(active, replica) && replica.sendsAcksTo(active))
+                    .findFirst());
+  }
+
+  private boolean areRegionalAcksDue() {
     SimServer active = service.writer().orElse(null);
     return active != null
-        && lease.switchover().isEmpty()
-        && !hasRegionalAcks()
+        && world.leaseStore.latestLease(service.name).switchover().isEmpty()
         && service.servers.stream().anyMatch(replica -> hasCaughtUpInRegion(active, replica));
   }
 

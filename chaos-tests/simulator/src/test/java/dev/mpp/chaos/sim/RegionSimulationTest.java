@@ -25,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates two regions of two sites and a witness, with the default hold-down. See rule R19. */
@@ -82,16 +83,35 @@ final class RegionSimulationTest {
   private ServiceVerdict verdict() {
     NodeSnapshot snapshot = snapshot();
     return VerdictEvaluator.evaluate(
-        snapshot, snapshot.service(service.name), new OutageHistory(_ -> {}), snapshot.takenAtNanos());
+        snapshot,
+        snapshot.service(service.name),
+        new OutageHistory(_ -> {}),
+        snapshot.takenAtNanos());
   }
 
   private String readinessSummary() {
-    var settings = new FailoverPlan.PlanSettings(service.name, world.members, service.pools.keySet(), true, world.deployment.timing(), 3 * SECOND_NANOS, OptionalLong.empty(), Optional.empty(), OptionalLong.empty(), Set.of(), OptionalLong.empty());
+    var settings =
+        new FailoverPlan.PlanSettings(
+            service.name,
+            world.members,
+            service.pools.keySet(),
+            true,
+            world.deployment.timing(),
+            3 * SECOND_NANOS,
+            OptionalLong.empty(),
+            Optional.empty(),
+            OptionalLong.empty(),
+            Set.of(),
+            OptionalLong.empty());
     NodeSnapshot snapshot = snapshot();
     return String.join(
         "; ",
         ReadinessEvaluator.evaluate(
-                snapshot, settings, Readiness.UNKNOWN, new OutageHistory(_ -> {}), snapshot.takenAtNanos())
+                snapshot,
+                settings,
+                Readiness.UNKNOWN,
+                new OutageHistory(_ -> {}),
+                snapshot.takenAtNanos())
             .summary());
   }
 
@@ -129,7 +149,8 @@ final class RegionSimulationTest {
 
   @Test
   void lostRegionIsReportedWithTheTakeoverCommand() {
-    List.of(active, nearby).forEach(server -> world.faults.loseSite(world.sites[server.site], true));
+    List.of(active, nearby)
+        .forEach(server -> world.faults.loseSite(world.sites[server.site], true));
     world.advance(20 * SECOND_NANOS);
 
     assertEquals(Level.DOWN, verdict().level());
@@ -157,6 +178,7 @@ final class RegionSimulationTest {
   }
 
   @Test
+  @Tag("nightly")
   void failoverStaysInRegion() {
     scenarios.crashActiveServer(active);
     assertTrue(active.sendsAcksTo(nearby), this::traceText);
@@ -169,18 +191,21 @@ final class RegionSimulationTest {
   }
 
   @Test
+  @Tag("nightly")
   void partitionBetweenRegionsPromotesNothing() {
     scenarios.cutLongLink(active);
     assertTrue(nearby.sendsAcksTo(active), this::traceText);
   }
 
   @Test
+  @Tag("nightly")
   void isolatedRegionHandsOver() {
     scenarios.isolateActiveRegion(active);
     assertTrue(ackChecker.hasRegionalAcks(), this::traceText);
   }
 
   @Test
+  @Tag("nightly")
   void forcedTakeoverTakesAcksFromItsOwnRegion() {
     scenarios.loseActiveRegion(active);
     assertTrue(ackChecker.hasRegionalAcks(), this::traceText);

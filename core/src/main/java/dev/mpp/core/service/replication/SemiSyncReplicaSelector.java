@@ -94,6 +94,9 @@ public final class SemiSyncReplicaSelector {
    */
   private static final long REPLACEMENT_DELAY_NANOS = 2_000_000_000L;
 
+  /** Leaves time to move the ACKs into this site's region within 10 s. */
+  private static final long MAX_REGIONAL_REPLACEMENT_DELAY_NANOS = 6_000_000_000L;
+
   /**
    * Long, because every failed attempt leaves no replica in the in-sync set for several seconds.
    */
@@ -450,7 +453,8 @@ public final class SemiSyncReplicaSelector {
     return candidates.stream()
         .sorted(
             Comparator.comparing(
-                    (ServerObservation replica) -> ranks.computeIfAbsent(replica, r -> rank(r, step)))
+                    (ServerObservation replica) ->
+                        ranks.computeIfAbsent(replica, r -> rank(r, step)))
                 .thenComparing(ServerObservation::admitted)
                 .thenComparingInt(
                     replica -> backoffFor(replica.address()).consecutiveFailures(step.nowNanos()))
@@ -700,7 +704,8 @@ public final class SemiSyncReplicaSelector {
     nearerReplicaSinceNanos =
         LeaseClock.trackTrueSince(nearer.isPresent(), nearerReplicaSinceNanos, step.nowNanos());
     if (better.isPresent()
-        && step.nowNanos() - betterReplicaSinceNanos >= REPLACEMENT_DELAY_NANOS) {
+        && step.nowNanos() - betterReplicaSinceNanos
+            >= replacementDelayNanos(assigned.orElseThrow(), better.get(), step)) {
       betterReplicaSinceNanos = LeaseClock.NEVER;
       replacement.begin(better.get().address(), step);
     } else if (nearer.isPresent()
@@ -709,6 +714,19 @@ public final class SemiSyncReplicaSelector {
       replacement.begin(nearer.get().address(), step);
     }
     return false;
+  }
+
+  /**
+   * Returns how long the better replica must have been available. After a handover, no successor
+   * can join the in-sync set for some seconds, so a change that only shortens commits waits.
+   */
+  private long replacementDelayNanos(
+      ServerObservation current, ServerObservation better, StepContext step) {
+    boolean couldNotJoinYet =
+        step.nowNanos() < unconfirmedExpiryNanos() && !better.address().equals(unconfirmedReplica);
+    return couldNotJoinYet && suitability(current, step) == suitability(better, step)
+        ? MAX_REGIONAL_REPLACEMENT_DELAY_NANOS
+        : REPLACEMENT_DELAY_NANOS;
   }
 
   /** A replica that is slow to apply is passed over, because it would lengthen a failover. */

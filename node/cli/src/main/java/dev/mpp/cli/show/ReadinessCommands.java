@@ -165,6 +165,13 @@ public final class ReadinessCommands {
     private List<String> lostSites = new ArrayList<>();
 
     @Option(
+        names = "--region-lost",
+        paramLabel = "REGION",
+        description =
+            "Like --site-lost for every site and witness of this region. May be repeated.")
+    private List<String> lostRegions = new ArrayList<>();
+
+    @Option(
         names = "--timing",
         description = "Calculate the worst-case outage for each kind of failure from mpp.yml.")
     private boolean timing;
@@ -185,7 +192,8 @@ public final class ReadinessCommands {
 
     @Override
     public Integer call() {
-      if (Stream.of(blockers, !lostSites.isEmpty(), timing).filter(given -> given).count() > 1) {
+      boolean forecastsLoss = !lostSites.isEmpty() || !lostRegions.isEmpty();
+      if (Stream.of(blockers, forecastsLoss, timing).filter(given -> given).count() > 1) {
         throw usageError("use only one of --blockers, --site-lost and --timing");
       }
       if ((!blockedSite.isEmpty() && !blockers) || (timingSite.isPresent() && !timing)) {
@@ -197,7 +205,7 @@ public final class ReadinessCommands {
       if (timing) {
         return showTiming();
       }
-      return lostSites.isEmpty() ? showReadiness() : showSiteLoss();
+      return forecastsLoss ? showSiteLoss() : showReadiness();
     }
 
     private int showBlockers() {
@@ -211,9 +219,21 @@ public final class ReadinessCommands {
 
     private int showSiteLoss() {
       var request =
-          PlanFailoverRequest.newBuilder().setService(service).addAllLostSites(lostSites).build();
+          PlanFailoverRequest.newBuilder()
+              .setService(service)
+              .addAllLostSites(lostSites)
+              .addAllLostRegions(lostRegions)
+              .build();
       PlanFailoverReply reply = client().anyNode().query(stub -> stub.planFailover(request));
-      show(reply, page -> SiteLossReport.print(page, reply, lostSites));
+      if (!lostRegions.isEmpty()
+          && reply.getSitesList().stream()
+              .noneMatch(site -> site.getRole() == FailoverRole.FAILOVER_ROLE_LOST)) {
+        throw usageError("this node's version does not know regions; use --site-lost");
+      }
+      List<String> lost =
+          Stream.concat(lostRegions.stream().map(name -> "region " + name), lostSites.stream())
+              .toList();
+      show(reply, page -> SiteLossReport.print(page, reply, lost));
       return reply.getNextActiveSite().isEmpty() ? CliFailure.REFUSED : 0;
     }
 

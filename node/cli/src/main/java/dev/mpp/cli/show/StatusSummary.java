@@ -89,6 +89,9 @@ public final class StatusSummary {
         lines.addAll(labelled("Writes", List.of(verdict.getWrites().getDescription()), width));
       }
       lines.addAll(labelled("Detail", verdict.getDetailsList(), width));
+      List<String> regions =
+          verdict.getRegionsList().stream().map(Verdict.Region::getText).toList();
+      lines.addAll(labelled("Region", regions, width));
       lines.addAll(labelled("Data", verdict.getDataRisksList(), width));
       lines.addAll(labelled("Action", verdict.getRemedyStepsList(), width));
       if (!verdict.getFaultCode().isEmpty()) {

@@ -45,6 +45,8 @@ import dev.mpp.view.status.ReadinessEvaluator;
 import dev.mpp.view.status.ReadinessReport;
 import dev.mpp.view.status.RecentEvent;
 import dev.mpp.view.status.RecentRevert;
+import dev.mpp.view.status.RegionEvaluator;
+import dev.mpp.view.status.RegionStatus;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.VerdictEvaluator;
 import dev.mpp.view.status.WriteStatus;
@@ -272,11 +274,38 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
             .setWrites(encodeWrites(verdict.writes()))
             .setFailover(encodeFailover(verdict.failover()))
             .setRecoversAutomatically(verdict.recoversAutomatically());
+    RegionEvaluator.evaluate(snapshot, service, nowNanos)
+        .forEach(region -> builder.addRegions(encodeRegion(region)));
     List<RecentRevert> reverts = RecentRevert.find(snapshot, service.name(), wallMillis);
     for (RecentEvent event : RecentEvent.list(verdict.recentOutages(), reverts)) {
       builder.addRecentEventsBuilder().setKind(event.kind()).addAllFacts(event.facts());
     }
     verdict.durationMillis().ifPresent(millis -> builder.setSinceWallMillis(wallMillis - millis));
+    return builder.build();
+  }
+
+  private static Verdict.Region encodeRegion(RegionStatus region) {
+    var builder =
+        Verdict.Region.newBuilder()
+            .setName(region.name())
+            .setRole(
+                switch (region.role()) {
+                  case UNKNOWN -> Verdict.Region.Role.UNKNOWN;
+                  case ACTIVE -> Verdict.Region.Role.ACTIVE;
+                  case AUTOMATIC -> Verdict.Region.Role.AUTOMATIC;
+                  case ON_COMMAND -> Verdict.Region.Role.ON_COMMAND;
+                })
+            .setPreferred(region.preferred())
+            .setSendsAcks(region.sendsAcks())
+            .setText(region.describe());
+    region.sites().forEach(site -> builder.addSites(site.name()));
+    region
+        .lag()
+        .ifPresent(
+            lag -> {
+              builder.setLagTransactions(lag.transactions()).setBeyondLagLimit(lag.beyondLimit());
+              lag.seconds().ifPresent(builder::setLagSeconds);
+            });
     return builder.build();
   }
 
@@ -390,6 +419,15 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     request
         .getLostSitesList()
         .forEach(site -> lostSites.add(new SiteId(site.toLowerCase(Locale.ROOT))));
+    for (String region : request.getLostRegionsList()) {
+      List<SiteId> sites = snapshot.regions().sitesIn(region.toLowerCase(Locale.ROOT));
+      if (sites.isEmpty()) {
+        throw new IllegalArgumentException(
+            "unknown region %s; the configured regions are %s"
+                .formatted(region, snapshot.regions().names()));
+      }
+      lostSites.addAll(sites);
+    }
     FailoverPlan plan =
         FailoverForecast.ofLosing(lostSites, snapshot, control.failoverSettings(name), nowNanos);
     PlanFailoverReply.Builder builder =

@@ -33,6 +33,7 @@ final class DashboardController {
       Set.of(
           "api.js",
           "charts.js",
+          "command-dialog.js",
           "commands.js",
           "copy.js",
           "dashboard.js",
@@ -41,6 +42,7 @@ final class DashboardController {
           "fallback.js",
           "manual.js",
           "model.js",
+          "outcomes.js",
           "reload.js",
           "session.js",
           "topology.js",

@@ -1,117 +1,72 @@
-// Operator commands. Each command opens a dialog that shows a dry run and asks for a reason.
+// The buttons of the operator commands. A command that is not possible now keeps its button, disabled and with the reason.
+import {VIEWER_NOTE, isViewer, openCommandDialog} from "./command-dialog.js";
 import {withCommands} from "./copy.js";
-import {openDialog, renderError} from "./dialog.js";
-import {h, levelText} from "./dom.js";
-import {currentUser, openLoginDialog, sendJson} from "./session.js";
+import {h} from "./dom.js";
 
 const switchoverHint = cluster => cluster
   ? "New connections go to the new writer. Existing sessions continue."
   : "Writes pause for about a second. Client sessions on the old ACTIVE server are killed.";
 
-const formatSeconds = millis => `${(millis / 1000).toFixed(1)} s`;
-
-function distinctMessages({results, warnings}) {
-  return [...new Set([...results.map(({text, remedy}) => remedy ? `${text}; ${remedy}` : text), ...warnings])];
+/** Returns buttons for commands of the form {label, obstacle, ...the argument of openCommandDialog()}, and the obstacles below. */
+function renderButtons(commands) {
+  const buttons = commands.map(({label, obstacle, ...command}) => h("button", {
+    type: "button", "data-key": command.title, disabled: !!obstacle, click: () => openCommandDialog({submitLabel: label, ...command}),
+  }, `${label}…`));
+  const obstacles = [...Map.groupBy(commands.filter(({obstacle}) => obstacle), ({obstacle}) => obstacle)].map(([obstacle, blocked]) =>
+    h("p", {class: "obstacle muted"}, commands.length > 1 ? `${blocked.map(({label}) => label).join(", ")}: ` : "", withCommands(obstacle)));
+  return [buttons, obstacles];
 }
 
-function renderReply(reply) {
-  const done = reply.results.every(result => result.outcome === "DONE");
-  const messages = distinctMessages(reply);
-  if (reply.writePauseMillis) messages.push(`Writes were paused for ${formatSeconds(reply.writePauseMillis)}.`);
-  return [
-    h("p", {}, levelText("OK", done ? "Done" : "In progress. The dashboard updates automatically.")),
-    ...messages.map(message => h("p", {}, withCommands(message))),
-  ];
+function listServiceCommands({service, switchoverTargets, paused, switchover, obstacle, cluster}) {
+  const switchovers = switchover ? [{
+    label: "Cancel the switchover", name: "cancel-switchover", args: {service}, title: `Cancel the switchover of ${service}`,
+    obstacle: switchover.handedOver && `the role has already been handed over to ${switchover.target}`,
+  }] : switchoverTargets.map(target => ({
+    label: `Switch over to ${target.site}`, name: "switchover", args: {service, site: target.site}, pauseHint: switchoverHint(cluster),
+    title: `Switch ${service} over to ${target.site}`, submitLabel: `Switch ${service} over to ${target.site}`,
+    obstacle: obstacle || (paused && "automatic failover is paused") || target.obstacle,
+  }));
+  return [...switchovers, paused
+    ? {label: "Resume failover", name: "resume", args: {service}, title: `Resume automatic failover for ${service}`}
+    : {label: "Pause failover", name: "pause", args: {service}, title: `Pause automatic failover for ${service}`, obstacle}];
 }
 
-/**
- * Asks the user to confirm a command, after logging in if necessary. Confirmation is disabled until a dry run succeeds.
- *
- * @param command {name, args, title, submitLabel, pauseHint}; pauseHint is shown if the node has no measured write pause
- */
-function openCommandDialog(command) {
-  if (!currentUser()) return openLoginDialog(() => openCommandDialog(command));
-  const post = extraArgs => sendJson(`commands/${command.name}`, "POST", {...command.args, ...extraArgs});
-  const preview = h("div", {class: "preview", "aria-live": "polite"}, "Checking preconditions…");
-  const reasonInput = h("input", {name: "reason", required: true, maxlength: 300, autocomplete: "off"});
-  const content = [preview, h("label", {}, "Reason (recorded in the journal)", reasonInput)];
-  const {submitButton, closeButton} = openDialog(command.title, content, command.submitLabel, async () => {
-    const reply = await post({reason: reasonInput.value.trim()});
-    preview.remove();
-    reasonInput.disabled = true;
-    submitButton.remove();
-    closeButton.textContent = "Close";
-    closeButton.focus();
-    return renderReply(reply);
-  });
-  submitButton.disabled = true;
-  post({dryRun: true}).then(reply => {
-    const possible = reply.results.every(result => result.outcome !== "REFUSED");
-    submitButton.disabled = !possible;
-    const pause = reply.writePauseMillis != null ? `Writes will pause for about ${formatSeconds(reply.writePauseMillis)}.` : command.pauseHint;
-    preview.replaceChildren(
-      h("p", {}, h("b", {}, possible ? "Dry run" : "Command refused")),
-      h("ul", {}, distinctMessages(reply).map(message => h("li", {}, withCommands(message))), possible && pause ? h("li", {}, pause) : null));
-  }, error => preview.replaceChildren(...renderError(error)));
-}
-
-function commandButton(label, command) {
-  const click = () => openCommandDialog({submitLabel: label, ...command});
-  return h("button", {type: "button", "data-key": command.title, click}, `${label}…`);
-}
-
-/** Returns buttons for the commands that apply to a service in its current state. */
-export function serviceButtons({service, activeSite, targetSites, paused, switchingOver, observed, cluster}) {
-  if (observed) return [];
-  const buttons = [];
-  if (switchingOver) {
-    buttons.push(commandButton("Cancel the switchover", {
-      name: "cancel-switchover", args: {service},
-      title: `Cancel the switchover of ${service}`, submitLabel: "Cancel the switchover",
-    }));
-  } else if (activeSite && !paused) {
-    buttons.push(...targetSites.map(site => commandButton(`Switch over to ${site}`, {
-      name: "switchover", args: {service, site}, pauseHint: switchoverHint(cluster),
-      title: `Switch ${service} over to ${site}`, submitLabel: `Switch ${service} over to ${site}`,
-    })));
-  }
-  if (paused) {
-    buttons.push(commandButton("Resume failover", {
-      name: "resume", args: {service},
-      title: `Resume automatic failover for ${service}`, submitLabel: "Resume failover",
-    }));
-  } else if (activeSite) {
-    buttons.push(commandButton("Pause failover", {
-      name: "pause", args: {service},
-      title: `Pause automatic failover for ${service}`, submitLabel: "Pause failover",
-    }));
-  }
-  return buttons;
-}
-
-function drainButton(site, activeServices) {
+function describeSiteCommand({site, maintenanceMode, activeServices, obstacle}) {
+  if (maintenanceMode) return {label: `Return ${site}`, name: "return", args: {site}, title: `Return ${site} to service`};
   const label = `Drain ${site}`;
-  const names = activeServices.join(", ");
-  return commandButton(label, {
-    name: "drain", args: {site},
-    title: names ? `${label}: ${names} ${activeServices.length > 1 ? "move" : "moves"} to another site` : label,
-    submitLabel: names ? `${label} and move ${names}` : label,
-  });
+  const drain = {label, name: "drain", args: {site}, title: label, obstacle};
+  if (!activeServices.length) return drain;
+  const [moved, verb] = activeServices.length > 1 ? [`${activeServices.length} services`, "move"] : [activeServices[0], "moves"];
+  return {...drain, title: `${label}: ${moved} ${verb} to another site`, submitLabel: `${label} and move ${moved}`};
 }
 
-export function siteButtons(siteActions) {
-  return siteActions.map(({site, maintenanceMode, activeServices, canDrain}) => {
-    if (maintenanceMode) return commandButton(`Return ${site}`, {name: "return", args: {site}, title: `Return ${site} to service`});
-    return canDrain ? drainButton(site, activeServices) : null;
-  });
+/** Renders the buttons for a service, which is null on the overview, and for the sites. */
+export function renderCommands(service, siteActions) {
+  const commands = [...service ? listServiceCommands(service) : [], ...siteActions.map(describeSiteCommand)];
+  return isViewer() && commands.length ? h("p", {class: "obstacle muted"}, VIEWER_NOTE) : renderButtons(commands);
 }
 
-export function localSwitchoverButton({service, address, cluster}) {
-  return commandButton(`Switch over to ${address}`, {
-    name: "switchover", args: {service, site: address}, pauseHint: switchoverHint(cluster), title: `Make ${address} ACTIVE`,
-  });
+function findServerCommand(server, service) {
+  const {address} = server;
+  // A node controls only its own servers.
+  const elsewhere = !server.isLocal && `Available on the dashboard of ${server.site}`;
+  if (server.state.startsWith("FAILED") || server.state === "RECOVERING") {
+    return {
+      label: `Recover ${address}`, name: "recover", args: {server: address}, title: `Clear the FAILED state of ${address}`,
+      obstacle: elsewhere || (server.pollFailure && "MPP must be able to poll the server first"),
+    };
+  }
+  if (server.state !== "STANDBY" || !server.promotable || service.activeSite !== server.site) return null;
+  return {
+    label: `Switch over to ${address}`, name: "switchover", args: {service: service.service, site: address},
+    pauseHint: switchoverHint(server.cluster), title: `Make ${address} ACTIVE`,
+    obstacle: elsewhere || service.obstacle || (service.paused && "Automatic failover is paused")
+      || (service.switchover && "A switchover is in progress") || ((server.pollFailure || server.level !== "OK") && "The server is not healthy"),
+  };
 }
 
-export function recoverButton(address) {
-  return commandButton(`Recover ${address}`, {name: "recover", args: {server: address}, title: `Clear the FAILED state of ${address}`});
+/** Renders the button for the command that concerns a server in its current state, if there is one. */
+export function renderServerCommand(server, service) {
+  const command = !isViewer() && findServerCommand(server, service);
+  return command ? h("div", {class: "server-command"}, renderButtons([command])) : null;
 }

@@ -8,7 +8,7 @@ import {setKnownNames} from "./copy.js";
 import {byId, formatTime, h, renderIfChanged} from "./dom.js";
 import {addressAt, moveToOtherSite} from "./fallback.js";
 import * as model from "./model.js";
-import {checkSession, isLoginRequired} from "./session.js";
+import {checkSession, currentUser, isLoginRequired} from "./session.js";
 import {drawConnectors, renderTopology} from "./topology.js";
 import * as views from "./views.js";
 
@@ -33,7 +33,7 @@ let history = null;
 let nameServers = [];
 let topology = null;
 let historySeconds = 900;
-let serviceOrder = {column: "status", reversed: false};
+let titleParts = {level: "", subject: ""};
 let eventSource = null;
 
 // The browser's clock minus the node's clock, estimated from the status event with the smallest delay.
@@ -89,36 +89,56 @@ function announceToScreenReader(text) {
   region.textContent = text;
 }
 
+/** A background tab shows only its title, so the title of a stale page must not keep the last level. */
+function renderTitle() {
+  const level = document.body.classList.contains("stale") ? "STALE" : titleParts.level;
+  document.title = [level, titleParts.subject, "MPP"].filter(Boolean).join(" · ");
+}
+
 function renderHeader(services, selected) {
-  const redirectedFrom = otherDashboards.find(({site}) => location.search === `?from=${site}`)?.site;
+  const fromSite = new URLSearchParams(location.search).get("from");
+  const redirectedFrom = status.peers.find(({site, stale}) => site === fromSite && stale)?.site;
   byId("queried-site").textContent = `Connected to ${status.local.site}${redirectedFrom ? ` (${redirectedFrom}'s node is unreachable)` : ""}`;
   byId("clock").textContent = formatTime(status.wallMillis - status.ageMillis, "short");
   renderIfChanged("breadcrumb", {name: selected?.service, hasOverview: services.length > 1}, ({name, hasOverview}) =>
     name ? [hasOverview ? [h("a", {href: "#"}, "All services"), " / "] : null, h("b", {}, name)] : h("b", {}, "All services"));
   announceToScreenReader(services.map(({service, level, verdict}) => `${service}: ${level}, ${verdict.description}`).join(". "));
-  document.title = services.length ? `${services[0].level} · MPP` : "MPP";
+  titleParts = {level: (selected ?? services[0])?.level, subject: selected?.service ?? "All services"};
+  renderTitle();
 }
 
-/** Returns the button for the command that applies to a server now, or null. A node controls only its own servers. */
-function serverButton(server, service) {
-  if (!server.isLocal || server.pollFailure) return null;
-  if (server.state.startsWith("FAILED") || server.state === "RECOVERING") return commands.recoverButton(server.address);
-  const canSwitchOver = service.activeSite === server.site && !service.paused && !service.switchingOver && !service.observed;
-  const isCandidate = server.state === "STANDBY" && server.promotable && server.level === "OK";
-  return canSwitchOver && isCandidate ? commands.localSwitchoverButton(server) : null;
+/** Says so if the address names a service that this deployment does not have. */
+function renderUnknownService(services) {
+  const isUnknown = location.hash.length > 1 && !services.some(({service}) => `#${encodeURIComponent(service)}` === location.hash);
+  byId("notice").hidden = !isUnknown;
+  renderIfChanged("notice", isUnknown ? location.hash.slice(1) : "", name => name && [
+    `This deployment has no service named ${name}. `,
+    h("a", {href: "#"}, services.length === 1 ? `Show ${services[0].service}` : "Show all services"),
+  ]);
+}
+
+/** The order is kept in the address, so that it survives a reload. A leading hyphen reverses it. */
+function readServiceOrder() {
+  const [, hyphen, column] = (new URLSearchParams(location.search).get("sort") ?? "").match(/^(-?)(.*)/);
+  return model.isSortableColumn(column) ? {column, reversed: !!hyphen} : {column: "status", reversed: false};
 }
 
 function sortBy(column) {
-  serviceOrder = {column, reversed: column === serviceOrder.column && !serviceOrder.reversed};
+  const current = readServiceOrder();
+  const url = new URL(location.href);
+  url.searchParams.set("sort", column === current.column && !current.reversed ? `-${column}` : column);
+  window.history.replaceState(null, "", url);
   renderPage();
 }
 
 function renderOverview(sites, services, siteActions) {
+  const serviceOrder = readServiceOrder();
+  const regions = services.flatMap(service => service.regions).map(({name, sites: members}) => ({name, sites: members}));
   renderIfChanged("verdict", services, views.renderOverallVerdict);
   renderIfChanged("services", {services, serviceOrder},
     () => views.renderServiceTable(model.sortServices(services, serviceOrder), serviceOrder, sortBy));
-  renderIfChanged("sites", {sites: sites.map(site => model.describeSite(site, sites)), siteActions},
-    ({sites: described}) => views.renderSites(described, commands.siteButtons(siteActions)));
+  renderIfChanged("sites", {sites: sites.map(site => model.describeSite(site, sites)), regions, siteActions, user: currentUser()},
+    ({sites: described}) => views.renderSites(described, regions, commands.renderCommands(null, siteActions)));
 }
 
 function selectRange(seconds) {
@@ -138,12 +158,13 @@ function renderHistory(service) {
 
 function renderService(service, sites, siteActions) {
   renderIfChanged("verdict", service, views.renderVerdict);
-  renderIfChanged("action", {service, siteActions},
-    () => views.renderAction(service, [commands.serviceButtons(service), commands.siteButtons(siteActions)]));
+  renderIfChanged("action", {service, siteActions, user: currentUser()},
+    () => views.renderAction(service, commands.renderCommands(service, siteActions)));
   topology = model.buildTopology(service, sites, nameServers, narrowScreen.matches);
   renderIfChanged("topology", topology, renderTopology);
   drawConnectors(topology);
-  renderIfChanged("servers", service, () => views.renderServers(service.servers, server => serverButton(server, service)));
+  renderIfChanged("servers", {service, user: currentUser()},
+    () => views.renderServers(service.servers, server => commands.renderServerCommand(server, service)));
   renderHistory(service);
 }
 
@@ -158,6 +179,7 @@ function renderPage() {
   byId("main").hidden = false;
   byId("main").className = selected ? "service-page" : "overview-page";
   renderHeader(services, selected);
+  renderUnknownService(services);
   // Draining a site moves all services, so the button belongs to the page that shows them all.
   if (selected) renderService(selected, sites, services.length === 1 ? siteActions : []);
   else renderOverview(sites, services, siteActions);
@@ -194,6 +216,7 @@ function checkFreshness() {
   const stale = ageMillis > STALE_AFTER_MILLIS || ageMillis < -1000;
   document.body.classList.toggle("stale", stale && status != null);
   byId("clock").classList.toggle("live", !stale && status != null);
+  renderTitle();
   byId("alert").hidden = !stale;
   if (stale) {
     const links = otherDashboards.map(dashboard => ({site: dashboard.site, href: addressAt(dashboard)}));
@@ -260,6 +283,7 @@ setInterval(checkFreshness, 1000);
 narrowScreen.addEventListener("change", renderPage);
 new ResizeObserver(() => topology && byId("topology").clientWidth && drawConnectors(topology)).observe(byId("topology"));
 document.addEventListener("visibilitychange", pollAll);
+document.addEventListener("userchange", renderPage);
 addEventListener("hashchange", () => {
   renderPage();
   pollAll();

@@ -77,14 +77,33 @@ function renderBlocks(lines, page) {
   return blocks;
 }
 
+// Each open page has an entry in the browser's history, so that the Back button closes the page.
+const openPages = () => [...document.querySelectorAll("dialog.manual[open]")];
+const depthInHistory = () => history.state?.manualDepth ?? 0;
+
+addEventListener("popstate", () => {
+  openPages().slice(depthInHistory()).forEach(dialog => dialog.close());
+  // The Forward button leads to the entry of a page that has been closed.
+  if (depthInHistory() > openPages().length) history.replaceState({manualDepth: openPages().length}, "");
+});
+
+// A reload keeps the entry, but not the page.
+if (depthInHistory()) history.replaceState(null, "");
+
+function onPageClosed({target}) {
+  target.remove();
+  if (depthInHistory() > openPages().length) history.back();
+}
+
 /** Opens a page above any page that is already open, so that closing it returns to the previous page. */
 async function openPage(path) {
   const [page, anchor] = path.split("#");
-  const content = h("div", {}, "…");
-  const dialog = h("dialog", {class: "manual", "aria-label": page, close: () => dialog.remove()},
-    h("button", {type: "button", click: () => dialog.close()}, "Close"), content);
+  const content = h("div", {class: "manual-text", tabindex: 0, role: "document", autofocus: true}, "…");
+  const dialog = h("dialog", {class: "manual", "aria-label": page, close: onPageClosed},
+    h("div", {class: "manual-bar"}, h("span", {class: "muted"}, page), h("button", {type: "button", click: () => dialog.close()}, "Close")), content);
   document.body.append(dialog);
   dialog.showModal();
+  history.pushState({manualDepth: openPages().length}, "");
   try {
     const response = await fetch(urlOf(page));
     if (!response.ok) throw new Error(`HTTP status ${response.status}`);

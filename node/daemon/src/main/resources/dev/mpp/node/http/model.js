@@ -1,11 +1,15 @@
 // Pure functions that convert a StatusReply into the models that the page renders.
+// Where writes go and whether a failover would work are fields of the node's verdict. Do not derive either here.
+import {formatDuration} from "./dom.js";
 
 const LEVELS_WORST_FIRST = ["DOWN", "UNKNOWN", "DEGRADED", "OBSERVING", "OK"];
 const DISPLAY_LEVELS = {OK: "OK", OK_INFO: "OK", OK_WARN: "DEGRADED", OK_CRITICAL: "DOWN", FAIL: "DOWN"};
 const CHECKPOINT_CLASSES = {EXTERNAL: "External", EDGE: "Edge", INTERNAL: "Internal"};
 
-// With these faults the queried node sees no writable server, but cannot rule one out.
-const UNCERTAIN_FAULTS = ["node-stalled", "quorum-lost", "peer-not-proven-down", "fence-failed"];
+// Evidence is normally a poll or two old. The page mentions only an age above this.
+const NOTABLE_EVIDENCE_AGE_MILLIS = 5000;
+
+const REACHABILITY_ALERTS = ["ISOLATED", "ISOLATION_HOLD_DOWN", "CHECKPOINTS_FAILING", "ADDRESS_FAILING", "ADDRESS_HOLD_DOWN"];
 
 // Every site that is not next in line has these blockers, even in a healthy deployment.
 const ROUTINE_BLOCKERS = ["LEASE_HELD", "OUTRANKED", "NOT_SEMI_SYNC_REPLICA"];
@@ -17,9 +21,8 @@ export const compareWorstFirst = (a, b) => LEVELS_WORST_FIRST.indexOf(a.level) -
 
 const isInHoldDown = server => server.cause === "HEALTH_CAUSE_HOLD_DOWN";
 const capitalize = text => text.replace(/^./, letter => letter.toUpperCase());
-const formatAddress = ({host, port}) => `${host.includes(":") ? `[${host}]` : host}:${port}`;
-const hasAlert = (pool, ...kinds) => pool.alerts.some(alert => kinds.includes(alert.kind));
-const isIsolated = site => site.pools.some(pool => hasAlert(pool, "ISOLATED"));
+export const formatAddress = ({host, port}) => `${host.includes(":") ? `[${host}]` : host}:${port}`;
+const isIsolated = site => site.pools.some(pool => pool.alerts.some(alert => alert.kind === "ISOLATED"));
 const reportsLinkDown = (from, to) => from.links.some(link => link.peer === to.site && !link.up);
 const arePartitioned = (a, b) => !a.stale && !b.stale && (reportsLinkDown(a, b) || reportsLinkDown(b, a));
 
@@ -28,7 +31,7 @@ export function listSites(status) {
   const local = {...status.local, isLocal: true, stale: status.stale};
   const peers = status.peers.map(({view, ...peer}) => ({pools: [], links: [], checkpoints: [], ...view, ...peer}));
   return [local, ...peers]
-    .map(site => ({...site, maintenanceMode: status.siteMaintenance.find(entry => entry.site === site.site)?.mode}))
+    .map(site => ({...site, seenFrom: local.site, maintenanceMode: status.siteMaintenance.find(entry => entry.site === site.site)?.mode}))
     .sort((a, b) => a.witness - b.witness || (a.site < b.site ? -1 : 1));
 }
 
@@ -38,26 +41,31 @@ function lacksOnlySemiSync({blockers}) {
   return remaining.length > 0 && remaining.every(blocker => blocker.kind === "NOT_SEMI_SYNC_REPLICA");
 }
 
-function isSwitchoverTarget(site, serviceName) {
-  return !site.stale && !site.maintenanceMode && site.pools.some(pool => pool.service === serviceName
-    && !hasAlert(pool, "ISOLATED", "ISOLATION_HOLD_DOWN", "CHECKPOINTS_FAILING", "ADDRESS_FAILING", "ADDRESS_HOLD_DOWN")
-    && (pool.eligible || lacksOnlySemiSync(pool)));
+/** Returns what the site itself reports against a switchover to it, or "". The dry run has the last word. */
+function findSwitchoverObstacle(site, serviceName) {
+  const pool = site.pools.find(({service}) => service === serviceName);
+  if (site.stale || !pool) return `${site.site} is unreachable from ${site.seenFrom}`;
+  if (site.maintenanceMode) return `${site.site} is ${site.maintenanceMode === "drain" ? "drained" : "in maintenance"}`;
+  const alert = pool.alerts.find(({kind}) => REACHABILITY_ALERTS.includes(kind));
+  if (alert) return alert.detail || `clients may not reach ${site.site}`;
+  if (pool.eligible || lacksOnlySemiSync(pool)) return "";
+  return pool.blockers.find(({kind}) => !ROUTINE_BLOCKERS.includes(kind))?.description ?? `${site.site} is not eligible`;
 }
 
 // ---- Servers ----------------------------------------------------------------------------------
 
-/** `observedWriter` is the primary of a service in observe mode, in which no server is ACTIVE. */
-function describeServer(site, pool, view, failsafeWriter, observedWriter) {
+function describeServer(site, pool, view, {verdict, failsafeWriter}) {
   // After a failed poll, the facts are left over from an earlier poll.
-  const {replication, vitals, galera, semiSync, readOnly, writableByAdministrators} = view.pollFailure || site.stale ? {} : view.facts || {};
+  const {replication, vitals, galera, semiSync} = view.pollFailure || site.stale ? {} : view.facts || {};
   const address = formatAddress(view);
-  const isReplica = !!replication?.source && view.state !== "ACTIVE" && address !== observedWriter;
-  const isWritable = readOnly === false && !writableByAdministrators;
+  const isWriter = verdict.writes.servers.includes(address);
+  const isReplica = !!replication?.source && view.state !== "ACTIVE" && !isWriter;
   const isReplicating = isReplica && replication.ioThreadRunning && replication.sqlThreadRunning;
   const promotable = view.type !== "READ_ONLY";
   const state = view.override?.seeding ? "SEEDING" : isInHoldDown(view) ? "RECOVERING" : view.state;
   const stateName = !promotable && state === "STANDBY" ? "READ_ONLY" : state;
-  const inFailsafeMode = address === failsafeWriter;
+  const inFailsafeMode = isWriter && address === failsafeWriter;
+  const isWriterWithoutView = inFailsafeMode || (isWriter && site.stale);
   const level = state.startsWith("FAILED") && !site.stale ? "DOWN" : displayLevel(view.status, site.stale);
   return {
     site: site.site,
@@ -66,11 +74,11 @@ function describeServer(site, pool, view, failsafeWriter, observedWriter) {
     cluster: !!pool.cluster,
     name: pool.servers.some(other => other !== view && other.host === view.host) ? address : view.host,
     state,
-    stateLabel: inFailsafeMode ? "ACTIVE" : site.stale ? `was ${stateName}` : stateName,
-    level: inFailsafeMode ? "OK" : isReplica && !isReplicating && level === "OK" ? "DEGRADED" : level,
+    stateLabel: isWriterWithoutView ? "ACTIVE" : site.stale ? `was ${stateName}` : stateName,
+    level: isWriterWithoutView ? "OK" : isReplica && !isReplicating && level === "OK" ? "DEGRADED" : level,
     note: inFailsafeMode ? "Writable in failsafe mode" : view.pollFailure && !site.stale ? `Poll failed (${view.pollFailure})` : galera?.description,
     message: site.stale ? "" : isInHoldDown(view) ? view.causeDetail : view.message || (isReplica ? replication.error : ""),
-    isWriter: inFailsafeMode || (pool.cluster ? state === "ACTIVE" && !site.stale : isWritable && !isReplica && level !== "DOWN"),
+    isWriter,
     source: isReplica ? replication.source : null,
     isReplicating,
     isApplying: isReplica && replication.sqlThreadRunning,
@@ -98,20 +106,26 @@ function describeReplication(server, servers) {
 
 // ---- Services ---------------------------------------------------------------------------------
 
-/** Answers where writes go. */
-function describeWrites({verdict, activeSite, failsafeWriter}, servers, localSite) {
-  const writers = servers.filter(server => server.isWriter);
-  const locations = writers.map(({site, name}) => `${site} · ${name}`);
-  if (writers.length > 1 && !writers[0].cluster) return {level: "DOWN", text: `${writers.length} writable servers`, note: locations.join(", ")};
-  if (verdict.level === "DOWN") {
-    return UNCERTAIN_FAULTS.includes(verdict.faultCode)
-      ? {level: "UNKNOWN", text: "Unknown", note: `${localSite} cannot confirm a writable server`}
-      : {level: "DOWN", text: "Nowhere", note: "Clients cannot write"};
-  }
-  if (!writers.length) return {level: "UNKNOWN", text: "Unknown", note: activeSite ? `${activeSite} holds the lease, but reports no writable server` : ""};
-  const note = failsafeWriter ? "Failsafe mode: writes continue, but need the replica's ACK" : writers.length > 1 ? `Also ${locations.slice(1).join(", ")}` : "";
+function describeEvidenceAge({state, evidenceAgeMillis}) {
+  const isNotable = state === "UNKNOWN" ? evidenceAgeMillis != null : evidenceAgeMillis > NOTABLE_EVIDENCE_AGE_MILLIS;
+  return isNotable ? `Last evidence ${formatDuration(evidenceAgeMillis)} ago` : "";
+}
+
+/** Omits the start of a description that repeats the answer, as in "unknown: west has no quorum". */
+const withoutAnswer = description => description.replace(/^(unknown|nowhere): /, "");
+
+/** Displays the verdict on where writes go. */
+function describeWrites({verdict, failsafeWriter}, servers) {
+  const {state, site, description, servers: addresses} = verdict.writes;
+  const age = describeEvidenceAge(verdict.writes);
+  if (state === "NOT_WRITABLE") return {level: "DOWN", text: "Nowhere", note: capitalize(withoutAnswer(description)), age};
+  if (state !== "WRITABLE") return {level: "UNKNOWN", text: "Unknown", note: withoutAnswer(description), age};
+  const level = verdict.level === "DOWN" ? "DOWN" : "OK";
+  if (addresses.length > 1) return {level, text: `${addresses.length} writable servers`, note: description, age};
+  const name = servers.find(server => server.isWriter)?.name ?? addresses[0];
+  const note = failsafeWriter ? "Failsafe mode: writes continue, but need the replica's ACK" : "";
   const move = verdict.recentEvents.findLast(({kind}) => kind === "failover" || kind === "switchover");
-  return {level: "OK", text: locations[0], site: writers[0].site, note, lastMove: move && `${capitalize(move.kind)} ${move.facts[0]}`};
+  return {level, text: [site, name].filter(Boolean).join(" · "), site, note, age, lastMove: move && `${capitalize(move.kind)} ${move.facts[0]}`};
 }
 
 /** Explains how a site can be both unreachable and writable. Returns "" unless that is the case. */
@@ -120,21 +134,18 @@ function explainUnreachableWriter(writes, sites) {
   return isUnreachable ? `The MPP node at ${writes.site} is unreachable, but the database there is running.` : "";
 }
 
-/** Answers whether the service would survive the loss of its ACTIVE site, by the forecast of `mpp ready`. */
-function describeResilience({verdict, observed, paused, failsafeWriter, noFailoverTargetReason}, readiness) {
-  const no = note => ({level: "DOWN", text: "No", note});
-  if (verdict.level === "DOWN") {
-    return UNCERTAIN_FAULTS.includes(verdict.faultCode) ? {level: "UNKNOWN", text: "Unknown", note: ""} : no("The service is already down");
-  }
-  if (observed) return no("MPP only observes the service");
-  if (paused) return no("Automatic failover is paused");
-  if (failsafeWriter) return no("Writes stop if the replica or its link fails");
-  if (noFailoverTargetReason) return no(noFailoverTargetReason);
-  if (!readiness) return {level: "UNKNOWN", text: "Checking…", note: ""};
-  if (!readiness.failoverPossible) return no(readiness.summary);
-  const next = readiness.sites.find(site => site.role === "FAILOVER_ROLE_NEXT")?.site ?? "Another server";
-  return {level: "OK", text: "Yes", note: `${next} is ready to take over`};
-}
+const FAILOVER_ANSWERS = {
+  READY: {level: "OK", text: "Yes"},
+  DOUBTFUL: {level: "DEGRADED", text: "Not certain"},
+  NOT_READY: {level: "DOWN", text: "No"},
+};
+
+/** Displays the verdict on whether the service would survive the loss of its writer. */
+const describeResilience = ({failover}) => ({
+  ...FAILOVER_ANSWERS[failover.state] ?? {level: "UNKNOWN", text: "Unknown"},
+  note: withoutAnswer(failover.description),
+  age: describeEvidenceAge(failover),
+});
 
 function listBlockers(readiness, addresses) {
   const isCandidate = ({site, role}) => role !== "FAILOVER_ROLE_ACTIVE" && addresses.some(entry => entry.site === site);
@@ -147,33 +158,38 @@ export function listServices(status, sites, readiness) {
   const readinessByService = new Map(readiness.map(entry => [entry.service, entry]));
   const pools = Map.groupBy(sites.flatMap(site => site.pools.map(pool => ({site, pool}))), ({pool}) => pool.service);
   return status.services.map(entry => {
-    const {service, verdict, activeSite, observed, paused, switchover, addresses, failoverPrediction, failsafeWriter} = entry;
+    const {service, verdict, activeSite, observed, paused, switchover, addresses, failoverPrediction, pendingSwitchover} = entry;
     const ownPools = pools.get(service) ?? [];
     const forecast = readinessByService.get(service);
-    const servers = ownPools.flatMap(({site, pool}) =>
-      pool.servers.map(view => describeServer(site, pool, view, failsafeWriter, observed && forecast?.activeServer)));
+    const servers = ownPools.flatMap(({site, pool}) => pool.servers.map(view => describeServer(site, pool, view, entry)));
+    const linkedServers = servers.map(server => ({...server, link: describeReplication(server, servers)}));
     const lags = servers.map(server => server.lagSeconds).filter(lag => lag != null);
-    const writes = describeWrites(entry, servers, status.local.site);
+    const writes = describeWrites(entry, servers);
     return {
       service,
-      level: verdict.level,
+      // The level DOWN also covers a node that cannot see the writer, which may be accepting writes.
+      level: verdict.level === "DOWN" && writes.level === "UNKNOWN" ? "UNKNOWN" : verdict.level,
       verdict,
       explanation: explainUnreachableWriter(writes, sites),
-      details: [...verdict.details, failoverPrediction, switchover?.reason && `reason: ${switchover.reason}`].filter(Boolean),
+      details: [...verdict.details, failoverPrediction, switchover ? switchover.reason && `reason: ${switchover.reason}` : pendingSwitchover?.description].filter(Boolean),
       writes,
-      resilience: describeResilience(entry, forecast),
+      resilience: describeResilience(verdict),
       readiness: forecast,
       blockers: listBlockers(forecast, addresses),
-      servers: servers.map(server => ({...server, link: describeReplication(server, servers)})),
+      servers: linkedServers,
       lagSeconds: lags.length ? Math.max(...lags) : null,
+      isReplicationStopped: linkedServers.some(({link}) => link?.level === "DOWN"),
       addresses,
+      regions: verdict.regions ?? [],
       activeSite,
       observed,
+      obstacle: observed ? "MPP only observes the service" : activeSite ? "" : `no site is ACTIVE as far as ${status.local.site} knows`,
       paused: !!paused,
       pauseReason: paused?.reason,
-      switchingOver: !!switchover,
+      switchover,
       cluster: ownPools.some(({pool}) => pool.cluster),
-      targetSites: sites.filter(site => site.site !== activeSite && isSwitchoverTarget(site, service)).map(site => site.site),
+      switchoverTargets: sites.filter(({site}) => site !== (activeSite || writes.site) && addresses.length > 1 && addresses.some(own => own.site === site))
+        .map(site => ({site: site.site, obstacle: findSwitchoverObstacle(site, service)})),
     };
   }).sort(compareWorstFirst);
 }
@@ -186,8 +202,10 @@ const SERVICE_ORDERS = {
   service: (a, b) => compareText(a.service, b.service),
   writes: (a, b) => compareWorstFirst(a.writes, b.writes) || compareText(a.writes.text, b.writes.text),
   resilience: (a, b) => compareWorstFirst(a.resilience, b.resilience),
-  lag: (a, b) => (b.lagSeconds ?? -1) - (a.lagSeconds ?? -1),
+  lag: (a, b) => b.isReplicationStopped - a.isReplicationStopped || (b.lagSeconds ?? -1) - (a.lagSeconds ?? -1),
 };
+
+export const isSortableColumn = column => Object.hasOwn(SERVICE_ORDERS, column);
 
 export function sortServices(services, {column, reversed}) {
   return services.toSorted((a, b) => (reversed ? -1 : 1) * SERVICE_ORDERS[column](a, b) || SERVICE_ORDERS.service(a, b));
@@ -196,7 +214,7 @@ export function sortServices(services, {column, reversed}) {
 // ---- Sites and topology -----------------------------------------------------------------------
 
 function siteNote(site, hasWriter) {
-  if (site.stale) return {level: "DOWN", text: hasWriter ? "MPP node unreachable" : "unreachable"};
+  if (site.stale) return {level: "DOWN", text: `${hasWriter ? "MPP node " : ""}unreachable from ${site.seenFrom}`};
   if (isIsolated(site)) return {level: "DOWN", text: "isolated"};
   return site.maintenanceMode ? {level: "DEGRADED", text: site.maintenanceMode} : null;
 }
@@ -253,8 +271,8 @@ function describeMissingAnswers(answers) {
 }
 
 /** Describes what the service name resolves to. Without name servers, uses the addresses of the site that has the writer. */
-function describeRoute({service, addresses, servers, level, writes, observed}, nameServers) {
-  const writerSites = new Set(level === "DOWN" ? [] : servers.filter(server => server.isWriter).map(server => server.site));
+function describeRoute({service, addresses, servers, verdict, observed}, nameServers) {
+  const writerSites = new Set(servers.filter(server => server.isWriter).map(server => server.site));
   const answers = nameServers.flatMap(({name, answers: all}) => all.filter(answer => answer.service === service).map(answer => ({name, ...answer})));
   const resolved = [...new Set(answers.length
     ? answers.flatMap(answer => answer.addresses)
@@ -262,7 +280,7 @@ function describeRoute({service, addresses, servers, level, writes, observed}, n
   const leadsTo = entry => resolved.some(address => entry.addresses.includes(address));
   const isExplained = address => addresses.some(entry => writerSites.has(entry.site) && entry.addresses.includes(address));
   const hasStrayAnswer = !resolved.every(isExplained);
-  const strayLevel = writes.level === "UNKNOWN" ? "UNKNOWN" : "DOWN";
+  const strayLevel = verdict.writes.state === "UNKNOWN" ? "UNKNOWN" : "DOWN";
   const targets = addresses.filter(entry => leadsTo(entry) && (writerSites.has(entry.site) || hasStrayAnswer))
     .map(({site}) => ({site, level: writerSites.has(site) ? "OK" : strayLevel}));
   const route = {title: answers.length ? "DNS answer" : "Address", answer: resolved.join(", ") || "none", targets};
@@ -278,6 +296,15 @@ function witnessLinkLevel(witness, site) {
   return reports.some(([from, to]) => reportsLinkDown(from, to)) ? "DOWN" : "OK";
 }
 
+/** Returns groups of the form {region, sites}, in the order of their first sites. A site without a region is a group of its own. */
+export function groupByRegion(sites, regions) {
+  const regionOf = ({site}) => regions.find(region => region.sites.includes(site));
+  return [...Map.groupBy(sites, site => regionOf(site)?.name ?? site).values()].map(members => ({region: regionOf(members[0]), sites: members}));
+}
+
+const describeRegion = ({name, role, text, beyondLagLimit}) =>
+  ({name, text: role === "ACTIVE" ? "" : capitalize(text), level: beyondLagLimit ? "DEGRADED" : role === "UNKNOWN" ? "UNKNOWN" : "OK"});
+
 /**
  * Builds the model of a service's diagram. Two sites side by side keep their places during a failover. In any other
  * layout the site with the writer comes first, next to the DNS answer.
@@ -287,10 +314,12 @@ export function buildTopology(service, sites, nameServers, narrow) {
   const route = describeRoute(service, nameServers);
   const isTarget = ({site}) => route.targets.some(target => target.site === site);
   if (narrow || dataSites.length > 2) dataSites.sort((a, b) => isTarget(b) - isTarget(a));
+  const groups = groupByRegion(dataSites, service.regions);
   return {
     service: service.service,
     route: {...route, targets: route.targets.filter(target => dataSites.some(({site}) => site === target.site))},
-    sites: dataSites.map(site => {
+    groups: groups.map(({region, sites: members}) => ({region: region && describeRegion(region), sites: members.map(({site}) => site)})),
+    sites: groups.flatMap(group => group.sites).map(site => {
       const servers = service.servers.filter(server => server.site === site.site);
       return {...describeSite(site, dataSites, servers.some(server => server.isWriter)), servers: nestReplicas(servers)};
     }),
@@ -311,14 +340,14 @@ export function listWarnings(status, services) {
   return [...warnings, ...maintenance];
 }
 
-/** Determines for each reachable database site whether the dashboard offers to drain it. */
+/** Lists the sites that can be drained or returned in principle, with any obstacle to a drain now. */
 export function listSiteActions(sites, services) {
-  return sites.filter(site => !site.witness && !site.stale).map(({site, maintenanceMode}) => {
-    const active = services.filter(service => service.activeSite === site);
-    const canDrain = active.length
-      ? active.every(service => service.targetSites.length)
-      : services.some(service => service.targetSites.includes(site));
-    return {site, maintenanceMode, activeServices: active.map(service => service.service), canDrain};
+  const movable = services.filter(service => !service.observed && service.addresses.length > 1);
+  const hasServers = site => movable.some(service => service.addresses.some(entry => entry.site === site));
+  return sites.filter(({site, maintenanceMode}) => maintenanceMode || hasServers(site)).map(({site, maintenanceMode}) => {
+    const active = movable.filter(service => service.activeSite === site);
+    const isStuck = active.length && active.every(service => !service.paused && service.switchoverTargets.every(target => target.obstacle));
+    return {site, maintenanceMode, activeServices: active.map(service => service.service), obstacle: isStuck ? "no other site can take over" : ""};
   });
 }
 
@@ -360,7 +389,7 @@ export function describeEvent(event, includeService) {
 }
 
 /** Returns the markers and the periods without writes for a service's time axis. */
-export function buildAnnotations({service, verdict, writes}, events, nowMillis) {
+export function buildAnnotations({service, verdict}, events, nowMillis) {
   const entries = events.filter(event => event.service === service).map(event => event.entries.at(-1));
   const markers = entries.filter(({kind}) => kind === "fault" || ROLE_CHANGE_KINDS.includes(kind)).map(entry => ({
     wallMillis: entry.wallMillis,
@@ -370,6 +399,6 @@ export function buildAnnotations({service, verdict, writes}, events, nowMillis) 
   }));
   const outages = entries.filter(entry => OUTAGE_KINDS.includes(entry.kind) && entry.sinceWallMillis)
     .map(entry => ({startMillis: entry.sinceWallMillis, endMillis: entry.wallMillis}));
-  if (writes.level === "DOWN" && verdict.level === "DOWN" && verdict.sinceWallMillis) outages.push({startMillis: verdict.sinceWallMillis, endMillis: nowMillis});
+  if (verdict.writes.state === "NOT_WRITABLE" && verdict.sinceWallMillis) outages.push({startMillis: verdict.sinceWallMillis, endMillis: nowMillis});
   return {markers, outages};
 }

@@ -20,19 +20,20 @@ export function renderCheckpoints({site, checkpoints}) {
 
 export const renderSiteTitle = ({site, note}) => h("h3", {}, site, note && levelText(note.level, note.text));
 
-function renderServer({server, link, replicas}) {
-  return h("li", {class: link ? `linked ${link.isLocal ? "local" : "remote"}` : null},
+/** `column` lists the sites that are stacked with the server's site. Only a link from the other column has room beside the box. */
+function renderServer({server, link, replicas}, column) {
+  return h("li", {class: link ? `linked ${link.isLocal ? "local" : column.includes(link.sourceSite) ? "stacked" : "remote"}` : null},
     link && h("p", {class: `link-label ${link.level}`}, link.level === "OK" ? link.text : levelText(link.level, link.text),
       h("span", {class: "visually-hidden"}, ` from ${link.source}`)),
     h("div", {class: `server ${server.level}${server.isWriter ? " writer" : ""}`, "data-box": server.address},
       h("b", {}, server.name), levelText(server.level, server.stateLabel), server.note && h("p", {}, server.note)),
-    replicas.length ? h("ul", {}, replicas.map(renderServer)) : null);
+    replicas.length ? h("ul", {}, replicas.map(replica => renderServer(replica, column))) : null);
 }
 
-function renderSite(site) {
+function renderSite(site, column) {
   return h("div", {class: `site ${site.note?.level ?? "OK"}`, "data-box": site.site},
     renderSiteTitle(site),
-    site.servers.length ? h("ul", {}, site.servers.map(renderServer)) : h("p", {class: "muted"}, "No servers reported"),
+    site.servers.length ? h("ul", {}, site.servers.map(server => renderServer(server, column))) : h("p", {class: "muted"}, "No servers reported"),
     renderCheckpoints(site),
     site.brokenLinks.map(peer => h("p", {class: "site-problem"}, levelText("DOWN", `No link to ${peer}`))));
 }
@@ -40,19 +41,28 @@ function renderSite(site) {
 function renderWitness(witness) {
   return h("div", {class: `site witness ${witness.note?.level ?? "OK"}`, "data-box": witness.site},
     renderSiteTitle(witness),
-    h("p", {class: "muted"}, witness.note ? "Cannot vote" : witness.links.every(link => link.level === "OK") ? "Votes in the quorum"
+    witness.note ? null : h("p", {class: "muted"}, witness.links.every(link => link.level === "OK") ? "Votes in the quorum"
       : `No link to ${witness.links.filter(link => link.level !== "OK").map(link => link.site).join(", ")}`));
 }
 
+function renderColumn(groups, sites) {
+  const column = groups.flatMap(group => group.sites);
+  return h("div", {}, groups.map(({region, sites: names}) => {
+    const boxes = sites.filter(({site}) => names.includes(site)).map(site => renderSite(site, column));
+    return !region ? boxes : h("div", {class: "region", "data-box": `#region ${region.name}`},
+      h("p", {class: "region-name"}, `Region ${region.name}`), boxes,
+      region.text && h("p", {class: "region-state muted"}, region.level === "OK" ? region.text : levelText(region.level, region.text)));
+  }));
+}
+
 /** Renders the path from the service name through its DNS answer to the servers, and the witnesses below. */
-export function renderTopology({service, route, sites, witnesses}) {
+export function renderTopology({service, route, groups, sites, witnesses}) {
   return [
     h("div", {class: "route"},
       h("div", {class: "hop", "data-box": "#name"}, h("span", {}, "Service"), h("b", {}, service)),
       h("div", {class: `hop ${route.level}`, "data-box": "#answer"}, h("span", {}, route.title), h("b", {}, route.answer),
         route.note && h("p", {}, levelText(route.level, route.note)))),
-    h("div", {class: "sites"}, [sites.slice(0, 1), sites.slice(1)].filter(column => column.length)
-      .map(column => h("div", {}, column.map(renderSite)))),
+    h("div", {class: "sites"}, [groups.slice(0, 1), groups.slice(1)].filter(column => column.length).map(column => renderColumn(column, sites))),
     witnesses.length ? h("div", {class: "witnesses"}, witnesses.map(renderWitness)) : null,
   ];
 }
@@ -96,9 +106,9 @@ function routeReplication(source, replica, isLocal, sourceSite, replicaSite) {
 }
 
 /** Leads from the DNS answer to a site, and on to the writable server if no other server is in the way. */
-function routeWrites(answer, site, server, firstSite) {
-  const turnY = firstSite.top - 12;
-  if (site.top > firstSite.top) {
+function routeWrites(answer, site, server, firstGroup, isBelowOtherSite) {
+  const turnY = firstGroup.top - 12;
+  if (isBelowOtherSite) {
     const [laneX, y] = [site.right + LANE_SPACING, site.top + ANCHOR_OFFSET];
     return [[answer.centerX, answer.bottom], [answer.centerX, turnY], [laneX, turnY], [laneX, y], [site.right, y]];
   }
@@ -125,22 +135,25 @@ function drawLink(level, points) {
 }
 
 /** Draws the lines for the boxes that renderTopology() has created from the same model. */
-export function drawConnectors({route, sites, witnesses}) {
+export function drawConnectors({route, groups, sites, witnesses}) {
   const boxes = measureBoxes();
   const [name, answer] = [boxes.get("#name"), boxes.get("#answer")];
   const flatten = nodes => nodes.flatMap(node => [node, ...flatten(node.replicas)]);
   const nodes = flatten(sites.flatMap(site => site.servers));
+  const siteBoxes = sites.map(({site}) => boxes.get(site));
+  const areStacked = (upper, lower) => upper.top < lower.top && upper.left < lower.right && lower.left < upper.right;
   const writes = route.targets.map(({site, level}) => {
     const first = sites.find(candidate => candidate.site === site).servers[0];
     const server = first?.server.isWriter && !first.link ? boxes.get(first.server.address) : null;
-    return drawArrow(`write ${level}`, routeWrites(answer, boxes.get(site), server, boxes.get(sites[0].site)));
+    const firstGroup = boxes.get(groups[0].region ? `#region ${groups[0].region.name}` : sites[0].site);
+    const box = boxes.get(site);
+    return drawArrow(`write ${level}`, routeWrites(answer, box, server, firstGroup, siteBoxes.some(other => areStacked(other, box))));
   });
   const replication = nodes.filter(({link}) => link?.sourceSite).map(({server, link}) => drawArrow(`replication ${link.level}`,
     routeReplication(boxes.get(link.source), boxes.get(server.address), link.isLocal, boxes.get(link.sourceSite), boxes.get(server.site))));
-  const siteBoxes = sites.map(({site}) => boxes.get(site));
   const votes = witnesses.flatMap(witness => witness.links.map(({site, level}, i) => {
     const box = boxes.get(site);
-    const isUnobstructed = !siteBoxes.some(other => other.top > box.top && other.left === box.left);
+    const isUnobstructed = !siteBoxes.some(other => areStacked(box, other));
     return drawLink(level, routeWitnessLink(box, boxes.get(witness.site), isUnobstructed, witness.links.length - 1 - i));
   }));
   const lookup = drawArrow(`write ${route.targets.length ? "OK" : "UNKNOWN"}`, [[name.right, name.centerY], [answer.left, name.centerY]]);

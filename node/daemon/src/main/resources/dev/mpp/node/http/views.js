@@ -2,7 +2,7 @@
 import {withCommands} from "./copy.js";
 import {collapsible, formatDuration, formatTime, formatTimeWithoutSeconds, h, levelText} from "./dom.js";
 import {manualLink} from "./manual.js";
-import {compareWorstFirst} from "./model.js";
+import {compareWorstFirst, groupByRegion} from "./model.js";
 import {renderCheckpoints, renderSiteTitle} from "./topology.js";
 
 const muted = (...content) => h("div", {class: "muted"}, ...content);
@@ -20,9 +20,9 @@ function collapseOverflow(key, limit, elements) {
 
 // ---- Verdict ----------------------------------------------------------------------------------
 
-function renderAnswer(id, label, {level, text, note, lastMove}) {
+function renderAnswer(id, label, {level, text, note, age, lastMove}) {
   return h("div", {id, class: "answer"}, h("dt", {}, label),
-    h("dd", {}, levelText(level, text), [note, lastMove].filter(Boolean).map(line => h("p", {title: line}, line))));
+    h("dd", {}, levelText(level, text), [note, age, lastMove].filter(Boolean).map(line => h("p", {title: line}, line))));
 }
 
 function renderBand(level, subtitle, headline, answers, explanation) {
@@ -46,12 +46,14 @@ function summarizeAnswers(answers) {
   return {level: sorted[0].level, text, note: others.join(", ")};
 }
 
+const PROBLEMS = {DOWN: "down", UNKNOWN: "in an unknown state", DEGRADED: "degraded"};
+
 /** Renders the same band for several services, which must be sorted with the worst first. */
 export function renderOverallVerdict(services) {
   if (!services.length) return h("p", {class: "muted"}, "This deployment has no services.");
   const share = count => `${count} of ${services.length} services`;
-  const problems = [...Map.groupBy(services, service => service.level)].filter(([level]) => level === "DOWN" || level === "DEGRADED")
-    .map(([level, {length}], i) => `${i ? length : share(length)} ${length === 1 ? "is" : "are"} ${level.toLowerCase()}`);
+  const problems = [...Map.groupBy(services, service => service.level)].filter(([level]) => level in PROBLEMS)
+    .map(([level, {length}], i) => `${i ? length : share(length)} ${length === 1 ? "is" : "are"} ${PROBLEMS[level]}`);
   return renderBand(services[0].level, null,
     problems.join(", and ") || `None of the ${services.length} services has a problem`, [
       renderAnswer("writes", "Writes go to", summarizeAnswers(services.map(({writes}) => writes))),
@@ -109,7 +111,7 @@ export const renderWarnings = warnings => warnings.map(({message, code, runbook}
 
 const SERVICE_COLUMNS = {status: "Status", service: "Service", problem: "Problem and action", writes: "Writes go to", resilience: "Survives another failure", lag: "Lag"};
 
-function renderServiceRow({service, level, verdict, pauseReason, writes, resilience, lagSeconds}) {
+function renderServiceRow({service, level, verdict, pauseReason, writes, resilience, lagSeconds, isReplicationStopped}) {
   const pause = pauseReason && ` (${verdict.faultCode === "service-paused" ? "reason" : "paused"}: ${pauseReason})`;
   const problem = level === "OK" ? null : [h("p", {}, verdict.headline, pause), verdict.remedySteps.length ? muted(withCommands(verdict.remedySteps[0])) : null];
   return h("tr", {class: level},
@@ -118,7 +120,7 @@ function renderServiceRow({service, level, verdict, pauseReason, writes, resilie
     h("td", {class: "problem"}, problem),
     h("td", {class: "writes"}, writes.level === "OK" ? writes.text : levelText(writes.level, writes.text)),
     h("td", {class: "resilience"}, levelText(resilience.level, resilience.text)),
-    h("td", {class: "lag"}, lagSeconds == null ? "–" : `${lagSeconds} s`));
+    h("td", {class: "lag"}, isReplicationStopped ? levelText("DOWN", "stopped") : lagSeconds == null ? "–" : `${lagSeconds} s`));
 }
 
 /** Renders the services in the given order. A click on a column's heading calls onSort(column). */
@@ -129,11 +131,17 @@ export function renderServiceTable(services, {column, reversed}, onSort) {
   return h("table", {}, h("thead", {}, h("tr", {}, headings)), h("tbody", {}, services.map(renderServiceRow)));
 }
 
-export function renderSites(sites, buttons) {
+function renderSiteSummary(site) {
+  return h("div", {class: `site ${site.note?.level ?? "OK"}`},
+    renderSiteTitle(site), renderCheckpoints(site) ?? (site.note ? null : muted(levelText("OK", "Connected"))),
+    site.brokenLinks.map(peer => h("p", {class: "site-problem"}, levelText("DOWN", `No link to ${peer}`))));
+}
+
+export function renderSites(sites, regions, buttons) {
   return [
-    h("div", {class: "site-list"}, sites.map(site => h("div", {class: `site ${site.note?.level ?? "OK"}`},
-      renderSiteTitle(site), renderCheckpoints(site) ?? (site.note ? null : muted(levelText("OK", "Connected"))),
-      site.brokenLinks.map(peer => h("p", {class: "site-problem"}, levelText("DOWN", `No link to ${peer}`)))))),
+    h("div", {class: "site-list"}, groupByRegion(sites, regions).map(({region, sites: members}) => region
+      ? h("div", {class: "region"}, h("p", {class: "region-name"}, `Region ${region.name}`), members.map(renderSiteSummary))
+      : members.map(renderSiteSummary))),
     h("div", {class: "actions"}, buttons),
   ];
 }

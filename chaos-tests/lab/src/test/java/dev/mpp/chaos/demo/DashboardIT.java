@@ -1,6 +1,7 @@
 package dev.mpp.chaos.demo;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.regex.Pattern.CASE_INSENSITIVE;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -98,7 +99,9 @@ class DashboardIT {
       }
       page.getByText("Runbook: server-down").click();
       assertThat(page.locator("dialog.manual")).containsText("Database server problems");
-      page.keyboard().press("Escape");
+      browser.inspect("runbook");
+      page.goBack();
+      assertThat(page.locator("dialog.manual")).hasCount(0);
       Locator failover = page.locator("#timeline > .outage").first();
       assertThat(failover.locator("h3")).hasText("Failover");
       failover.locator("summary").click();
@@ -141,6 +144,88 @@ class DashboardIT {
   }
 
   @Test
+  void noPageContradictsTheServersWhileASiteIsCutOff() {
+    try (Lab demo = prepareDemo(1)) {
+      demo.useRelays();
+      demo.startAll();
+      LabSite first = demo.awaitReady();
+      LabSite second = demo.peer(first);
+
+      demo.isolate(second);
+      assertEveryPageDuringIsolation(demo, second, first, "standby-cut-off");
+      demo.healNetwork();
+      assertAnswers("OK", first, "Yes");
+      assertEquals(first, demo.awaitReady());
+
+      demo.isolate(first);
+      assertEveryPageDuringIsolation(demo, first, second, "active-cut-off");
+    }
+  }
+
+  /** Reads every node's page, and leaves the isolated site's page open. */
+  private void assertEveryPageDuringIsolation(
+      Lab demo, LabSite isolated, LabSite writer, String name) {
+    await().atMost(Duration.ofMinutes(1)).until(() -> demo.server(writer).isWritable());
+    for (LabSite site : List.of(writer, LabSite.WITNESS)) {
+      open(site);
+      assertThat(siteBox(isolated).locator("h3")).containsText("unreachable from " + site.label());
+      assertThat(page.locator("#writes .level.OK")).containsText(writer.label());
+      assertThat(page.locator("#topology .writer")).containsText(writer.address());
+      assertThat(page.locator("#resilience .level")).hasText("No");
+      assertThat(page.locator("#topology .route")).not().containsText("not writable");
+      assertThat(page).hasTitle("DEGRADED · " + SERVICE + " · MPP");
+      browser.inspect(name + "-at-" + site.label());
+    }
+
+    open(isolated);
+    assertThat(page.locator("#writes .level")).hasText("Unknown");
+    assertThat(page.locator("#writes")).containsText(Pattern.compile("Last evidence .* ago"));
+    assertThat(page.locator("#resilience .level")).hasText("Unknown");
+    assertThat(page).hasTitle("UNKNOWN · " + SERVICE + " · MPP");
+    assertThat(page.locator("#topology .writer")).hasCount(0);
+    assertThat(page.locator("#connectors .write.DOWN")).hasCount(0);
+    assertThat(page.locator("#main"))
+        .not()
+        .containsText(Pattern.compile("cannot write|not writable|cannot vote", CASE_INSENSITIVE));
+    assertThat(page.locator(".chart canvas").first()).isVisible();
+    browser.inspect(name + "-at-" + isolated.label());
+    assertFalse(isOutageShaded());
+    assertTrue(demo.server(writer).isWritable());
+  }
+
+  @Test
+  void groupsSitesByRegion() {
+    LabTopology topology = LabTopology.demo(PORTS).withManagedReplication();
+    String sites =
+        """
+          - {name: site1, address: %s, priority: 100, region: east}
+          - {name: site2, address: %s, priority: 50, region: west}
+          - {name: witness, address: %s, witness: true}\
+        """
+            .formatted(topology.sites().stream().map(LabSite::address).toArray());
+    try (Lab lab =
+        new Lab(
+            new LabDirectory(folder),
+            new LabConsole(System.out),
+            topology.withSetting("sites", sites),
+            Optional.empty(),
+            HostRequirements.findServer(Optional.empty()),
+            _ -> Program.installed(List.of("-XX:TieredStopAtLevel=1")))) {
+      lab.startAll();
+      open(topology.dataSites().getFirst());
+      Locator regions = page.locator("#topology .region");
+      assertThat(regions.locator(".region-name"))
+          .hasText(new String[] {"Region east", "Region west"});
+      assertThat(regions.locator(".site h3")).hasText(new String[] {"site1", "site2"});
+      assertThat(page.locator("#topology .region:has(.writer)")).hasCount(1);
+      assertThat(page.locator(".summary .level")).hasText("OK");
+      assertThat(page.locator("#topology .region:not(:has(.writer)) .region-state"))
+          .containsText(Pattern.compile("Region (east|west) "));
+      inspectService("regions");
+    }
+  }
+
+  @Test
   void showsFailsafeModeAndLostSite() {
     try (Lab demo = prepareDemo(1)) {
       demo.startAll();
@@ -174,6 +259,12 @@ class DashboardIT {
         assertThat(siteBox(first).locator(".server")).containsText("was ACTIVE");
         assertThat(page.locator("#connectors .vote.OK")).hasCount(1);
         inspectService("site-lost");
+
+        demo.start(ProcessKind.NODE, first);
+        assertThat(page.locator("#queried-site")).hasText("Connected to " + second.label());
+        browser.simulateUnreachableNodes();
+        page.evaluate("stop()"); // Ends the open event stream.
+        assertThat(page).hasTitle("STALE · " + SERVICE + " · MPP");
       }
     }
   }
@@ -214,6 +305,8 @@ class DashboardIT {
       open(queried);
       assertThat(page.locator("#services tr.OK")).hasCount(10);
       assertCommandsOfRemediesAreComplete();
+      assertThat(page.locator("#sites button[data-key*='services move to another site']").first())
+          .hasAttribute("data-key", Pattern.compile("^Drain site\\d: \\d+ services move"));
 
       String down = topology.serviceName(3);
       String paused = topology.serviceName(6);
@@ -242,6 +335,9 @@ class DashboardIT {
       assertThat(rows.first()).containsText(topology.serviceName(0));
       page.keyboard().press("Enter");
       assertThat(rows.first()).containsText(topology.serviceName(9));
+      page.reload();
+      assertThat(rows.first()).containsText(topology.serviceName(9));
+      assertStoppedReplicationSortsAsWorstLag();
 
       page.locator("#services a", pageText(paused)).press("Enter");
       assertThat(page.locator("#resilience")).containsText("paused");
@@ -250,7 +346,33 @@ class DashboardIT {
       inspectService("one-of-ten-services");
       page.goBack();
       assertThat(rows.first()).isVisible();
+
+      page.evaluate("location.hash = 'gone.example.com'");
+      assertThat(page.locator("#notice")).containsText("no service named gone.example.com");
+      page.evaluate("location.hash = ''");
+      assertThat(page.locator("#notice")).isHidden();
     }
+  }
+
+  /** The stub servers cannot lag, so this changes the replication facts in a real status. */
+  private void assertStoppedReplicationSortsAsWorstLag() {
+    Object order =
+        page.evaluate(
+            """
+            async () => {
+              const model = await import("./dashboard/model.js");
+              const status = await (await import("./dashboard/api.js")).fetchJson("status");
+              const sites = model.listSites(status);
+              const names = status.services.map(({service}) => service);
+              const change = (index, facts) => sites.flatMap(site => site.pools).filter(pool => pool.service === names[index])
+                .flatMap(pool => pool.servers).forEach(server => Object.assign(server.facts.replication ?? {}, facts));
+              change(1, {lagSeconds: 900});
+              change(2, {sqlThreadRunning: false, lagSeconds: undefined});
+              const services = model.listServices(status, sites, []).filter(({service}) => names.indexOf(service) < 3);
+              return model.sortServices(services, {column: "lag", reversed: false}).map(({service}) => names.indexOf(service));
+            }
+            """);
+    assertEquals(List.of(2, 1, 0), order);
   }
 
   /**
@@ -361,6 +483,7 @@ class DashboardIT {
     page.getByLabel("Reason").fill("disk replacement");
     Locator dialog = page.locator("dialog");
     dialog.locator("button", containing("Switch %s over to".formatted(SERVICE))).click();
+    assertThat(dialog.locator(".outcome-title")).hasText("Done");
     dialog.locator("button", containing("Close")).click();
   }
 
@@ -369,9 +492,13 @@ class DashboardIT {
   }
 
   static String createOperatorToken(Lab demo, LabSite site) {
+    return createToken(demo, site, "alice", "operator");
+  }
+
+  static String createToken(Lab demo, LabSite site, String name, String role) {
     String config = demo.node(site).configFile().toString();
     return demo.node(site)
-        .runCliWithInput("", "token", "add", "alice", "--role", "operator", "--config", config)
+        .runCliWithInput("", "token", "add", name, "--role", role, "--config", config)
         .lines()
         .filter(line -> !line.contains(" ")) // The other lines are explanatory text.
         .findFirst()

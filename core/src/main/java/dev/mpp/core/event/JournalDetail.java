@@ -38,6 +38,11 @@ public sealed interface JournalDetail {
     }
   }
 
+  /** Returns how long before its entry the event happened. */
+  default long ageNanos() {
+    return 0;
+  }
+
   /** Returns the full text of an entry with this detail and the given message. */
   default String describe(String message) {
     return switch (this) {

@@ -37,9 +37,14 @@ public record NotableEvent(JournalEntry entry, List<JournalEntry> relatedEntries
         events.add(new NotableEvent(e, List.of()));
       } else {
         long startMillis = e.getSinceWallMillis() - LEAD_TIME_MILLIS;
+        // An event that this node learned of late is dated before the entries that precede it.
         events.add(
             new NotableEvent(
-                e, pending.stream().filter(b -> b.getWallMillis() >= startMillis).toList()));
+                e,
+                pending.stream()
+                    .filter(b -> b.getWallMillis() >= startMillis)
+                    .filter(b -> b.getWallMillis() <= e.getWallMillis() + LEAD_TIME_MILLIS)
+                    .toList()));
         pending.clear();
       }
     }

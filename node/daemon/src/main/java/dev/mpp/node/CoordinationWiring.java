@@ -3,6 +3,7 @@ package dev.mpp.node;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
+import dev.mpp.node.history.ChangeHistoryKeeper;
 import dev.mpp.node.inspection.NodeLoginTester;
 import dev.mpp.node.inspection.ServerProfileCollector;
 import dev.mpp.node.inspection.ServerProfileRegistry;
@@ -34,6 +35,7 @@ record CoordinationWiring(
     FeatureGate gate,
     ServerProfileRegistry serverProfiles,
     Notifier notifier,
+    ChangeHistoryKeeper changes,
     PeerExchange exchange,
     ServerProfileCollector profileCollector,
     NodeLoginTester loginTester) {
@@ -60,10 +62,10 @@ record CoordinationWiring(
             () -> PeerWiring.otherNodeNames(node.config(), leaseStore.voters()),
             node::nanos);
     ServerProfileRegistry serverProfiles = new ServerProfileRegistry(node);
-    Notifier notifier =
-        resources.register(createNotifier(node, local, leaseStore, serverProfiles, timedSnapshot));
+    Notifier notifier = createNotifier(node, local, leaseStore, serverProfiles, timedSnapshot);
+    var changes = new ChangeHistoryKeeper(local.store(), local.run(), notifier.outageHistory());
     PeerExchange exchange =
-        peers.createPeerExchange(transport, leaseStore, gate, serverProfiles, notifier);
+        peers.createPeerExchange(transport, leaseStore, gate, serverProfiles, notifier, changes);
     ServerProfileCollector profileCollector =
         resources.register(
             new ServerProfileCollector(
@@ -72,7 +74,15 @@ record CoordinationWiring(
     NodeLoginTester loginTester = new NodeLoginTester(node, exchange);
     exchange.onLoginTestRequest(loginTester::testThisNode);
     return new CoordinationWiring(
-        peers, leaseStore, gate, serverProfiles, notifier, exchange, profileCollector, loginTester);
+        peers,
+        leaseStore,
+        gate,
+        serverProfiles,
+        notifier,
+        changes,
+        exchange,
+        profileCollector,
+        loginTester);
   }
 
   private static LeaseStore createLeaseStore(

@@ -136,7 +136,11 @@ final class NodeStartup {
     if (!config.localSite().witness()) {
       coordination.profileCollector().start();
     }
-    coordination.notifier().start(coordination.exchange()::publish, control::warnings);
+    resources.register(coordination.changes()).start(coordination.exchange()::publish);
+    // Closed before the connections to the peers, whose end the notifier would report as faults.
+    resources
+        .register(coordination.notifier())
+        .start(coordination.exchange()::publish, control::warnings);
     http.awaitStarted();
     resources.register(http); // Close HTTP first, so that load balancers notice the shutdown early.
     resources.register(

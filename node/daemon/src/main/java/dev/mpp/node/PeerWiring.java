@@ -17,6 +17,7 @@ import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
+import dev.mpp.node.history.ChangeHistoryKeeper;
 import dev.mpp.node.inspection.ServerProfileRegistry;
 import dev.mpp.node.instance.InstanceGroup;
 import dev.mpp.node.instance.InstanceGroupConfig;
@@ -39,6 +40,7 @@ import dev.mpp.node.wire.DeliveryState;
 import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.ServiceWiring;
+import dev.mpp.proto.v1.ChangeHistory;
 import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -238,7 +240,8 @@ record PeerWiring(
       LeaseStore leaseStore,
       FeatureGate gate,
       ServerProfileRegistry serverProfiles,
-      Notifier notifier) {
+      Notifier notifier,
+      ChangeHistoryKeeper changes) {
     PeerExchangeConfig exchange =
         new PeerExchangeConfig(
             config.site(),
@@ -255,7 +258,7 @@ record PeerWiring(
             new InetSocketAddress(listenAddress, config.localSite().ports().exchange()),
             allPeerProcesses(config));
     PeerEventAdapter events =
-        new PeerEventAdapter(node, leaseStore, gate, versions, serverProfiles, notifier);
+        new PeerEventAdapter(node, leaseStore, gate, versions, serverProfiles, notifier, changes);
     return new PeerExchange(exchange, transport, node::nanos, events);
   }
 
@@ -341,8 +344,14 @@ record PeerWiring(
       FeatureGate gate,
       PeerConfigTracker versions,
       ServerProfileRegistry serverProfiles,
-      Notifier notifier)
+      Notifier notifier,
+      ChangeHistoryKeeper changes)
       implements PeerExchange.Listener {
+    @Override
+    public void onChangesReceived(SiteId peer, ChangeHistory history) {
+      changes.onPeerHistory(peer, history);
+    }
+
     @Override
     public void onDeliveriesReceived(SiteId peer, DeliveryState deliveries) {
       notifier.onPeerDeliveries(peer, deliveries);

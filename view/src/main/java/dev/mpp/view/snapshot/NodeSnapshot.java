@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +47,7 @@ import java.util.stream.Stream;
  * @param leaseStoreFreshAtNanos when this site proposed its most recently applied lease command.
  *     The local replica contains everything committed before then. {@link Long#MIN_VALUE} before
  *     the first command.
+ * @param startedAtNanos when this process took its first snapshot
  */
 @Buildable
 public record NodeSnapshot(
@@ -59,7 +61,11 @@ public record NodeSnapshot(
     long leaseStoreFreshAtNanos,
     boolean insecure,
     long lastEventSequence,
-    Optional<OtherInstance> otherInstance) {
+    Optional<OtherInstance> otherInstance,
+    @Initializer(source = OptionalLong.class, value = "empty") OptionalLong startedAtNanos) {
+
+  /** How long a node may need to reach its peers and load its lease store after its start. */
+  private static final long STARTUP_NANOS = 10_000_000_000L;
 
   /** Age after which information from a peer is stale, even if the connection is still open. */
   public static final long STALE_AFTER_NANOS = 3_000_000_000L;
@@ -133,6 +139,18 @@ public record NodeSnapshot(
 
   public Regions regions() {
     return new Regions(members);
+  }
+
+  /** Returns whether this process is too young to conclude anything from a peer's silence. */
+  public boolean isStarting(long nowNanos) {
+    return startedAtNanos.isPresent() && nowNanos - startedAtNanos.getAsLong() < STARTUP_NANOS;
+  }
+
+  /** Returns whether this starting process has neither a view of the peer nor a known obstacle. */
+  public boolean isConnectingTo(SiteId site, long nowNanos) {
+    return isStarting(nowNanos)
+        && peer(site).filter(peer -> peer.view().isEmpty()).isPresent()
+        && localView.findHandshakeFailure(site).isEmpty();
   }
 
   /** Returns the local site followed by all peers. */

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -45,7 +46,7 @@ public final class SnapshotAssembler {
   /**
    * What the process knows about itself and the controller does not.
    *
-   * @param lastEventSequence the sequence number of the newest journal entry
+   * @param lastEventSequence the sequence number of the newest journal entry on disk
    */
   public record ProcessStatus(
       LeaseStoreHealth leaseStoreHealth, List<NodeFault> problems, long lastEventSequence) {}
@@ -91,7 +92,8 @@ public final class SnapshotAssembler {
         controller.leaseStoreFreshSinceNanos(),
         configuration.insecure(),
         status.lastEventSequence(),
-        controller.instanceElection().map(election -> peerInstanceSnapshot(election, nowNanos)));
+        controller.instanceElection().map(election -> peerInstanceSnapshot(election, nowNanos)),
+        OptionalLong.of(firstSnapshotNanos));
   }
 
   private SiteView.LeaseStoreReplicaView leaseStoreReplicaView(

@@ -5,9 +5,11 @@ import dev.mpp.core.event.SiteCommand.AppendJournal;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Peer;
+import dev.mpp.view.snapshot.NodeSnapshot.ServerKey;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Measures how long each current fault has lasted, and reports the start and the end of lasting
@@ -26,11 +30,15 @@ final class FaultTracker {
   /** Shorter faults are not written to the journal. */
   private static final long MIN_JOURNALED_FAULT_NANOS = 3_000_000_000L;
 
+  /** The same for a peer that was never reached, and may be starting together with this node. */
+  private static final long MIN_JOURNALED_ABSENCE_NANOS = 20_000_000_000L;
+
   /**
    * The duration of an ongoing fault.
    *
    * @param changedAtNanos when the fault took its current form
-   * @param startObserved false if the fault already existed at the first update
+   * @param startObserved false if the fault existed when this node first saw its subject, or saw it
+   *     again
    */
   private record FaultPeriod(
       long startedAtNanos,
@@ -42,7 +50,12 @@ final class FaultTracker {
   private record FaultKey(ServiceName service, String subject) {}
 
   private Map<FaultKey, FaultPeriod> periods = new HashMap<>();
-  private boolean initialized;
+
+  /** The sites that were reachable in the previous scan. */
+  private Set<SiteId> visibleSites = Set.of();
+
+  /** The servers of those sites that had ever answered a poll. */
+  private Set<ServerKey> visibleServers = Set.of();
 
   /** Scans the snapshot, and returns the journal entries for faults that have started or ended. */
   List<AppendJournal> update(NodeSnapshot snapshot, long nowNanos) {
@@ -50,15 +63,21 @@ final class FaultTracker {
     Map<FaultKey, FaultPeriod> next = new LinkedHashMap<>();
     for (Service service : snapshot.services()) {
       for (Fault fault : ServiceFaults.find(snapshot, service, nowNanos)) {
+        if (snapshot.isConnectingTo(fault.site(), nowNanos)) {
+          continue;
+        }
         FaultKey key = faultKey(service.name(), fault);
         FaultPeriod before = next.getOrDefault(key, periods.get(key));
         boolean journaled = before != null && before.journaled();
         long since =
             before == null ? faultStartNanos(snapshot, fault, nowNanos) : before.startedAtNanos();
-        boolean startObserved = before == null ? initialized : before.startObserved();
-        if (!journaled && shouldJournal(fault) && nowNanos - since >= MIN_JOURNALED_FAULT_NANOS) {
+        boolean startObserved =
+            before == null ? wasVisible(service.name(), fault) : before.startObserved();
+        if (!journaled
+            && shouldJournal(fault)
+            && nowNanos - since >= journalDelayNanos(snapshot, fault)) {
           journaled = true;
-          entries.add(JournalSummaries.ofFaultStart(service, fault));
+          entries.add(JournalSummaries.ofFaultStart(service, fault, startObserved));
         }
         long changedAtNanos =
             before == null
@@ -77,13 +96,30 @@ final class FaultTracker {
             long durationNanos = nowNanos - period.startedAtNanos();
             snapshot
                 .findService(key.service())
-                .map(service -> JournalSummaries.ofFaultEnd(service, period.fault(), durationNanos))
+                .map(
+                    service ->
+                        JournalSummaries.ofFaultEnd(
+                            service, period.fault(), durationNanos, period.startObserved()))
                 .ifPresent(entries::add);
           }
         });
     periods = next;
-    initialized = true;
+    List<SiteView> views = snapshot.freshViews(nowNanos);
+    visibleSites = views.stream().map(SiteView::site).collect(Collectors.toSet());
+    visibleServers =
+        NodeSnapshot.serversOf(views).entrySet().stream()
+            .filter(server -> server.getValue().facts().isPresent())
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
     return entries;
+  }
+
+  /** Returns whether the previous scan would have found the fault, had it existed. */
+  private boolean wasVisible(ServiceName service, Fault fault) {
+    return fault
+        .server()
+        .map(server -> visibleServers.contains(new ServerKey(fault.site(), service, server)))
+        .orElse(visibleSites.contains(fault.site()));
   }
 
   /** Returns the services in which the last scan found a split brain. */
@@ -95,8 +131,8 @@ final class FaultTracker {
   }
 
   /**
-   * Returns how long a fault has lasted, or empty if it is not tracked or predates the first
-   * update.
+   * Returns how long a fault has lasted, or empty if it is not tracked or this node missed its
+   * start.
    */
   OptionalLong durationMillis(ServiceName service, Fault fault, long nowNanos) {
     FaultPeriod period = periods.get(faultKey(service, fault));
@@ -106,6 +142,12 @@ final class FaultTracker {
         : OptionalLong.empty();
   }
 
+  private static long journalDelayNanos(NodeSnapshot snapshot, Fault fault) {
+    return snapshot.peer(fault.site()).filter(peer -> peer.view().isEmpty()).isPresent()
+        ? MIN_JOURNALED_ABSENCE_NANOS
+        : MIN_JOURNALED_FAULT_NANOS;
+  }
+
   private static boolean shouldJournal(Fault fault) {
     return !fault.affectsOnlyReadiness()
         && fault.code() != FaultCode.WAITING_FOR_ACK
@@ -113,9 +155,11 @@ final class FaultTracker {
   }
 
   private static FaultKey faultKey(ServiceName service, Fault fault) {
-    // A headline fault gets its own journal entries, even if the site was already unreachable.
+    // A headline fault gets its own journal entries, even if the site was already unreachable. A
+    // drain must not prolong another fault of its site.
+    boolean separate = fault.isHeadline() || fault.code() == FaultCode.SITE_MAINTENANCE;
     return new FaultKey(
-        service, fault.isHeadline() ? fault.subjectKey() + " " + fault.code() : fault.subjectKey());
+        service, separate ? fault.subjectKey() + " " + fault.code() : fault.subjectKey());
   }
 
   /** Returns when a new fault began: the last contact for an unreachable site, otherwise now. */
@@ -160,7 +204,7 @@ final class FaultTracker {
       next.putIfAbsent(
           key,
           periods.getOrDefault(
-              key, new FaultPeriod(nowNanos, nowNanos, initialized, fault, false)));
+              key, new FaultPeriod(nowNanos, nowNanos, wasVisible(service, fault), fault, false)));
     }
   }
 

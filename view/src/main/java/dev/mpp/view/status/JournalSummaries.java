@@ -76,6 +76,23 @@ public final class JournalSummaries {
         .build();
   }
 
+  /**
+   * Creates the entry for an outage that this node missed. A reported outage is dated at its end.
+   * An inferred one is not, and has its own kind so that no time axis shows it.
+   */
+  static AppendJournal ofMissedOutage(Outage outage, long nowNanos) {
+    AppendJournal entry = ofOutage(outage);
+    if (outage.source() == Outage.Source.REPORTED) {
+      long ageNanos = nowNanos - outage.endedAtNanos();
+      return entry
+          .withMessage(entry.message() + "; " + OutageText.describeLateNews(ageNanos / 1_000_000))
+          .withDetail(new JournalDetail.Reported(ageNanos));
+    }
+    return entry
+        .withType(outage.hasServerChanged() ? JournalKind.MISSED_ROLE_CHANGE : entry.type())
+        .withMessage(entry.message() + "; " + OutageText.UNDATED_NEWS);
+  }
+
   /** Creates the entry for a possible loss that was found after its failover had been reported. */
   static AppendJournal ofLossCorrection(Service service, LossReport report) {
     String text = "correction of the failover report: " + report.describe();
@@ -89,13 +106,16 @@ public final class JournalSummaries {
         .withWriteLoss(report.writeLoss());
   }
 
-  static AppendJournal ofFaultStart(Service service, Fault fault) {
-    return createFaultEntry(
-            service, fault, AppendJournal.FAULT_BEGINS, fault.describe(OptionalLong.empty()), 0)
+  static AppendJournal ofFaultStart(Service service, Fault fault, boolean startObserved) {
+    String text =
+        fault.describe(OptionalLong.empty())
+            + (startObserved ? "" : "; this node did not see when it began");
+    return createFaultEntry(service, fault, AppendJournal.FAULT_BEGINS, text, 0)
         .withDetail(new JournalDetail.Runbook(fault.code().reference()));
   }
 
-  static AppendJournal ofFaultEnd(Service service, Fault fault, long durationNanos) {
+  static AppendJournal ofFaultEnd(
+      Service service, Fault fault, long durationNanos, boolean startObserved) {
     String ending =
         switch (fault.code()) {
           case SITE_ISOLATED -> " no longer reports isolation after ";
@@ -103,7 +123,10 @@ public final class JournalSummaries {
           default -> " recovered after ";
         };
     String text =
-        fault.displayName() + ending + ElapsedTime.formatWholeUnits(durationNanos / 1_000_000);
+        fault.displayName()
+            + ending
+            + (startObserved ? "" : "at least ")
+            + ElapsedTime.formatWholeUnits(durationNanos / 1_000_000);
     return createFaultEntry(service, fault, AppendJournal.FAULT_ENDS, text, durationNanos);
   }
 

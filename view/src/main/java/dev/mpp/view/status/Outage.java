@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.view.status.Outage.Precision;
+import dev.mpp.view.status.Outage.Source;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -14,11 +15,13 @@ import java.util.OptionalLong;
  * @param cause a clause that describes the cause, or empty if unknown
  * @param requestedBy the operator who requested the switchover, or empty if unplanned
  * @param precision whether the duration is exact or a bound
- * @param observingSite the local site
+ * @param observingSite the site that measured the outage
  * @param durationNanos empty if the observing site missed the start or the end
  * @param writeLoss the acknowledged commits that were lost, or empty if this site cannot know
  * @param endedAtNanos monotonic time at which the outage ended
  * @param wallMillis the same instant in epoch milliseconds, for display
+ * @param source how this node learned of the outage
+ * @param predatesProcess whether the outage ended before this process started
  */
 @Buildable
 public record Outage(
@@ -32,8 +35,20 @@ public record Outage(
     OptionalLong durationNanos,
     Optional<WriteLoss> writeLoss,
     long endedAtNanos,
-    long wallMillis)
+    long wallMillis,
+    Source source,
+    boolean predatesProcess)
     implements OutageBuilder.With {
+
+  /** How this node learned of an outage. */
+  public enum Source {
+    /** This node saw the outage end. */
+    OBSERVED,
+    /** This node missed the outage, and has another node's record of it. */
+    REPORTED,
+    /** This node found only the result. The times say when it did, not when the outage ended. */
+    INFERRED
+  }
 
   /** How the reported duration of an outage relates to its true duration. */
   public enum Precision {

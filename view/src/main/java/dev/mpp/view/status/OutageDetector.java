@@ -54,9 +54,14 @@ final class OutageDetector {
     return timer;
   }
 
+  /** Returns where the service was last writable, if known. */
+  Optional<ActiveLocation> lastLocation() {
+    return Optional.ofNullable(activeLocation);
+  }
+
   /** Returns the server that was last writable, if known. */
   Optional<ServerAddress> lastWriter() {
-    return Optional.ofNullable(activeLocation).flatMap(ActiveLocation::server);
+    return lastLocation().flatMap(ActiveLocation::server);
   }
 
   /** Extracts the failover cause or the loss assessment from a local journal entry. */
@@ -130,7 +135,7 @@ final class OutageDetector {
         timer.forgetStart();
         losses.forgetInSyncSites();
       }
-      ended = Optional.of(concludeOutage(evidence, before, target, wallMillis));
+      ended = Optional.of(concludeOutage(evidence, before, target, missed, wallMillis));
     }
     if (before == null || active.changed() || active.writer().isPresent()) {
       activeLocation = target;
@@ -221,7 +226,11 @@ final class OutageDetector {
   }
 
   private Outage concludeOutage(
-      ServiceEvidence evidence, ActiveLocation from, ActiveLocation to, long wallMillis) {
+      ServiceEvidence evidence,
+      ActiveLocation from,
+      ActiveLocation to,
+      boolean missed,
+      long wallMillis) {
     long nowNanos = evidence.nowNanos();
     OutageCauseTracker.Cause cause =
         causes.conclude(evidence, from.site(), to, hasWriterSteppedDown(evidence));
@@ -240,7 +249,9 @@ final class OutageDetector {
         measurement.durationNanos(),
         loss,
         nowNanos,
-        wallMillis);
+        wallMillis,
+        missed ? Outage.Source.INFERRED : Outage.Source.OBSERVED,
+        /* predatesProcess= */ false);
   }
 
   private void trackWriter(

@@ -2,6 +2,7 @@ package dev.mpp.view.status;
 
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.event.SiteCommand.AppendJournal;
+import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -9,7 +10,9 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.ServerKey;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,8 +29,10 @@ import java.util.function.Consumer;
  * other faults, the duration is only a bound; see {@link Outage.Precision}.
  *
  * <p>Each site measures outages with its own clock and the views that it received, so the figures
- * differ between sites and each description names the observing site. A site that had no quorum
- * when another site ended the outage reports no duration.
+ * differ between sites and each description names the observing site.
+ *
+ * <p>A site that was down or had no quorum takes the role changes and operator commands that it
+ * missed from its peers' {@link ChangeHistory}, and labels them as late.
  */
 public final class OutageHistory {
   /** Interval between scans of all servers. Outages are evaluated on every update. */
@@ -39,6 +44,13 @@ public final class OutageHistory {
   private final Map<ServiceName, ServiceHistory> histories = new HashMap<>();
   private final FaultTracker faults = new FaultTracker();
   private final ServerStateTracker serverStates = new ServerStateTracker();
+  private final CatchUpWindow catchUp = new CatchUpWindow();
+  private final SettingTracker settings = new SettingTracker();
+  private final RoleChangeTracker roleChanges = new RoleChangeTracker();
+  private final Map<SiteId, ChangeHistory> peerChanges = new LinkedHashMap<>();
+  private CatchUpWindow.Phase phase = CatchUpWindow.Phase.BEHIND;
+  private long lastUpdateNanos;
+  private long lastUpdateWallMillis;
   private boolean initialized;
   private long lastScanAtNanos;
 
@@ -51,8 +63,31 @@ public final class OutageHistory {
     this.journal = journal;
   }
 
+  /** Continues the history of the previous process. Call it before the first update. */
+  public synchronized void restore(ChangeHistory stored) {
+    settings.restore(stored);
+    roleChanges.restore(stored);
+  }
+
+  /** Returns the history that the next process and the peers need. */
+  public synchronized ChangeHistory changeHistory() {
+    return new ChangeHistory(
+        settings.settings(), roleChanges.writers(), settings.changes(), roleChanges.changes());
+  }
+
+  /** Returns a number that increases whenever {@link #changeHistory} changes. */
+  public synchronized long changeVersion() {
+    return settings.version() + roleChanges.version();
+  }
+
+  /** Replaces what is known about another site's history. */
+  public synchronized void onPeerChanges(SiteId peer, ChangeHistory changes) {
+    peerChanges.put(peer, changes);
+  }
+
   /** Extracts failover causes and loss assessments. Called for every entry of the local journal. */
   public synchronized void onJournalEntry(AppendJournal entry) {
+    settings.onJournalEntry(entry);
     if (!entry.service().isEmpty()) {
       historyOf(new ServiceName(entry.service())).detector().onJournalEntry(entry);
     }
@@ -83,6 +118,13 @@ public final class OutageHistory {
   public void update(NodeSnapshot snapshot, long nowNanos, long wallMillis) {
     List<AppendJournal> entries = new ArrayList<>();
     synchronized (this) {
+      lastUpdateNanos = nowNanos;
+      lastUpdateWallMillis = wallMillis;
+      phase = catchUp.update(snapshot, nowNanos);
+      if (phase == CatchUpWindow.Phase.BEHIND) {
+        roleChanges.onBehind();
+      }
+      entries.addAll(settings.update(snapshot, phase, peerChanges.values(), nowNanos, wallMillis));
       if (!initialized || nowNanos - lastScanAtNanos >= FAULT_SCAN_INTERVAL_NANOS) {
         entries.addAll(faults.update(snapshot, nowNanos));
         faults.servicesWithSplitBrain().forEach(service -> historyOf(service).log().onSplitBrain());
@@ -104,6 +146,7 @@ public final class OutageHistory {
       }
       initialized = true;
     }
+    entries.sort(Comparator.comparingLong(entry -> -entry.detail().ageNanos()));
     entries.forEach(journal);
   }
 
@@ -112,20 +155,60 @@ public final class OutageHistory {
     if (evidence.snapshot().isObserveOnly(evidence.service())) {
       // Otherwise the time spent in observe mode would count as an outage.
       histories.remove(evidence.name());
+      if (phase == CatchUpWindow.Phase.CURRENT) {
+        roleChanges.forget(evidence.name());
+      }
       return List.of();
     }
     ServiceHistory history = historyOf(evidence.name());
     List<AppendJournal> entries = new ArrayList<>();
-    history.log().expire(evidence.nowNanos());
     Optional<Outage> ended = history.detector().update(evidence, wallMillis);
-    if (ended.isPresent()) {
-      history.log().add(ended.get());
-      entries.add(JournalSummaries.ofOutage(ended.get()));
+    ended.ifPresent(outage -> entries.addAll(recordOutage(evidence, outage, wallMillis)));
+    Optional<ActiveLocation> location = history.detector().lastLocation();
+    if (location.isPresent()) {
+      roleChanges.onWritable(evidence, location.get(), wallMillis);
+      roleChanges
+          .takeRestored(evidence.name(), evidence.nowNanos(), wallMillis)
+          .forEach(history.log()::add);
     }
+    if (phase == CatchUpWindow.Phase.CURRENT) {
+      entries.addAll(recordMissedOutages(evidence, wallMillis));
+    }
+    history.log().expire(evidence.nowNanos());
     for (LossReport loss : history.log().correctLosses(evidence, history.detector().lastWriter())) {
       entries.add(JournalSummaries.ofLossCorrection(evidence.service(), loss));
     }
     return entries;
+  }
+
+  /** Returns the outage's journal entries, unless a peer may still report the outage's time. */
+  private List<AppendJournal> recordOutage(
+      ServiceEvidence evidence, Outage outage, long wallMillis) {
+    boolean inferred = outage.source() == Outage.Source.INFERRED;
+    List<AppendJournal> entries = new ArrayList<>();
+    if (!inferred) {
+      entries.add(JournalSummaries.ofOutage(outage));
+    } else if (!outage.hasServerChanged()) {
+      entries.add(JournalSummaries.ofMissedOutage(outage, evidence.nowNanos()));
+    } else if (roleChanges.hasInferredChange(evidence.name())) {
+      entries.addAll(recordMissedOutages(evidence, wallMillis));
+    }
+    historyOf(evidence.name()).log().add(outage);
+    if (outage.hasServerChanged()) {
+      roleChanges.onRoleChange(outage);
+    }
+    return entries;
+  }
+
+  /** Returns the journal entries for the role changes during this node's last absence. */
+  private List<AppendJournal> recordMissedOutages(ServiceEvidence evidence, long wallMillis) {
+    Optional<RoleChangeTracker.Missed> missed =
+        roleChanges.closeGap(evidence, peerChanges.values(), wallMillis);
+    missed.ifPresent(m -> historyOf(evidence.name()).log().addMissed(m.outages(), m.replaced()));
+    return missed.stream()
+        .flatMap(m -> m.outages().stream())
+        .map(outage -> JournalSummaries.ofMissedOutage(outage, evidence.nowNanos()))
+        .toList();
   }
 
   /**
@@ -137,13 +220,16 @@ public final class OutageHistory {
     return serverStates.durationMillis(new ServerKey(site, service, address), nowNanos);
   }
 
-  /**
-   * Returns how long a fault has lasted, or empty if it is not tracked or predates the first
-   * update.
-   */
+  /** Returns how long a fault has lasted, or empty if it is not tracked or its start is unknown. */
   public synchronized OptionalLong faultDurationMillis(
       ServiceName service, Fault fault, long nowNanos) {
-    return faults.durationMillis(service, fault, nowNanos);
+    if (fault.code() != FaultCode.SITE_MAINTENANCE) {
+      return faults.durationMillis(service, fault, nowNanos);
+    }
+    long wallMillis = lastUpdateWallMillis + (nowNanos - lastUpdateNanos) / 1_000_000;
+    return settings.findRestrictionWallMillis(fault.site()).stream()
+        .map(sinceMillis -> Math.max(0, wallMillis - sinceMillis))
+        .findFirst();
   }
 
   /**
@@ -166,9 +252,16 @@ public final class OutageHistory {
     return history == null ? List.of() : history.log().list();
   }
 
-  /** Returns the outages of the last hour as one list per service, oldest first. */
+  /**
+   * Returns the outages of the last hour as one list per service, oldest first. Omits those from
+   * before this process, for which other nodes have sent the notifications.
+   */
   public synchronized List<List<Outage>> recentOutages() {
-    return histories.values().stream().map(history -> history.log().list()).toList();
+    return histories.values().stream()
+        .map(
+            history ->
+                history.log().list().stream().filter(outage -> !outage.predatesProcess()).toList())
+        .toList();
   }
 
   /** Discards all recorded outages, so that this node does not report them. */

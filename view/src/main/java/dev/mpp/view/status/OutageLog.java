@@ -10,6 +10,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.model.XaCompletion;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,7 @@ final class OutageLog {
 
   void add(Outage outage) {
     outages.addLast(outage);
+    outages.sort(Comparator.comparingLong(Outage::endedAtNanos));
     if (outages.size() > MAX_OUTAGES) {
       // Many interruptions must not displace a role change.
       outages.remove(
@@ -51,6 +53,27 @@ final class OutageLog {
               .filter(old -> !old.hasServerChanged() && !old.equals(outage))
               .findFirst()
               .orElse(outages.getFirst()));
+    }
+  }
+
+  /**
+   * Adds the outages that this node has missed.
+   *
+   * @param inferred the outage that stood in for them; what is known about its data loss is kept
+   */
+  void addMissed(List<Outage> missed, Optional<Outage> inferred) {
+    Optional<Outage> replaced =
+        outages.stream()
+            .filter(old -> old.source() == Outage.Source.INFERRED)
+            .filter(old -> inferred.filter(i -> i.endedAtNanos() == old.endedAtNanos()).isPresent())
+            .findFirst();
+    replaced.ifPresent(outages::remove);
+    for (Outage outage : missed) {
+      Optional<WriteLoss> knownLoss =
+          replaced
+              .filter(old -> !old.isPlanned() && old.from().site().equals(outage.from().site()))
+              .flatMap(Outage::writeLoss);
+      add(outage.withWriteLoss(knownLoss.filter(_ -> !outage.isPlanned()).or(outage::writeLoss)));
     }
   }
 

@@ -7,7 +7,16 @@ import java.util.Optional;
 
 /** Words a finished {@link Outage} for the journal, status and notifications. */
 public final class OutageText {
+  /** Labels an event that this node missed and no other node has reported. */
+  static final String UNDATED_NEWS = "this node missed it and does not know when it happened";
+
   private OutageText() {}
+
+  /** Labels an event that another node has reported to this one after the given time. */
+  static String describeLateNews(long delayMillis) {
+    return "this node learned of it %s later, from another node"
+        .formatted(ElapsedTime.formatWholeUnits(delayMillis));
+  }
 
   /** Names the former ACTIVE site or, within a site, the former ACTIVE server. */
   static String describeSource(Outage outage) {

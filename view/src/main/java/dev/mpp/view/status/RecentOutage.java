@@ -81,6 +81,11 @@ public record RecentOutage(Outage outage, long ageNanos) {
                     OutageText.describeSource(outage),
                     OutageText.describeTarget(outage))
             : "ended %s at %s".formatted(describeAge(), outage.to().site()));
+    switch (outage.source()) {
+      case OBSERVED -> {}
+      case REPORTED -> facts.add("this node missed it and learned of it from another node");
+      case INFERRED -> facts.add(OutageText.UNDATED_NEWS);
+    }
     OutageText.describeDuration(outage).ifPresent(facts::add);
     // The claim would seem to include an earlier failover.
     if (outage.hasServerChanged() || !(outage.writeLoss().orElse(null) instanceof WriteLoss.None)) {
@@ -103,7 +108,7 @@ public record RecentOutage(Outage outage, long ageNanos) {
 
   /** A node that missed the end of the outage knows only when it learned of that end. */
   private String describeAge() {
-    return (outage.durationNanos().isEmpty() ? "at least " : "")
+    return (outage.source() == Outage.Source.INFERRED ? "at least " : "")
         + ElapsedTime.formatWholeUnits(ageNanos / 1_000_000)
         + " ago";
   }

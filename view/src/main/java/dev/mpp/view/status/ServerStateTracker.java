@@ -24,7 +24,10 @@ final class ServerStateTracker {
       ServerState state = server.getValue().state();
       StatePeriod before = states.get(server.getKey());
       boolean same = before != null && before.state() == state;
-      boolean startSeen = before != null && reachableSites.contains(server.getKey().site());
+      boolean startSeen =
+          before != null
+              && before.state() != ServerState.UNKNOWN
+              && reachableSites.contains(server.getKey().site());
       next.put(server.getKey(), same ? before : new StatePeriod(state, nowNanos, startSeen));
     }
     states = next;

@@ -26,18 +26,29 @@ public final class ServiceFaults {
       found.sort(Comparator.comparing(Fault::code));
       snapshot.peers().stream()
           .filter(p -> p.witness() && !p.isFresh(nowNanos))
-          .forEach(
-              p ->
-                  found.add(SiteDiagnosis.ofUnreachableSite(p.site(), true, snapshot.localView())));
+          .forEach(p -> found.add(ofSilentSite(snapshot, p.site(), true, nowNanos)));
     }
     return found;
+  }
+
+  private static Fault ofSilentSite(
+      NodeSnapshot snapshot, SiteId site, boolean witness, long nowNanos) {
+    Fault fault = SiteDiagnosis.ofUnreachableSite(site, witness, snapshot.localView());
+    return snapshot.isConnectingTo(site, nowNanos)
+        ? fault
+            .with()
+            .condition(FaultCode.Condition.is("not connected yet"))
+            .detail(snapshot.localView().site() + " has just started")
+            .remedy(FaultCode.NODE_STARTING.remedy())
+            .build()
+        : fault;
   }
 
   /** Returns the current faults of a service at one site. */
   public static List<Fault> find(
       NodeSnapshot snapshot, Service service, SiteId site, long nowNanos) {
     if (snapshot.freshView(site, nowNanos).isEmpty()) {
-      return List.of(SiteDiagnosis.ofUnreachableSite(site, false, snapshot.localView()));
+      return List.of(ofSilentSite(snapshot, site, false, nowNanos));
     }
     boolean isActiveSite =
         WriterEvidence.findWriterSite(snapshot, service, nowNanos).filter(site::equals).isPresent();

@@ -54,7 +54,8 @@ public final class VerdictEvaluator {
     ServiceCondition condition = ConditionClassifier.classify(evidence);
     WriteStatus writes = new WriteStatusEvaluator(evidence).evaluate(condition);
     ServiceVerdict verdict =
-        describe(condition, evidence, problems, outageHistory, writes)
+        StartupVerdict.reword(
+                describe(condition, evidence, problems, outageHistory, writes), condition, evidence)
             .withWrites(writes)
             .withFailover(
                 new FailoverStatusEvaluator(evidence, readiness).evaluate(condition, writes));

@@ -2,6 +2,7 @@ package dev.mpp.node.loop;
 
 import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
@@ -50,6 +51,7 @@ import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.proto.v1.TestLoginsReply;
 import dev.mpp.tls.PeerAuthorizer;
+import dev.mpp.view.snapshot.NodeSnapshot;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import java.net.InetAddress;
@@ -385,5 +387,14 @@ public final class InProcessSite implements AutoCloseable {
     public void onRestored(LeaseStoreState state) {
       post.accept(new SiteEvent.LeaseStoreRestored(state));
     }
+  }
+
+  /** Writes to the journal as the workers beside the event loop do. */
+  public void journal(SiteCommand.AppendJournal entry) {
+    node.journal(entry);
+  }
+
+  public NodeSnapshot snapshot() {
+    return node.requireSnapshot();
   }
 }

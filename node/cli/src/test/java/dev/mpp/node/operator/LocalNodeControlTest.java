@@ -9,6 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.CliResult;
+import dev.mpp.core.event.AppendJournalBuilder;
+import dev.mpp.core.event.JournalDetail;
+import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.HoldPurpose;
@@ -334,5 +337,29 @@ class LocalNodeControlTest {
         .map(JournalEntry::event)
         .map(e -> e.reason())
         .toList();
+  }
+
+  @Test
+  void statusAnnouncesEntriesFromOtherThreadsAndJournalDatesLateOnes() throws Exception {
+    site.awaitServer(ServerState.ACTIVE, PRIMARY);
+    site.awaitServer(ServerState.STANDBY, SECONDARY);
+    for (int i = 0; i < 5; i++) {
+      site.journal(
+          AppendJournalBuilder.builder()
+              .service("")
+              .type(JournalKind.FAILOVER)
+              .subject("site2")
+              .epoch(1)
+              .message("missed")
+              .detail(new JournalDetail.Reported(Duration.ofHours(1).toNanos()))
+              .build());
+      long sequence = site.store.lastSequence();
+      site.awaitCondition(
+          "entry " + sequence + " in the status",
+          () -> site.snapshot().lastEventSequence() >= sequence);
+    }
+
+    runSuccessfully("journal --kind failover --since 30m").assertOutOmits("missed");
+    runSuccessfully("journal --kind failover --since 2h").assertOutContains("missed");
   }
 }

@@ -14,6 +14,7 @@ import dev.mpp.node.wire.DeliveryState;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wire.PoolViewCache;
 import dev.mpp.node.wire.ViewCodec;
+import dev.mpp.proto.v1.ChangeHistory;
 import dev.mpp.proto.v1.ConfigurationReply;
 import dev.mpp.proto.v1.ConfigurationRequest;
 import dev.mpp.proto.v1.Hello;
@@ -108,6 +109,9 @@ public final class PeerExchange implements AutoCloseable {
 
     /** Called when a peer sends its notification delivery state, initially and after changes. */
     default void onDeliveriesReceived(SiteId peer, DeliveryState deliveries) {}
+
+    /** Called when a peer sends its history of changes, initially and after changes. */
+    default void onChangesReceived(SiteId peer, ChangeHistory changes) {}
 
     /** Called for each stream on which a peer's hello was accepted. */
     default void onHello(
@@ -289,6 +293,11 @@ public final class PeerExchange implements AutoCloseable {
   public void publish(DeliveryState deliveries) {
     publishInBackground(
         "", PeerMessage.newBuilder().setNotificationDeliveries(deliveries.encode()).build());
+  }
+
+  /** Queues this node's history of changes for the peers, without blocking. */
+  public void publish(ChangeHistory changes) {
+    publishInBackground("changes", PeerMessage.newBuilder().setChangeHistory(changes).build());
   }
 
   /**
@@ -671,7 +680,9 @@ public final class PeerExchange implements AutoCloseable {
           rttNanos == NO_RTT ? NO_RTT : sourceLink.roundTrips.addSample(rttNanos / 1_000), "");
       if (received.hasView()) {
         sourceLink.onView(this, received.getView());
-      } else if (received.hasProfile() || received.hasNotificationDeliveries()) {
+      } else if (received.hasProfile()
+          || received.hasNotificationDeliveries()
+          || received.hasChangeHistory()) {
         sourceLink.onBackgroundMessage(received);
       }
     }
@@ -889,17 +900,22 @@ public final class PeerExchange implements AutoCloseable {
       }
     }
 
-    /** Delivers server traits or notification delivery state. Both streams carry them. */
+    /** Delivers server traits, notification delivery state or changes. Both streams carry them. */
     void onBackgroundMessage(PeerMessage received) {
       try {
         if (received.hasProfile()) {
           listener.onTraitsReceived(site, ViewCodec.decode(received.getProfile()));
+        } else if (received.hasChangeHistory()) {
+          listener.onChangesReceived(site, received.getChangeHistory());
         } else {
           listener.onDeliveriesReceived(
               site, DeliveryState.decode(received.getNotificationDeliveries()));
         }
       } catch (RuntimeException e) {
-        String description = received.hasProfile() ? "server profile" : "notification state";
+        String description =
+            received.hasProfile()
+                ? "server profile"
+                : received.hasChangeHistory() ? "history of changes" : "notification state";
         warnOnce("peer " + site + ": ignored its " + description + ": " + e.getMessage());
       }
     }

@@ -108,7 +108,7 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
 
   /** Thread-safe. An entry that keeps repeating is only counted, and the count is written later. */
   @Override
-  public long journal(SiteCommand.AppendJournal journalCommand) {
+  public void journal(SiteCommand.AppendJournal journalCommand) {
     journalListener.accept(journalCommand);
     synchronized (throttle) {
       if (!throttle.admit(journalCommand, node.nanos())) {
@@ -118,10 +118,15 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
             journalCommand.kind(),
             journalCommand.subject(),
             journalCommand.reason());
-        return store.lastSequence();
+        return;
       }
     }
-    return appendToJournal(journalCommand);
+    appendToJournal(journalCommand);
+  }
+
+  @Override
+  public long lastJournalSequence() {
+    return store.lastCommittedSequence();
   }
 
   /**
@@ -187,13 +192,9 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
     }
   }
 
-  /**
-   * Queues a journal entry, logs it and notifies watchers, without waiting for the disk.
-   *
-   * @return the entry's sequence number
-   */
-  private long appendToJournal(SiteCommand.AppendJournal journalCommand) {
-    long wallMillis = node.time().wallMillis();
+  /** Queues a journal entry, logs it and notifies watchers, without waiting for the disk. */
+  private void appendToJournal(SiteCommand.AppendJournal journalCommand) {
+    long wallMillis = node.time().wallMillis() - journalCommand.detail().ageNanos() / 1_000_000;
     JournalEvent event =
         new JournalEvent(
             wallMillis,
@@ -223,7 +224,6 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
     watchers.forEach(watcher -> watcher.onJournalEntry(entry));
     var unused =
         appended.durable().thenRun(() -> watchers.forEach(NodeControl.Watcher::onJournalCommitted));
-    return appended.sequence();
   }
 
   /**

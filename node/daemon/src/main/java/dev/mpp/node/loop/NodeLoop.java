@@ -77,8 +77,14 @@ public final class NodeLoop implements AutoCloseable {
   interface Output {
     void perform(SiteCommand command);
 
-    /** Appends an entry to the journal and returns its sequence number. Must not block. */
-    long journal(SiteCommand.AppendJournal entry);
+    /** Appends an entry to the journal. Must not block. */
+    void journal(SiteCommand.AppendJournal entry);
+
+    /**
+     * Returns the sequence number of the newest entry that readers of the journal can see,
+     * whichever thread wrote it. Must not block.
+     */
+    long lastJournalSequence();
 
     /**
      * Called when the state of a pool's servers has changed. Must not block.
@@ -139,7 +145,6 @@ public final class NodeLoop implements AutoCloseable {
   private Map<ServerAddress, Long> skippedPolls = Map.of();
   private long publishedAtNanos;
   private long lastTickAtNanos;
-  private long lastEventSequence;
   private long leaderCheckedAtNanos = LeaseClock.NEVER;
 
   /**
@@ -449,7 +454,7 @@ public final class NodeLoop implements AutoCloseable {
         snapshotScheduler.markUrgent();
       }
       switch (command) {
-        case SiteCommand.AppendJournal j -> lastEventSequence = output.journal(j);
+        case SiteCommand.AppendJournal j -> output.journal(j);
         case SiteCommand.ReplyToOperator a -> results = a.results();
         // This command is not routine, so a snapshot follows.
         case SiteCommand.PublishSnapshot _ -> publishedView = null;
@@ -483,7 +488,7 @@ public final class NodeLoop implements AutoCloseable {
                 output::findFailoverSettings,
                 insecure),
             new SnapshotAssembler.ProcessStatus(
-                leaseStoreHealth, output.nodeProblems(), lastEventSequence),
+                leaseStoreHealth, output.nodeProblems(), output.lastJournalSequence()),
             nowNanos);
     SiteView view = next.localView();
     reportLeader(leaseStoreHealth, nowNanos);

@@ -183,7 +183,10 @@ class BusyServicesTest {
     public void perform(SiteCommand command) {}
 
     @Override
-    public long journal(SiteCommand.AppendJournal entry) {
+    public void journal(SiteCommand.AppendJournal entry) {}
+
+    @Override
+    public long lastJournalSequence() {
       return 1;
     }
 

@@ -7,7 +7,9 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mpp.node.DataDirectory;
+import dev.mpp.node.history.ChangeHistoryKeeper;
 import dev.mpp.node.leasestore.LeaseStoreCodec;
+import dev.mpp.proto.v1.ChangeHistoryRecord;
 import dev.mpp.proto.v1.ClusterHistory;
 import dev.mpp.proto.v1.LeaseCommand;
 import dev.mpp.proto.v1.PairStateFile;
@@ -56,6 +58,14 @@ final class StoredFormatTest {
 
     assertRecorded(
         "mpp-db-" + SqliteDatabase.SCHEMA_VERSION, "SqliteDatabase.SCHEMA_VERSION", lines);
+  }
+
+  @Test
+  void changeHistoryMatchesItsFormatNumber() throws IOException {
+    assertRecorded(
+        "change-history-" + ChangeHistoryKeeper.FORMAT,
+        "ChangeHistoryKeeper.FORMAT",
+        describe(List.of(ChangeHistoryRecord.getDescriptor())));
   }
 
   /** The pair store and the progress marks have no format number of their own. */

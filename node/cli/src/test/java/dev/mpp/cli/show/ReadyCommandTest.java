@@ -24,6 +24,7 @@ import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.ServerProfile;
+import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.io.StringWriter;
@@ -217,6 +218,23 @@ final class ReadyCommandTest extends CliTestBase {
         "site2 takes over once site1 is proven down",
         "failure detection 9.0 s site1 must be unreachable");
     assertNotContains(text, "election");
+  }
+
+  @Test
+  void forecastsLossOfRegion() {
+    var members =
+        Map.of(
+            new SiteId("site1"), new SiteSettings.Member(false, 100, Optional.of("west")),
+            new SiteId("site2"), new SiteSettings.Member(false, 90, Optional.of("east")),
+            new SiteId("site3"), new SiteSettings.Member(true, 0, Optional.of("west")));
+    control.snapshot = with(control.snapshot, "members", members);
+
+    mpp("ready").unwrapped().assertOutContains("if region west were lost, only 1 of 3 nodes");
+    mpp("ready --region-lost west").assertExit(1).assertOutContains("If region west were lost now");
+    assertContains(
+        collapseWhitespace(mpp("ready --region-lost north").assertExit(1).err()),
+        "unknown region north; the configured regions are [east, west]");
+    mpp("status").assertOutContains("Region: region west is ACTIVE");
   }
 
   @Test

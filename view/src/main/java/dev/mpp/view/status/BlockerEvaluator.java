@@ -102,6 +102,12 @@ public record BlockerEvaluator(
       return new PromotionBlocker(
           PromotionBlocker.Kind.UNREACHABLE, failure.problem(), failure.remedy());
     }
+    if (snapshot.isConnectingTo(site, nowNanos)) {
+      return new PromotionBlocker(
+          PromotionBlocker.Kind.UNREACHABLE,
+          site + " is not connected yet, because " + localSite() + " has just started",
+          "query another node");
+    }
     return new PromotionBlocker(
         PromotionBlocker.Kind.UNREACHABLE,
         hasView

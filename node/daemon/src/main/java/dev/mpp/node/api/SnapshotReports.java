@@ -123,6 +123,7 @@ record SnapshotReports(NodeControl control, NodeSnapshot snapshot, long nowNanos
     for (Peer p : snapshot.peers()) {
       var peer = builder.addPeersBuilder().setSite(p.site().name()).setWitness(p.witness());
       peer.setConnected(p.connected()).setRttMicros(p.rttMicros()).setStale(!p.isFresh(nowNanos));
+      peer.setConnecting(snapshot.isConnectingTo(p.site(), nowNanos));
       ageMillis(p.lastContactNanos()).ifPresent(peer::setLastContactAgeMillis);
       p.view().ifPresent(v -> peer.setView(encodeView(v)));
     }

@@ -334,9 +334,21 @@ public final class Notifier extends PeriodicWorker {
             snapshot,
             reachableTargets,
             nowNanos);
+    boolean waiting = isWaitingForPeers(snapshot, nowNanos);
     for (int i = 0; i < all.size(); i++) {
-      all.get(i).setPending(due.get(i));
+      all.get(i)
+          .setPending(due.get(i).stream().filter(n -> !waiting || n.service().isEmpty()).toList());
     }
+  }
+
+  /**
+   * Returns whether this node has just started, and does not know yet which peers are running and
+   * what they have delivered. It would repeat their notifications about services.
+   */
+  private boolean isWaitingForPeers(NodeSnapshot snapshot, long nowNanos) {
+    return snapshot.isStarting(nowNanos)
+        && snapshot.peers().stream()
+            .anyMatch(peer -> peer.view().isEmpty() || !reachableTargets.containsKey(peer.site()));
   }
 
   /** Updates the disk problem and journals changes, while there is still space to do so. */

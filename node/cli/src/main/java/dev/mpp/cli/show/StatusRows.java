@@ -203,7 +203,15 @@ public record StatusRows(StatusReply reply, PoolsReply configured, Terminal term
         p.hasLastContactAgeMillis()
             ? "last contact " + ElapsedTime.formatMillis(p.getLastContactAgeMillis()) + " ago"
             : "no contact since this node started";
-    return row(emptySection, kind, p.getSite(), p.getConnecting() ? "CONNECTING" : "UNREACHABLE", "", "", p).put("message", message);
+    return row(
+            emptySection,
+            kind,
+            p.getSite(),
+            p.getConnecting() ? "CONNECTING" : "UNREACHABLE",
+            "",
+            "",
+            p)
+        .put("message", message);
   }
 
   private ObjectNode removedServerRow(StoredServer s) {

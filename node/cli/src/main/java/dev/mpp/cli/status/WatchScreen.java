@@ -162,7 +162,9 @@ final class WatchScreen {
     }
     for (PeerStatus p : reply.getPeersList()) {
       if (!p.hasView() || p.getStale()) {
-        lines.add(paint.warning(p.getSite() + (p.getConnecting() ? " is not connected yet" : " is unreachable")));
+        lines.add(
+            paint.warning(
+                p.getSite() + (p.getConnecting() ? " is not connected yet" : " is unreachable")));
       }
     }
     reply.getServicesList().forEach(s -> lines.add(CliText.truncate(formatLease(s), columns)));

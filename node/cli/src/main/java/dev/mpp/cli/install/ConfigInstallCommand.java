@@ -358,12 +358,26 @@ public final class ConfigInstallCommand extends Subcommand {
                 : bundle.isEmpty()
                     && Files.exists(directory().resolve(BundleLayout.pendingMarkerOf(server)));
         planServer(server, entry.getValue(), service, findMode(service, modes), needsMode);
-      } else if (bundle.isPresent() && LocalHost.findLocalAddresses(server.host()).isEmpty()) {
+      } else if (bundle.isPresent()
+          && LocalHost.findLocalAddresses(server.host()).isEmpty()
+          && isNewOrChanged(server, entry.getValue())) {
         nextSteps.add(
             "%s is not an address of this host. Copy %s to that server's host, and run mpp config install on the copy. If the server runs here behind NAT, add --server %1$s."
                 .formatted(server, directory().resolve(BundleLayout.directoryOf(server))));
       }
     }
+  }
+
+  /** Returns whether this run brings fragments that the server's own host cannot have yet. */
+  private boolean isNewOrChanged(ServerAddress server, Map<OptionFileFragment, String> fragments)
+      throws IOException {
+    for (Map.Entry<OptionFileFragment, String> fragment : fragments.entrySet()) {
+      Path installed = directory().resolve(fragment.getKey().pathFor(server));
+      if (!Files.exists(installed) || !Files.readString(installed).equals(fragment.getValue())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** A relative {@code data-dir} in a bundle's file will refer to the configuration directory. */
@@ -488,6 +502,10 @@ public final class ConfigInstallCommand extends Subcommand {
                   OptionFileFragment.AFTER_ADOPTION.fileName(),
                   reason,
                   service.isPresent() ? " once mpp status works here, or" : ""));
+    } else if (!afterAdoption && mode == Mode.MANAGED) {
+      nextSteps.add(
+          "MPP manages the service: run this command without --monitoring-only, so that %s starts read-only."
+              .formatted(server));
     } else if (!afterAdoption) {
       nextSteps.add(
           "Once mpp service manage has run, run mpp config install%s on this host again%s, so that %s starts read-only."

@@ -1,5 +1,7 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.mysql.sql.StoredProcedures;
+import dev.mpp.cli.install.InstalledOptions;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
@@ -304,14 +306,22 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
       lastServerAcceptsLogin = verifyMppLogin(server);
       return 0;
     }
-    printOptionFileChanges(plan, session.optionFileSection());
+    Optional<InstalledOptions> installed = InstalledOptions.find(server.address());
+    List<OptionFileLine> missingLines =
+        plan.optionFileLines().stream()
+            .filter(line -> installed.filter(options -> options.contains(line.text())).isEmpty())
+            .toList();
+    boolean isManaged =
+        missingLines.stream().anyMatch(line -> line.urgency() == Urgency.ONCE_MANAGED)
+            && session.query(StoredProcedures::hasBeenManaged);
+    printOptionFileChanges(missingLines, session.optionFileSection(), isManaged, installed.isPresent());
     if (!plan.advice().isEmpty()) {
       printAndFlush("  " + plan.advice());
     }
     if (!dryRun) {
       printRemainingFindings(server, session);
     }
-    int status = reportReadiness(server, plan);
+    int status = reportReadiness(server, plan, missingLines);
     lastServerAcceptsLogin = verifyMppLogin(server);
     return status;
   }
@@ -396,11 +406,17 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
    * Prints the required {@code my.cnf} lines, grouped by when they must be added.
    *
    * @param section the option file section to which they belong
+   * @param isManaged whether MPP has adopted the service, so that no line has to wait for that
+   * @param areFilesKnown whether the lines have been compared with the option files
    */
-  private void printOptionFileChanges(PreparationPlan plan, String section) {
+  private void printOptionFileChanges(List<OptionFileLine> missingLines, String section, boolean isManaged, boolean areFilesKnown) {
+    boolean hasPrinted = false;
     for (Urgency when : Urgency.values()) {
       List<OptionFileLine> lines =
-          plan.optionFileLines().stream().filter(l -> l.urgency() == when).toList();
+          missingLines.stream()
+              .filter(l -> when == (isManaged && l.urgency() == Urgency.ONCE_MANAGED ? Urgency.BEFORE_NEXT_RESTART : l.urgency()))
+              .toList();
+      hasPrinted |= !lines.isEmpty() && when != Urgency.RESTART_REQUIRED && !noNextSteps;
       if ((!verbose || noNextSteps) && when != Urgency.RESTART_REQUIRED) {
         if (!lines.isEmpty() && !noNextSteps) {
           printLine(
@@ -419,6 +435,9 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
         String form = l.consequence().isEmpty() ? "    %s%n" : "    %-24s # otherwise %s%n";
         out().printf(form, l.text(), l.consequence());
       }
+    }
+    if (hasPrinted && !areFilesKnown) {
+      printLine("  This host cannot read that my.cnf; if mpp config install has run there, it has added these lines.");
     }
   }
 
@@ -478,7 +497,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
   }
 
   /** Prints whether the server is ready for MPP and returns the exit status. */
-  private int reportReadiness(Server server, PreparationPlan plan) {
+  private int reportReadiness(Server server, PreparationPlan plan, List<OptionFileLine> missingLines) {
     if (plan.pendingDecision().isEmpty()
         && plan.optionFileLines().stream()
             .noneMatch(l -> l.urgency() == Urgency.RESTART_REQUIRED)) {
@@ -487,9 +506,11 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
       return 0;
     }
     String reason =
-        plan.pendingDecision().isEmpty()
-            ? "restart the server with the lines above, which mpp config install adds to my.cnf"
-            : plan.pendingDecision();
+        !plan.pendingDecision().isEmpty()
+            ? plan.pendingDecision()
+            : missingLines.stream().anyMatch(l -> l.urgency() == Urgency.RESTART_REQUIRED)
+                ? "restart the server with the lines above, which mpp config install adds to my.cnf"
+                : "restart the server; my.cnf already has the required lines";
     printAndFlush("  " + server.address() + " is not ready for MPP: " + reason);
     return CliFailure.REFUSED;
   }

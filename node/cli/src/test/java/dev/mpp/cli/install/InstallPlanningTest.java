@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.stream.Stream;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.cli.install.FragmentInstaller.Mode;
 import dev.mpp.cli.install.InstallPlan.Ownership;
@@ -74,6 +75,15 @@ class InstallPlanningTest {
       plan.apply();
     }
     return plan;
+  }
+
+  @Test
+  void recognizesLinesThatOptionFilesAlreadyHave() throws IOException {
+    Path file = write("my.cnf", "[mysqld]\nskip_slave_start\nread-only=ON\nsync_binlog=1\nsync_binlog=0\n[client]\nlog_bin\n");
+    var options = InstalledOptions.read(List.of("--defaults-file=" + file)).orElseThrow();
+    assertEquals(
+        List.of("skip-slave-start", "read_only=1"),
+        Stream.of("skip-slave-start", "read_only=1", "sync_binlog=1", "log_bin").filter(options::contains).toList());
   }
 
   @Test

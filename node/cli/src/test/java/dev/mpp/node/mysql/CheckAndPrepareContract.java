@@ -519,6 +519,12 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
         .assertExit(0)
         .assertOutContains("'chain'@'127.0.0.0/255.0.0.0' has the required privileges");
 
+    db.executeInDialect("CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, MASTER_CONNECT_RETRY = 60");
+    CliResult slowRetry = mpp.check(db);
+    assertFindings(slowRetry, "NOTICE", "CONNECT_RETRY");
+    slowRetry.unwrapped().assertOutContains("MPP corrects this").assertOutOmits("CONNECT_RETRY=1");
+    db.executeInDialect("RESET SLAVE ALL");
+
     Files.writeString(dir.resolve("chain"), "a stale one\n");
     mpp.prepare(db).assertExit(2).assertErrContains("Put the current password of chain into");
     db.connect("chain", REPLICATION_PASSWORD).close();

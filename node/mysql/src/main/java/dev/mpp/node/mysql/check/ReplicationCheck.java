@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Finding.Fix;
@@ -30,6 +31,10 @@ final class ReplicationCheck implements Check {
    * One hour with {@code SOURCE_CONNECT_RETRY=1}. MySQL 9 gives up after 10 attempts by default.
    */
   private static final long MIN_RETRY_COUNT = 3_600;
+
+  private static final String MANAGED_REMEDY =
+      "do not change the source manually: MPP sets it when this server has to replicate, and"
+          + " mpp status shows what blocks that";
 
   /** Appended to remedies that start replication. */
   private static final String RELAY_LOG_LOSS_WARNING =
@@ -144,20 +149,24 @@ final class ReplicationCheck implements Check {
       CheckContext context,
       Requirements requirements,
       ReplicationChannel channel,
-      List<String> others) {
+      List<String> others) throws SQLException {
     String source = channel.sourceHostAndPort();
     String using = Rows.text(channel.row(), "Using_Gtid");
+    boolean isManaged = requirements.replication().isPresent();
+    // Until then, the operator must do what cannot wait.
+    boolean isAdopted = isManaged && StoredProcedures.hasBeenManaged(context.connection());
     if (!channel.usesGtid()) {
       context.add(
           Finding.error(
                   CheckId.SOURCE,
                   "replication from " + source + " does not use GTID",
-                  changeSourceRemedy(
+                  isAdopted ? MANAGED_REMEDY : changeSourceRemedy(
                       context, channel, "MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"))
               .withFix(Fix.ENABLE_GTID));
     } else if (context.isMariaDb() && !using.equals("Slave_Pos")) {
       context.add(
-          Finding.warning(
+          reportChannelOption(
+              isManaged,
               CheckId.SOURCE,
               "replication from %s has MASTER_USE_GTID=%s".formatted(source, using),
               changeSourceRemedy(context, channel, "MASTER_USE_GTID=slave_pos", "")));
@@ -166,7 +175,9 @@ final class ReplicationCheck implements Check {
           Finding.warning(
               CheckId.SOURCE,
               "replicates from " + source + ", which mpp.yml does not list for this service",
-              changeSourceRemedy(context, channel, "MASTER_HOST=…", "SOURCE_HOST=…")
+              isAdopted
+                  ? MANAGED_REMEDY
+                  : changeSourceRemedy(context, channel, "MASTER_HOST=…", "SOURCE_HOST=…")
                   + ", or use the same address in mpp.yml"));
     } else {
       context.add(Finding.passed(CheckId.SOURCE, "replicates from " + source + " using GTID"));
@@ -174,7 +185,8 @@ final class ReplicationCheck implements Check {
     long retry = Rows.number(channel.row(), "Connect_Retry");
     if (retry > MAX_CONNECT_RETRY_SECONDS) {
       context.add(
-          Finding.warning(
+          reportChannelOption(
+              isManaged,
               CONNECT_RETRY,
               "the replica retries its source connection only every " + retry + " s",
               changeSourceRemedy(
@@ -183,10 +195,11 @@ final class ReplicationCheck implements Check {
     long retries = Rows.number(channel.row(), "Source_Retry_Count");
     if (retries > 0 && retries < MIN_RETRY_COUNT) {
       context.add(
-          Finding.warning(
+          reportChannelOption(
+              isManaged && !context.isMariaDb(),
               RETRY_COUNT,
               "the replica gives up after " + retries + " attempts to reach its source",
-              changeSourceRemedy(context, channel, "", "SOURCE_RETRY_COUNT=86400")));
+              changeSourceRemedy(context, channel, "MASTER_RETRY_COUNT=86400", "SOURCE_RETRY_COUNT=86400")));
     }
     long delay = Rows.number(channel.row(), "SQL_Delay");
     if (delay > 0 && requirements.usage() != ServerUsage.READ_ONLY) {
@@ -199,6 +212,22 @@ final class ReplicationCheck implements Check {
               changeSourceRemedy(context, channel, "MASTER_DELAY=0", "SOURCE_DELAY=0")
                   + ". Or list the server under external-replicas: in mpp.yml"));
     }
+  }
+
+  /**
+   * Reports a channel option that is not as MPP wants it.
+   *
+   * @param isSetByMpp whether {@code mpp.change_source} will correct the option
+   */
+  private static Finding reportChannelOption(
+      boolean isSetByMpp, CheckId check, String description, String manualRemedy) {
+    return isSetByMpp
+        ? new Finding(
+            Severity.NOTICE,
+            check,
+            description,
+            "nothing to do: MPP corrects this the next time that it sets the server's source")
+        : Finding.warning(check, description, manualRemedy);
   }
 
   /**

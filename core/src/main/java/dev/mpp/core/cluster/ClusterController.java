@@ -259,7 +259,7 @@ public final class ClusterController implements RunningService {
       return OperatorResult.done(member + " is already ACTIVE");
     }
     if (lease.entry().paused().isPresent()) {
-      return OperatorResult.refused(service.name() + " is paused", "mpp resume");
+      return OperatorResult.refused(service.name() + " is paused", "mpp resume " + service.name());
     }
     List<ServerAddress> chosen = selectWriters(Optional.of(member), Optional.of(localSite));
     if (chosen.indexOf(member) != 0) {

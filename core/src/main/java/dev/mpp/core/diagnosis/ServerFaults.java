@@ -206,6 +206,12 @@ record ServerFaults(SiteId site, ServerView view, String displayName) {
               "fix the reported error, unless it is a timeout; then run mpp recover {}");
       case HOLD_DOWN -> needingLocalCommand(FaultCode.RECOVERING, detail);
       case MANUAL_RECOVERY -> awaitsManualRecovery(detail);
+      case REPLICATION_PENDING ->
+          of(
+              FaultCode.REPLICATION_STOPPED,
+              detail,
+              "wait for MPP to start its replication; if this persists, run mpp journal --kind replication --at "
+                  + site);
       case REJOIN_REQUIRED ->
           needingLocalCommand(FaultCode.REPLICATION_STOPPED, detail, "mpp rejoin {} --admin root");
       case SOURCE_UNREACHABLE ->

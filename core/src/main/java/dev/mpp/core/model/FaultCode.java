@@ -275,7 +275,7 @@ public enum FaultCode {
       IMPAIRMENT,
       "site-isolated",
       is("isolated"),
-      "restore the network of SITE; see mpp list checkpoint"),
+      "restore the network of SITE; see mpp list checkpoint --at SITE"),
   ADDRESS_FAILING(
       "address-failing",
       ERROR,
@@ -362,7 +362,7 @@ public enum FaultCode {
       ERROR,
       READINESS,
       "servers",
-      "follow the message in mpp status --all at SITE"),
+      "follow the message in mpp status --all --at SITE"),
 
   // Node warnings that make services DEGRADED
 
@@ -445,7 +445,7 @@ public enum FaultCode {
       WARNING,
       NODE,
       "node-warnings",
-      "repair the network, or replace the target; see mpp list checkpoint"),
+      "repair the network, or replace the target; see mpp list checkpoint --at SITE"),
   CONFIGURATION_DIFFERS(
       "configuration-differs",
       WARNING,
@@ -488,7 +488,7 @@ public enum FaultCode {
       WARNING,
       NODE,
       "node-warnings",
-      "run mpp dns keygen, and copy the new keys to every site"),
+      "run mpp dns keygen ZONE --dir DIR --zsk, and copy the new keys to every site"),
   EXTERNAL_REPLICA_DIVERGED(
       "external-replica-diverged",
       WARNING,
@@ -527,7 +527,7 @@ public enum FaultCode {
       WARNING,
       NODE,
       "node-warnings",
-      "follow the warning in mpp status at SITE"),
+      "follow the warning in mpp status --at SITE"),
   NODE_OUTDATED(
       "node-outdated", WARNING, NODE, "node-warnings", "finish the upgrade on every node"),
   NOTIFICATION_FAILING(

@@ -32,7 +32,9 @@ public record HealthCause(Kind kind, String detail) {
     /** A failed server is healthy again and returns by itself. The detail says when. */
     HOLD_DOWN,
     /** A failed server is healthy again, but {@code recovery: manual} requires an operator. */
-    MANUAL_RECOVERY;
+    MANUAL_RECOVERY,
+    /** The server is not replicating, but shows no error, and MPP is going to start it. */
+    REPLICATION_PENDING;
 
     public HealthCause withDetail(String detail) {
       return new HealthCause(this, detail);

@@ -448,8 +448,11 @@ public record SiteView(
 
     /** Returns whether the server is ACTIVE and would stay writable if its site's node died. */
     public boolean isActiveWithoutDeadMan() {
+      // A server that stops or restarts shows no switch for a moment, but is not writable either.
       return state == ServerState.ACTIVE
+          && pollFailure.filter(PollFailure::indicatesServerDown).isEmpty()
           && facts
+              .filter(polled -> !polled.isReadOnly())
               .filter(polled -> !polled.deadManWorking() && polled.galera().isEmpty())
               .isPresent();
     }

@@ -49,10 +49,9 @@ public sealed interface WriteLoss {
       case Unknown unknown -> "data loss is unknown: " + unknown.reason();
       case Unverified unknown ->
           switch (unknown.oldServer()) {
-            case UNCHECKED ->
-                "no data loss is expected, but the old server has not been checked yet";
+            case UNCHECKED -> "no data loss is known, but the old server has not been checked yet";
             case ERRANT ->
-                "no data loss is expected, but the old server's errant transactions have not been checked";
+                "no data loss is known, but the old server's errant transactions have not been checked";
             case REJOINED ->
                 "no data loss is expected: the old server has rejoined without its errant transactions (see mpp journal --kind rejoin)";
             case INSPECTED ->

@@ -519,7 +519,8 @@ public final class ObservedService implements RunningService {
   private PollResult evaluateFacts(LocalServerState local, ObserverContext context) {
     if (!isCurrentWriter(local)) {
       local.unknownReplicas.clear();
-      return evaluator.evaluateReplica(local, writers.primary(), context.nowNanos());
+      return evaluator.evaluateReplica(
+          local, writers.primary(), /* repairing= */ false, context.nowNanos());
     }
     ServerObservation writer = writers.primary().orElseThrow();
     if (service.usesSemiSyncReplica()) {

@@ -438,7 +438,7 @@ public final class ServerProfileComparator {
     String remedy =
         "compare SHOW TABLES, SHOW TRIGGERS and information_schema.ROUTINES on both"
             + " servers; missing objects were created without binary logging or were"
-            + " filtered out. To copy all data, run mpp rejoin --reseed";
+            + " filtered out. To copy all data, run mpp rejoin HOST:PORT --reseed --admin root for the standby";
     comparePresence(
         CheckId.SCHEMA,
         Kind.SCHEMA,

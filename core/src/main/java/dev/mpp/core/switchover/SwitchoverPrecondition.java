@@ -174,7 +174,7 @@ public record SwitchoverPrecondition(String name, boolean ok, String text, boole
   private static SwitchoverPrecondition checkActiveSite(LeaseEntry entry) {
     String text =
         entry.holder().isEmpty()
-            ? "no site holds the lease for %s (epoch %d): run mpp ready --blockers for the reasons"
+            ? "no site holds the lease for %s (epoch %d): run mpp ready --blockers %1$s for the reasons"
                 .formatted(entry.service(), entry.epoch())
             : entry.serving()
                 ? "%s is ACTIVE in epoch %d".formatted(entry.holder().get(), entry.epoch())

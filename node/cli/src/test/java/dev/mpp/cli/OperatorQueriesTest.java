@@ -100,6 +100,32 @@ public final class OperatorQueriesTest extends CliTestBase {
   }
 
   @Test
+  void blockersWithoutSiteAlsoShowTheCauseAtAnotherSite() throws Exception {
+    control.snapshot = withSite2Blockers(control.snapshot, LEASE_HELD_BLOCKER, SERVER_DOWN_BLOCKER);
+    mpp("ready --blockers %s", SERVICE)
+        .assertExit(0)
+        .assertOutContains("site1 for " + SERVICE + ": ACTIVE", "-> mpp recover 10.2.0.1:3306");
+    assertEquals("site1", mpp("ready --blockers %s --json", SERVICE).json().path("site").asText());
+  }
+
+  @Test
+  void marksInSyncSiteWhoseDataIsIncomplete() {
+    var blocker = new PromotionBlocker(PromotionBlocker.Kind.INCOMPLETE_DATA, "it lacks rows", "");
+    control.snapshot = withSite2Blockers(control.snapshot, blocker);
+    mpp("status").assertOutContains("in sync: site1, site2 (data incomplete)");
+  }
+
+  @Test
+  void listsCheckpointsOfUnreachableSiteAsUnknown() {
+    mpp("list checkpoint site2 OK").assertExit(0);
+    var site2 = with(control.snapshot.peers().getFirst(), "connected", false);
+    control.snapshot =
+        with(control.snapshot, "peers", List.of(site2, control.snapshot.peers().getLast()));
+    mpp("list checkpoint site2 OK").assertExit(1);
+    mpp("list checkpoint site2 UNKNOWN").assertOutContains("old: was OK");
+  }
+
+  @Test
   void warnsOfReachableSiteWithStaleLeaseStore() {
     NodeSnapshot snapshot = control.snapshot;
     var behind = Optional.of(new SiteView.LeaseStoreReplicaView("", 1250, 20_000, ""));

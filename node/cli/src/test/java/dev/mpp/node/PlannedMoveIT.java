@@ -76,6 +76,8 @@ final class PlannedMoveIT extends LoopbackSitesTestBase {
       Thread.startVirtualThread(alter);
       awaitOutput("switchover --to b --dry-run", "would interrupt ALTER TABLE in session");
       awaitOutput("switchover --to " + local.address() + " --dry-run", "would interrupt ALTER");
+      cliAt("a").run("switchover --to b --dry-run").assertNeverPrints("the switchover waits");
+      awaitOutput("switchover --to b --timeout 2 --reason test", "waiting for ALTER TABLE in");
       awaitOutput("switchover --to b --timeout 2 --reason test", "rolled back: a switchover would");
       assertFalse(alter.isDone());
 

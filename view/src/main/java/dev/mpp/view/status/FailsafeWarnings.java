@@ -64,7 +64,7 @@ public final class FailsafeWarnings {
   private static String explain(
       NodeSnapshot snapshot, NodeSnapshot.Service service, SiteId activeSite, long nowNanos) {
     if (service.entry().inSyncSites().size() < 2) {
-      return "no replica at another site is in sync; run mpp ready --blockers";
+      return "no replica at another site is in sync; run mpp ready --blockers " + service.name();
     }
     FailsafeGrant grant = service.entry().failsafe().orElse(null);
     if (grant == null) {
@@ -83,7 +83,7 @@ public final class FailsafeWarnings {
         ? ("%s obtains no permit, because %s does not acknowledge its heartbeats, or because a"
                 + " session blocks its event scheduler or locks a table in the mpp schema")
             .formatted(grant.server(), grant.replica())
-        : "%s has not enabled the mode; run mpp journal at %s for the server's answer"
-            .formatted(grant.server(), activeSite);
+        : "%s has not enabled the mode; for the server's answer, run mpp journal --kind unattended-writes --service %s --at %s"
+            .formatted(grant.server(), service.name(), activeSite);
   }
 }

@@ -66,21 +66,7 @@ public final class ServiceFaults {
       found.removeIf(fault -> fault.code() == FaultCode.RECOVERING && fault.server().isEmpty());
     }
     found.addAll(networkFaults);
-    found.replaceAll(
-        fault ->
-            fault
-                .server()
-                .filter(_ -> fault.code() == FaultCode.ERRANT_TRANSACTIONS)
-                .flatMap(
-                    server ->
-                        WorkInProgress.describePendingRejoin(snapshot, service, site, server)
-                            .map(fault::withAutomaticRemedy)
-                            .or(
-                                () ->
-                                    WorkInProgress.describeRefusedRejoin(
-                                            snapshot, service, site, server)
-                                        .map(fault::withRemedy)))
-                .orElse(fault));
+    found.replaceAll(fault -> WorkInProgress.withRejoinRemedy(snapshot, service, fault));
     if (snapshot.siteRestrictions().containsKey(site)) {
       found.removeIf(fault -> fault.code() == FaultCode.SITE_NOT_ELIGIBLE);
       found.add(SiteDiagnosis.ofMaintenance(site, snapshot.siteRestrictions().get(site)));

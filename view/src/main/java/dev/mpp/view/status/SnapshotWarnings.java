@@ -103,7 +103,11 @@ public final class SnapshotWarnings {
   private static void addCheckpointWarning(SiteView view, List<NodeWarning> warnings) {
     var failing = view.checkpoints().stream().filter(c -> c.status() != HealthLevel.OK).toList();
     if (!failing.isEmpty()) {
-      String more = failing.size() == 1 ? "" : " (and " + (failing.size() - 1) + " more: mpp list)";
+      String more =
+          failing.size() == 1
+              ? ""
+              : " (and %d more: mpp list checkpoint --at %s)"
+                  .formatted(failing.size() - 1, view.site());
       String first = failing.getFirst().spec() + ": " + failing.getFirst().message();
       warnings.add(
           new NodeWarning(

@@ -3,6 +3,7 @@ package dev.mpp.view.status;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.NetworkAlert;
 import dev.mpp.core.model.NodeFault;
 import dev.mpp.core.model.ServerVersion;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
  * <pre>
  *   Problem                                         Effect
  *   the ACTIVE site's service address is failing    DOWN
+ *   a failed handshake with a missing peer          a detail, and the remedy
  *   a split brain or an isolated site               stated first; at least DEGRADED
  *   an untested server series                       a detail
  *   a problem of a node                             at least DEGRADED
@@ -32,6 +35,15 @@ import java.util.stream.Stream;
  * </pre>
  */
 record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
+  /** The codes whose usual remedy is to start a node or to restore the network. */
+  private static final Set<FaultCode> CONNECTIVITY_CODES =
+      Set.of(
+          FaultCode.QUORUM_LOST,
+          FaultCode.PEER_NOT_PROVEN_DOWN,
+          FaultCode.NODE_STARTING,
+          FaultCode.FAILSAFE_MODE,
+          FaultCode.SITE_UNREACHABLE);
+
   private record Report(SiteView node, NodeFault fault) {
     String describe() {
       return nodeName() + " " + fault.summary();
@@ -55,10 +67,34 @@ record VerdictCaveats(ServiceEvidence evidence, ServiceProblems problems) {
 
   ServiceVerdict addTo(ServiceVerdict base) {
     ServiceVerdict verdict = withFailingAddress(base);
+    verdict = withHandshakeFailures(verdict);
     verdict = withHeadlines(verdict);
     verdict = withUntestedSeries(verdict);
     verdict = withNodeFaults(verdict);
     return withSkippedChecks(verdict);
+  }
+
+  /** Names the cause if peers are unreachable although the network works. */
+  private ServiceVerdict withHandshakeFailures(ServiceVerdict base) {
+    List<HandshakeFailure> failures =
+        evidence.snapshot().localView().links().stream()
+            .flatMap(link -> link.handshakeFailure().stream())
+            .toList();
+    if (failures.isEmpty() || base.code().filter(CONNECTIVITY_CODES::contains).isEmpty()) {
+      return base;
+    }
+    String stated = Clauses.join(base.text().clauses());
+    boolean explainsAll = failures.size() >= evidence.unreachableSiteNames().size();
+    Stream<String> remedy =
+        Stream.concat(
+            failures.stream().flatMap(failure -> Clauses.split(failure.remedy()).stream()),
+            explainsAll ? Stream.empty() : base.remedySteps().stream());
+    return base.withDetails(
+            failures.stream()
+                .map(HandshakeFailure::problem)
+                .filter(problem -> !stated.contains(problem))
+                .toList())
+        .withRemedySteps(remedy.distinct().toList());
   }
 
   /** Reports a writable service as DOWN if its published address fails. */

@@ -1,11 +1,14 @@
 package dev.mpp.view.status;
 
+import dev.mpp.core.diagnosis.Fault;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthCause;
+import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import java.util.Optional;
@@ -14,18 +17,100 @@ import java.util.Optional;
 public final class WorkInProgress {
   private WorkInProgress() {}
 
+  /** Replaces the manual remedy for errant transactions if automatic rejoin decides on them. */
+  public static Fault withRejoinRemedy(NodeSnapshot snapshot, Service service, Fault fault) {
+    ServerAddress server = fault.server().orElse(null);
+    if (server == null || fault.code() != FaultCode.ERRANT_TRANSACTIONS) {
+      return fault;
+    }
+    return describePendingRejoin(snapshot, service, fault.site(), server)
+        .map(fault::withAutomaticRemedy)
+        .or(
+            () ->
+                describeRefusedRejoin(snapshot, service, fault.site(), server)
+                    .map(fault::withRemedy))
+        .orElse(fault);
+  }
+
   /**
    * Returns what to tell an operator about a server whose errant transactions automatic rejoin is
    * checking or reverting, or empty if the operator has to act.
    */
   public static Optional<String> describePendingRejoin(
       NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
+    ServerView view = findErrantServer(snapshot, service, site, server).orElse(null);
+    if (view == null || !allowsAutomaticRevert(snapshot, service, site)) {
+      return Optional.empty();
+    }
     return findReportWithoutLoss(snapshot, service, site, server)
-        .filter(_ -> allowsAutomaticRevert(snapshot, service, site))
+        .map(report -> report.isRevertible() ? "save and revert" : "check")
+        .or(() -> Optional.of("check").filter(_ -> awaitsReport(snapshot, service, view)))
         .map(
-            report ->
-                "wait for automatic rejoin to %s the errant transactions; if this persists, see the warnings of mpp status at %s"
-                    .formatted(report.isRevertible() ? "save and revert" : "check", site));
+            step ->
+                "wait for automatic rejoin to %s the errant transactions; if this persists, see the warnings of mpp status --at %s"
+                    .formatted(step, site))
+        .or(() -> describeXaRepair(snapshot, service, site, server));
+  }
+
+  /**
+   * Returns whether the ACTIVE site is about to report on the server: on a former ACTIVE server
+   * whose successor was in sync, or on a replica whose transactions such a server has.
+   */
+  private static boolean awaitsReport(NodeSnapshot snapshot, Service service, ServerView server) {
+    return snapshot.lossReports(service).stream()
+            .noneMatch(report -> report.server().equals(server.address()))
+        && service.entry().lastActiveSite().stream()
+            .flatMap(site -> snapshot.lastKnownPool(site, service.name()).stream())
+            .flatMap(pool -> pool.losses().replacements().stream())
+            .filter(replacement -> replacement.basis() != LossEvidence.Basis.NOT_IN_SYNC)
+            .map(LossEvidence.Replacement::former)
+            .anyMatch(
+                former ->
+                    former.equals(server.address())
+                        || isCoveredBy(snapshot, service, server, former));
+  }
+
+  private static boolean isCoveredBy(
+      NodeSnapshot snapshot, Service service, ServerView replica, ServerAddress former) {
+    return snapshot.possibleLosses(service).stream().noneMatch(r -> r.server().equals(former))
+        && snapshot.sites().stream()
+            .flatMap(site -> snapshot.freshServers(site, service.name(), snapshot.takenAtNanos()))
+            .filter(view -> view.address().equals(former) && view.pollFailure().isEmpty())
+            .flatMap(view -> view.facts().stream())
+            .anyMatch(
+                facts ->
+                    replica
+                        .facts()
+                        .filter(f -> facts.executed().contains(f.executed()))
+                        .isPresent());
+  }
+
+  /** Views do not say whether the ACTIVE site has refused a repair, so the advice covers both. */
+  private static Optional<String> describeXaRepair(
+      NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
+    boolean hasErrantXa =
+        snapshot.lastKnownPool(site, service.name()).stream()
+            .flatMap(pool -> pool.losses().xaCompletions().stream())
+            .anyMatch(completion -> completion.server().equals(server) && !completion.isRepaired());
+    return service
+        .entry()
+        .lastActiveSite()
+        .filter(_ -> hasErrantXa)
+        .map(
+            active ->
+                ("MPP repairs errant XA commits itself, so first read mpp journal --kind rejoin --at %s;"
+                        + " only for what it has refused, or for other transactions, on the MPP host of %s: %s")
+                    .formatted(
+                        active, site, FaultCode.ERRANT_TRANSACTIONS.remedyFor(site, server)));
+  }
+
+  private static Optional<ServerView> findErrantServer(
+      NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
+    return snapshot
+        .lastKnownServers(site, service.name())
+        .filter(view -> view.address().equals(server) && !view.isForcedFailed())
+        .filter(view -> view.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS)
+        .findFirst();
   }
 
   /** Returns the command that repairs a server whose automatic rejoin was refused, if it was. */
@@ -39,14 +124,7 @@ public final class WorkInProgress {
   /** Returns the loss report of an errant server, unless an operator must review the server. */
   private static Optional<LossReport> findReportWithoutLoss(
       NodeSnapshot snapshot, Service service, SiteId site, ServerAddress server) {
-    boolean errant =
-        snapshot
-            .lastKnownServers(site, service.name())
-            .anyMatch(
-                view ->
-                    view.address().equals(server)
-                        && view.cause().kind() == HealthCause.Kind.ERRANT_TRANSACTIONS
-                        && !view.isForcedFailed());
+    boolean errant = findErrantServer(snapshot, service, site, server).isPresent();
     return snapshot.lossReports(service).stream()
         .filter(report -> errant && report.server().equals(server) && !report.isPossibleLoss())
         .findFirst();

@@ -3,6 +3,8 @@ package dev.mpp.view.status;
 import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
@@ -18,6 +20,7 @@ import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LoginProbeResult;
@@ -42,6 +45,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
+import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.settings.SiteSettings;
@@ -54,6 +58,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the one-line service status and its suggested remedy. */
 public class ServiceVerdictTest {
@@ -796,6 +802,54 @@ public class ServiceVerdictTest {
         healthySnapshot(withoutDeadMan(), STANDBY));
   }
 
+  @Test
+  void stoppedOrRestartedServerIsNotReportedForItsDeadManSwitch() {
+    assertTrue(withoutDeadMan().isActiveWithoutDeadMan());
+    assertFalse(
+        with(withoutDeadMan(), "pollFailure", Optional.of(PollFailure.REFUSED))
+            .isActiveWithoutDeadMan());
+    assertFalse(
+        with(ACTIVE, "facts", STANDBY.facts().map(f -> f.withDeadManWorking(false)))
+            .isActiveWithoutDeadMan());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void namesFailedHandshakeInsteadOfNetwork(boolean hasQuorum) {
+    NodeSnapshot healthy = healthySnapshot();
+    var peers = healthy.peers().stream().map(peer -> with(peer, "connected", false)).toList();
+    var links =
+        peers.stream()
+            .map(
+                peer ->
+                    new SiteView.LinkView(
+                        peer.site(),
+                        false,
+                        -1,
+                        -1,
+                        SiteView.ViewId.NONE,
+                        Optional.of(
+                            new HandshakeFailure(
+                                "TLS with " + peer.site() + " fails", "correct the clock"))))
+            .toList();
+    NodeSnapshot snapshot =
+        with(healthy, "peers", peers, "localView", with(healthy.localView(), "links", links));
+    NodeSnapshot.Service service = snapshot.services().getFirst();
+    if (!hasQuorum) {
+      service = with(service, "holdsLease", false, "leaseEndNanos", Long.MIN_VALUE);
+      snapshot =
+          with(snapshot, "leaseStoreFreshAtNanos", Long.MIN_VALUE, "services", List.of(service));
+    }
+    ServiceVerdict verdict =
+        VerdictEvaluator.evaluate(
+            snapshot, service, new OutageHistory(_ -> {}), SnapshotFixtures.NOW_NANOS);
+    assertEquals(
+        Optional.of(hasQuorum ? FaultCode.SITE_UNREACHABLE : FaultCode.QUORUM_LOST),
+        verdict.code());
+    assertContains(verdict.toSingleLine(), "TLS with site2 fails", "TLS with site3 fails");
+    assertEquals("correct the clock", verdict.remedy());
+  }
+
   private static ServerView withoutDeadMan() {
     return with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.withDeadManWorking(false)));
   }
@@ -1292,6 +1346,31 @@ public class ServiceVerdictTest {
   }
 
   @Test
+  void advisesWaitingUntilFormerActiveServerHasItsReport() {
+    assertContains(
+        remedyBeforeReport(LossEvidence.Basis.IN_SYNC), "wait for automatic rejoin to check");
+    assertContains(remedyBeforeReport(LossEvidence.Basis.NOT_IN_SYNC), "review the transactions");
+    assertContains(
+        errantRemedy(true, LossEvidence.NONE, LossEvidence.NONE), "review the transactions");
+  }
+
+  private static String remedyBeforeReport(LossEvidence.Basis basis) {
+    var replacement =
+        new LossEvidence.Replacement(
+            SnapshotFixtures.SITE2_PRIMARY, SnapshotFixtures.SITE1_PRIMARY, basis);
+    return errantRemedy(
+        true, LossEvidence.NONE.withReplacements(List.of(replacement)), LossEvidence.NONE);
+  }
+
+  @Test
+  void announcesAutomaticXaRepairBeforeManualSteps() {
+    var commit = new XaCompletion(SnapshotFixtures.SITE2_PRIMARY, "u:7", "u:6", true, false);
+    LossEvidence found = LossEvidence.NONE.withXaCompletions(List.of(commit));
+    assertTrue(errantRemedy(true, LossEvidence.NONE, found).startsWith("MPP repairs errant XA"));
+    assertFalse(errantRemedy(false, LossEvidence.NONE, found).contains("MPP repairs"));
+  }
+
+  @Test
   void givesCompleteCommandAtOtherSiteAfterRejoinIsRefused() {
     var refusal = new NodeFault(FaultCode.AUTO_REJOIN_REFUSED, Optional.empty());
     assertContains(
@@ -1302,15 +1381,27 @@ public class ServiceVerdictTest {
 
   private static String errantRemedy(
       boolean autoRejoin, LossReport.Verdict verdict, NodeFault... site2Problems) {
+    var report =
+        new LossReport(
+            SnapshotFixtures.SITE2_PRIMARY, GtidSet.parse("0-2-7"), Transactions.NONE, verdict);
+    return errantRemedy(
+        autoRejoin,
+        LossEvidence.NONE.withReports(List.of(report)),
+        LossEvidence.NONE,
+        site2Problems);
+  }
+
+  private static String errantRemedy(
+      boolean autoRejoin, LossEvidence atSite1, LossEvidence atSite2, NodeFault... site2Problems) {
     ServerView errant =
         with(
             SnapshotFixtures.healthyServer(
                 SnapshotFixtures.SITE2_PRIMARY, ServerState.FAILED_ONLINE),
             "cause",
             HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-7"));
-    var report =
-        new LossReport(errant.address(), GtidSet.parse("0-2-7"), Transactions.NONE, verdict);
-    NodeSnapshot snapshot = withSite2Pool(healthySnapshot(), "servers", List.of(errant));
+    NodeSnapshot snapshot =
+        withSite2Pool(
+            withSite2Pool(healthySnapshot(), "servers", List.of(errant)), "losses", atSite2);
     var peers =
         snapshot.peers().stream()
             .map(
@@ -1322,9 +1413,7 @@ public class ServiceVerdictTest {
             .toList();
     snapshot = with(snapshot, "peers", peers);
     NodeSnapshot.Service service = with(snapshot.services().getFirst(), "autoRejoin", autoRejoin);
-    var localView =
-        SnapshotFixtures.withPoolChanges(
-            snapshot.localView(), "losses", LossEvidence.NONE.withReports(List.of(report)));
+    var localView = SnapshotFixtures.withPoolChanges(snapshot.localView(), "losses", atSite1);
     return VerdictEvaluator.evaluate(
             with(snapshot, "localView", localView, "services", List.of(service)),
             service,

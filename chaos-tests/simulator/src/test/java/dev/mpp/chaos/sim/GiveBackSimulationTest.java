@@ -8,9 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.chaos.sim.SimServer.Stall;
 import dev.mpp.chaos.sim.base.BugSelection;
 import dev.mpp.chaos.sim.base.SimDeployment;
+import dev.mpp.core.model.PromotionBlocker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +49,20 @@ final class GiveBackSimulationTest {
     world.advance(20 * SECOND);
     assertEquals(Optional.of(active), service.writer(), this::trace);
     assertTrue(service.servers.stream().anyMatch(s -> s.sendsAcksTo(active)), this::trace);
+  }
+
+  @Test
+  void doesNotCallGiveBackFailure() {
+    deployWithBacklog(2, 1);
+    crashWhileIdle(3);
+    Set<String> seen = new TreeSet<>();
+    for (int i = 0; i < 160; i++) {
+      world.advance(50 * SimWorld.MS);
+      seen.add(describeBlockers());
+    }
+
+    assertTrue(seen.toString().contains("it has given the role back"), seen::toString);
+    assertFalse(seen.toString().contains("promotion failed"), seen::toString);
   }
 
   @Test
@@ -195,7 +214,17 @@ final class GiveBackSimulationTest {
     world.advance(70 * SECOND);
     assertEquals(Optional.empty(), service.writer(), this::trace);
     assertTrue(trace().contains(journaledReason), this::trace);
+    assertTrue(describeBlockers().contains(journaledReason), this::describeBlockers);
     assertFalse(active.promotedAtNanos() > sinceNanos, this::trace);
+  }
+
+  private String describeBlockers() {
+    return Stream.of(world.sites)
+        .flatMap(site -> site.answers().stream())
+        .flatMap(answers -> answers.snapshot().localView().pools().stream())
+        .flatMap(pool -> pool.blockers().stream())
+        .map(PromotionBlocker::description)
+        .collect(Collectors.joining("; "));
   }
 
   private String trace() {

@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * Event-loop thread only.
  */
 public final class EligibilityRule {
+  /** MPP sees the dead-man switch of a restarted server run within this time. For wording only. */
+  private static final long FIRST_DEAD_MAN_RUN_NANOS = 5_000_000_000L;
+
   /**
    * How long other sites get to claim the lease before a site whose server appears unwritable does.
    */
@@ -145,9 +148,14 @@ public final class EligibilityRule {
       blockers.addLazy(
           PromotionBlocker.Kind.PAUSED,
           () -> "the service is paused by " + pause.requestedBy() + ": " + pause.reason(),
-          "mpp resume, after checking with the operator who paused it");
+          "mpp resume " + topology.name() + ", after checking with the operator who paused it");
     }
-    if (promotionFailures.isBackingOff(nowNanos)) {
+    if (promotionFailures.isBackingOff(nowNanos) && promotionFailures.wasGivenBack()) {
+      blockers.addLazy(
+          PromotionBlocker.Kind.PROMOTION_FAILED,
+          () -> "it has given the role back, because " + promotionFailures.lastFailure(),
+          "wait for the server that is ready sooner to accept writes");
+    } else if (promotionFailures.isBackingOff(nowNanos)) {
       blockers.addLazy(
           PromotionBlocker.Kind.PROMOTION_FAILED,
           () -> "its last promotion failed: " + promotionFailures.lastFailure(),
@@ -187,7 +195,7 @@ public final class EligibilityRule {
       blockers.add(
           PromotionBlocker.Kind.PAUSED,
           "the service is paused, so only " + holder + " may become ACTIVE",
-          "bring " + holder + " back, or allow a failover with mpp resume");
+          "bring " + holder + " back, or allow a failover with mpp resume " + topology.name());
     }
     initialElection
         .firstActiveVerdict()
@@ -283,7 +291,13 @@ public final class EligibilityRule {
           "fix the cause; MPP retries within seconds");
     }
     // Checked after the login, because the dead-man switch cannot be observed without a session.
-    if (!facts.deadManWorking()) {
+    if (!facts.deadManWorking()
+        && nowNanos < candidate.polls.lastSeenDownAtNanos() + FIRST_DEAD_MAN_RUN_NANOS) {
+      blockers.addLazy(
+          PromotionBlocker.Kind.NO_DEAD_MAN,
+          () -> address + " has just started, and its dead-man switch has not run yet",
+          "wait a few seconds");
+    } else if (!facts.deadManWorking()) {
       blockers.addLazy(
           PromotionBlocker.Kind.NO_DEAD_MAN,
           () -> address + " has " + DeadManEvidence.NO_DEAD_MAN,

@@ -89,9 +89,13 @@ public final class PollEvaluator {
    * Evaluates the latest facts of any other server.
    *
    * @param activeServer empty if no reachable server is known to be ACTIVE
+   * @param repairing whether MPP would start the server's replication
    */
   public PollResult evaluateReplica(
-      LocalServerState server, Optional<ServerObservation> activeServer, long nowNanos) {
+      LocalServerState server,
+      Optional<ServerObservation> activeServer,
+      boolean repairing,
+      long nowNanos) {
     ServerFacts facts = server.polls.requireFacts();
     if (server.fence.isStalledBehindSemiSync() && facts.commitProbe().isStalledOrFailed()) {
       return new PollResult.ConnectFailure(
@@ -99,7 +103,7 @@ public final class PollEvaluator {
     }
     PollResult replicaHealth =
         new ReplicaHealthEvaluator(
-                settings.get().lagLimitSeconds(), settings.get().managedReplication())
+                settings.get().lagLimitSeconds(), settings.get().managedReplication(), repairing)
             .evaluate(
                 server, persistentStates.withAllLocalHarmlessGtids(facts), activeServer, nowNanos);
     return replicaHealth == PollResult.HEALTHY

@@ -330,7 +330,7 @@ public final class PollResultHandler {
     return mayBeWritable
         ? evaluator.evaluateActive(
             server, () -> stallFailover.hasSuccessor(server, step), step.nowNanos())
-        : evaluator.evaluateReplica(server, activeServer, step.nowNanos());
+        : evaluator.evaluateReplica(server, activeServer, !ownership.isPaused(), step.nowNanos());
   }
 
   /** Journals the server's exact errant transactions when they are found and when they change. */

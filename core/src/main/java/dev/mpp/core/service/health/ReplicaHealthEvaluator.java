@@ -23,13 +23,18 @@ import java.util.regex.Pattern;
  *
  * @param managed whether MPP assigns the sources, so that a server may briefly have none or may
  *     replicate from another replica
+ * @param repairing whether MPP starts stopped replication, which it does not in observe mode or
+ *     during a pause
  */
-public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
+public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed, boolean repairing) {
   /**
    * How long replication may be down, for example during a reconnect or role change, before it
    * counts as failed.
    */
   private static final long DISCONNECT_GRACE_NANOS = 3_000_000_000L;
+
+  /** After this many starts without success, an operator should not wait for the next one. */
+  private static final int MAX_HOPEFUL_ATTEMPTS = 3;
 
   private static final String ERRANT_FLUSH_WARNING =
       "needs mpp rejoin: it has an errant GTID from a FLUSH statement, so no"
@@ -75,7 +80,7 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
               "it will replicate when MPP has repeated its last heartbeats on ACTIVE "
                   + active.get().address()
                   + "; see the journal of that site",
-              HealthCause.NONE);
+              causeWithoutError(server));
     }
     if (awaitedHeartbeats) {
       server.health.resetReplicationGrace(); // Replication could not start until now.
@@ -93,7 +98,10 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
     if (facts.replication().isEmpty()) {
       return managed && startOrCheckGrace(server, nowNanos)
           ? PollResult.HEALTHY
-          : failure(server, "no replication source is configured", HealthCause.NONE);
+          : failure(
+              server,
+              "no replication source is configured",
+              managed ? causeWithoutError(server) : HealthCause.NONE);
     }
     ReplicationStatus status = facts.replication().get();
     return facts.isReplicating()
@@ -168,7 +176,18 @@ public record ReplicaHealthEvaluator(long lagLimitSeconds, boolean managed) {
                 ? "it cannot connect to its source " + status.source()
                 : "replication " + thread + " is not running"
             : "replication " + thread + " stopped: " + status.error(),
-        classifyError(status.error(), connecting && status.applierRunning()));
+        status.error().isEmpty() && !connecting
+            ? causeWithoutError(server)
+            : classifyError(status.error(), connecting && status.applierRunning()));
+  }
+
+  /** Returns the cause for replication that has not been started, or was stopped on purpose. */
+  private HealthCause causeWithoutError(LocalServerState server) {
+    return repairing
+            && !server.replicationRetry.needsOperator()
+            && server.replicationRetry.attempts() < MAX_HOPEFUL_ATTEMPTS
+        ? HealthCause.Kind.REPLICATION_PENDING.withDetail("")
+        : HealthCause.NONE;
   }
 
   /**

@@ -27,7 +27,7 @@ import java.util.Optional;
  */
 public final class SiteIsolation {
   private static final String REMEDY =
-      "repair the uplink of %s, or the checkpoint targets (mpp list checkpoint)";
+      "repair the uplink of %s, or the checkpoint targets (mpp list checkpoint --at %1$s)";
 
   private final SiteId localSite;
   private final LeaseClock lease;

@@ -210,6 +210,7 @@ public final class GiveBackController {
         journaledRefusalEpoch = promotion.epoch;
         String reason = "writes do not resume on %s, because %s".formatted(returned, refusal);
         journal.append(step, JournalKind.PROMOTION, promotion.address(), "WAITING", reason);
+        promotion.recordGiveBackRefusal(reason);
       }
     }
   }

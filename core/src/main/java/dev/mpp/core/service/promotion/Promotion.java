@@ -233,6 +233,8 @@ public final class Promotion {
   /** The site of the server for which the promotion was abandoned (R38). */
   private Optional<SiteId> givenBackTo = Optional.empty();
 
+  private String giveBackRefusal = "";
+
   Promotion(
       ServiceContext context,
       SemiSyncReplicaSelector replicaSelector,
@@ -319,7 +321,15 @@ public final class Promotion {
         ? "(ADOPT)"
         : stage == Stage.OTHERS && prepared && !formerWriterFenced
             ? "once the former ACTIVE server can no longer accept writes"
-            : applierWork.isEmpty() ? "(" + stage + ")" : "which " + applierWork;
+            : (applierWork.isEmpty() ? "(" + stage + ")" : "which " + applierWork)
+                + (giveBackRefusal.isEmpty() || !isApplyingRelayLog()
+                    ? ""
+                    : "; " + giveBackRefusal);
+  }
+
+  /** Records for status why the returned last writer does not get the role instead (R38). */
+  void recordGiveBackRefusal(String reason) {
+    giveBackRefusal = reason;
   }
 
   /**

@@ -162,7 +162,8 @@ public final class PromotionCoordinator implements FenceListener {
           .filter(verdict -> !verdict.promotable().contains(server.address))
           .isPresent()) {
         current.abort(
-            "the first ACTIVE server must be known to have every transaction; see mpp ready --blockers");
+            "the first ACTIVE server must be known to have every transaction; see mpp ready --blockers "
+                + topology.name());
       }
       // Check again: the site claimed the lease for its best server and with older polls.
       String risks = ConsistencyRisk.describe(lossPolicy.blockingRisks(server));
@@ -430,7 +431,8 @@ public final class PromotionCoordinator implements FenceListener {
     if (current.stage() == Promotion.Stage.FAILED) {
       // The backoff makes this site release the lease, which a local server would still need.
       if (!current.givenBackTo().equals(Optional.of(topology.localSite()))) {
-        promotionFailures.recordFailedPromotion(current.failure(), step.nowNanos());
+        promotionFailures.recordFailedPromotion(
+            current.failure(), current.givenBackTo().isPresent(), step.nowNanos());
         failedPromotion = current;
       }
       if (current.givenBackTo().isEmpty()) {

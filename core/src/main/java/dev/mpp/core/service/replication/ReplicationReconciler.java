@@ -432,6 +432,8 @@ public final class ReplicationReconciler {
         && ackMode != SemiSyncAckMode.ONCE) {
       return;
     }
+    server.replicationRetry.setNeedsOperator(
+        action instanceof ReplicationRepairRule.Wait blocked && blocked.needsOperator());
     switch (action) {
       case ReplicationRepairRule.NoAction _ -> server.replicationRetry.setWaitReason("");
       case ReplicationRepairRule.Wait wait -> recordWaitReason(wait.reason(), server, step);

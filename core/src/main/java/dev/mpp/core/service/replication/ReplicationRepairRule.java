@@ -98,8 +98,13 @@ public final class ReplicationRepairRule {
    * No command can be sent yet, or MPP has given up.
    *
    * @param reason a clause for operators
+   * @param needsOperator false if the wait ends by itself
    */
-  record Wait(String reason) implements Action {}
+  record Wait(String reason, boolean needsOperator) implements Action {
+    Wait(String reason) {
+      this(reason, false);
+    }
+  }
 
   /** Stops both replication threads. */
   record Stop(String reason) implements Action {}
@@ -215,7 +220,8 @@ public final class ReplicationRepairRule {
             || (situation.forBackups() && !situation.replica().semiSync().acknowledging()))) {
       return new Wait(
           "a backup may have stopped the SQL thread; if no backup is running, run"
-              + " START REPLICA SQL_THREAD on that server");
+              + " START REPLICA SQL_THREAD on that server",
+          true);
     }
     if (inSyncReplica) {
       return new Wait("the ACTIVE site still relies on its relay log");
@@ -251,7 +257,7 @@ public final class ReplicationRepairRule {
     GtidSet replicaExecuted = situation.replica().significantExecuted();
     ServerFacts activeFacts = situation.active().requireFacts();
     if (!replicaExecuted.isComparableTo(activeFacts.executed())) {
-      return new Wait("the ACTIVE server is a different flavor (MySQL or MariaDB)");
+      return new Wait("the ACTIVE server is a different flavor (MySQL or MariaDB)", true);
     }
     if (!hasExecuted(activeFacts, replicaExecuted)) {
       return waitForActivePosition(situation);
@@ -263,7 +269,7 @@ public final class ReplicationRepairRule {
             .map(value -> situation.replica().excludeHarmless(value.received()))
             .filter(value -> !hasExecuted(activeFacts, value));
     if (received.isPresent()) {
-      return new Wait(describeUnappliedErrant(situation.active(), received.get()));
+      return new Wait(describeUnappliedErrant(situation.active(), received.get()), true);
     }
     boolean sourceReady =
         !situation.hasIntermediateSource()
@@ -295,6 +301,7 @@ public final class ReplicationRepairRule {
 
   private static Action waitForOperator() {
     return new Wait(
-        "gave up after %d attempts; to retry, run mpp recover for it".formatted(MAX_ATTEMPTS));
+        "gave up after %d attempts; to retry, run mpp recover for it".formatted(MAX_ATTEMPTS),
+        true);
   }
 }

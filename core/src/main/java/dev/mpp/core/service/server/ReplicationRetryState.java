@@ -24,6 +24,17 @@ public final class ReplicationRetryState {
   /** The reason MPP is waiting to point the server at its desired source; empty if none. */
   private String waitReason = "";
 
+  private boolean needsOperator;
+
+  /** Returns whether the last decision was a wait that does not end by itself. */
+  public boolean needsOperator() {
+    return needsOperator;
+  }
+
+  public void setNeedsOperator(boolean needed) {
+    needsOperator = needed;
+  }
+
   public int attempts() {
     return attempts;
   }
@@ -85,5 +96,6 @@ public final class ReplicationRetryState {
     runningSinceNanos = LeaseClock.NEVER;
     downSinceNanos = LeaseClock.NEVER;
     waitReason = "";
+    needsOperator = false;
   }
 }

@@ -18,6 +18,7 @@ public final class PromotionFailures {
 
   private boolean lastPromotionFailed;
   private boolean lockConflict;
+  private boolean givenBack;
 
   private long backoffUntilNanos = LeaseClock.NEVER;
 
@@ -66,6 +67,7 @@ public final class PromotionFailures {
   private void recordFailure(String reason, long nowNanos) {
     lastFailure = reason;
     lockConflict = false;
+    givenBack = false;
     backoffUntilNanos = nowNanos + FAILURE_BACKOFF_NANOS;
   }
 
@@ -80,9 +82,15 @@ public final class PromotionFailures {
     return lockConflict;
   }
 
-  /** Records a failed promotion and starts the backoff. */
-  public void recordFailedPromotion(String reason, long nowNanos) {
+  /** Whether the last promotion was abandoned for a server that was ready sooner (R38). */
+  public boolean wasGivenBack() {
+    return givenBack;
+  }
+
+  /** Records a failed or abandoned promotion and starts the backoff. */
+  public void recordFailedPromotion(String reason, boolean isGivenBack, long nowNanos) {
     recordFailure(reason, nowNanos);
+    givenBack = isGivenBack;
     lastPromotionFailed = true;
   }
 

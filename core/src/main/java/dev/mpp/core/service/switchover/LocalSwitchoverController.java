@@ -273,7 +273,7 @@ public final class LocalSwitchoverController {
     }
     if (ownership.isExcludedByPause(address)) {
       return Optional.of(
-          "%s cannot be made ACTIVE: %s is paused; run mpp resume first"
+          "%s cannot be made ACTIVE: %s is paused; run mpp resume %2$s first"
               .formatted(address, topology.name()));
     }
     LocalServerState server = localPool.localServerOrNull(address);

@@ -44,7 +44,7 @@ final class ReplicaHealthEvaluatorTest {
 
   private static final String GAP = "0-1000101>1-99";
 
-  private final ReplicaHealthEvaluator evaluator = new ReplicaHealthEvaluator(60, false);
+  private final ReplicaHealthEvaluator evaluator = new ReplicaHealthEvaluator(60, false, true);
   private final LocalServerState server =
       new LocalServerState(SERVICE, FIRST_SERVER, TIMING, () -> 8 * SECOND);
   private FactsBuilder active = stopped("0-1-1000107");
@@ -117,6 +117,21 @@ final class ReplicaHealthEvaluatorTest {
     PollResult errant = evaluateAt(110, replica("0-1-105"));
     assertEquals(HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-1-100..105"), errant.cause());
     assertStartsWith(remedy(errant), "review the transactions: mpp server errant " + FIRST_SERVER);
+  }
+
+  @Test
+  void advisesWaitingOnlyIfMppWillStartReplication() {
+    assertHealthyAt(10, withIoThreadStopped(""));
+    assertStartsWith(remedy(assertFailsAt(14, withIoThreadStopped(""))), "wait for MPP to start");
+
+    ServerObservation source = ServerObservation.ofActive(B, REMOTE_SERVER, active.build());
+    PollResult whilePaused =
+        new ReplicaHealthEvaluator(60, false, /* repairing= */ false)
+            .evaluate(server, withIoThreadStopped("").build(), Optional.of(source), 15 * SECOND);
+    assertStartsWith(remedy(whilePaused), "fix the reported error");
+
+    server.replicationRetry.setNeedsOperator(true);
+    assertStartsWith(remedy(assertFailsAt(16, withIoThreadStopped(""))), "fix the reported error");
   }
 
   @Test

@@ -275,7 +275,7 @@ final class LogicalCopy {
         throw new IOException(
             ("%s. %s generates its own certificate, which only the client programs of MariaDB 11.4"
                     + " and later can verify. Install those, or set ssl_cert and ssl_key on the"
-                    + " server and run mpp mysql trust")
+                    + " server and run mpp mysql trust %2$s")
                 .formatted(e.getMessage(), address),
             e);
       }

@@ -35,7 +35,7 @@ public final class InitialConfigWriter {
       1. Recommended: a witness (mpp init --witness ADDRESS), a small MPP process without MySQL at a
          third location. A lost site fails over automatically within seconds.
       2. No witness (mpp init --pair). When a site is lost, the other site alerts and waits for
-         mpp takeover --force. A failed link cannot cause split brain.
+         mpp takeover SERVICE --force. A failed link cannot cause split brain.
       3. No witness, with sites[].independent-paths. A lost site fails over automatically, but a
          path that uses the inter-site link in either direction can cause split brain.
       See docs/concepts/deployments.md#topologies.
@@ -260,7 +260,7 @@ public final class InitialConfigWriter {
     if (sites.guessed()) {
       writeComment(
           "  Sites were guessed by network (/24, or /64 for IPv6). To assign them"
-              + " explicitly, run: mpp init --site NAME=HOST,HOST ...");
+              + " explicitly, run mpp init again with --force --site NAME=HOST,HOST ...");
     }
     writeComment(
         "  Each address is the host of the site's MPP node. A database host is"

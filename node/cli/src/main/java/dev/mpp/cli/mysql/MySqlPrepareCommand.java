@@ -1,8 +1,7 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.mysql.sql.StoredProcedures;
-import dev.mpp.cli.install.InstalledOptions;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.install.InstalledOptions;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServiceName;
@@ -18,6 +17,7 @@ import dev.mpp.node.mysql.check.SchemaDowngradeException;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
@@ -314,7 +314,8 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     boolean isManaged =
         missingLines.stream().anyMatch(line -> line.urgency() == Urgency.ONCE_MANAGED)
             && session.query(StoredProcedures::hasBeenManaged);
-    printOptionFileChanges(missingLines, session.optionFileSection(), isManaged, installed.isPresent());
+    printOptionFileChanges(
+        missingLines, session.optionFileSection(), isManaged, installed.isPresent());
     if (!plan.advice().isEmpty()) {
       printAndFlush("  " + plan.advice());
     }
@@ -409,12 +410,18 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
    * @param isManaged whether MPP has adopted the service, so that no line has to wait for that
    * @param areFilesKnown whether the lines have been compared with the option files
    */
-  private void printOptionFileChanges(List<OptionFileLine> missingLines, String section, boolean isManaged, boolean areFilesKnown) {
+  private void printOptionFileChanges(
+      List<OptionFileLine> missingLines, String section, boolean isManaged, boolean areFilesKnown) {
     boolean hasPrinted = false;
     for (Urgency when : Urgency.values()) {
       List<OptionFileLine> lines =
           missingLines.stream()
-              .filter(l -> when == (isManaged && l.urgency() == Urgency.ONCE_MANAGED ? Urgency.BEFORE_NEXT_RESTART : l.urgency()))
+              .filter(
+                  l ->
+                      when
+                          == (isManaged && l.urgency() == Urgency.ONCE_MANAGED
+                              ? Urgency.BEFORE_NEXT_RESTART
+                              : l.urgency()))
               .toList();
       hasPrinted |= !lines.isEmpty() && when != Urgency.RESTART_REQUIRED && !noNextSteps;
       if ((!verbose || noNextSteps) && when != Urgency.RESTART_REQUIRED) {
@@ -437,7 +444,8 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
       }
     }
     if (hasPrinted && !areFilesKnown) {
-      printLine("  This host cannot read that my.cnf; if mpp config install has run there, it has added these lines.");
+      printLine(
+          "  This host cannot read that my.cnf; if mpp config install has run there, it has added these lines.");
     }
   }
 
@@ -497,7 +505,8 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
   }
 
   /** Prints whether the server is ready for MPP and returns the exit status. */
-  private int reportReadiness(Server server, PreparationPlan plan, List<OptionFileLine> missingLines) {
+  private int reportReadiness(
+      Server server, PreparationPlan plan, List<OptionFileLine> missingLines) {
     if (plan.pendingDecision().isEmpty()
         && plan.optionFileLines().stream()
             .noneMatch(l -> l.urgency() == Urgency.RESTART_REQUIRED)) {

@@ -156,7 +156,8 @@ final class PoolChange {
           service.name() + " is in observe mode: first run mpp service manage");
     }
     if (status.hasPaused()) {
-      throw CliFailure.refused(service.name() + " is paused: first run mpp resume");
+      throw CliFailure.refused(
+          service.name() + " is paused: first run mpp resume " + service.name());
     }
     if (status.hasSwitchover()
         || listServers().stream()

@@ -2,6 +2,7 @@ package dev.mpp.cli.show;
 
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.plan.TimingReport;
 import dev.mpp.cli.terminal.CliText;
@@ -52,7 +53,6 @@ public final class ReadinessCommands {
     private BlockerReport() {}
 
     private static void print(TextPage page, PromotionBlockersReply reply) {
-      warnIfInsecure(page, reply.getInsecure());
       boolean noBlockers = reply.getBlockersCount() == 0;
       String age =
           reply.hasAgeMillis()
@@ -147,7 +147,8 @@ public final class ReadinessCommands {
         index = "1",
         paramLabel = "SITE",
         arity = "0..1",
-        description = "With --blockers: the site to explain (default: the contacted node's site).")
+        description =
+            "With --blockers: the site to explain. The default is the contacted node's site, which the text output follows with the service's other sites.")
     private String blockedSite = "";
 
     @Option(
@@ -211,10 +212,37 @@ public final class ReadinessCommands {
     private int showBlockers() {
       var request =
           PromotionBlockersRequest.newBuilder().setService(service).setSite(blockedSite).build();
-      PromotionBlockersReply reply =
-          client().anyNode().query(stub -> stub.listPromotionBlockers(request));
-      show(reply, page -> BlockerReport.print(page, reply));
+      OperatorClient client = client().anyNode();
+      PromotionBlockersReply reply = client.query(stub -> stub.listPromotionBlockers(request));
+      show(
+          reply,
+          page -> {
+            warnIfInsecure(page, reply.getInsecure());
+            BlockerReport.print(page, reply);
+            if (blockedSite.isEmpty()) {
+              queryOtherSites(client.pinToLastResponder(), reply)
+                  .forEach(other -> BlockerReport.print(page, other));
+            }
+          });
       return reply.getBlockersCount() == 0 ? 0 : CliFailure.REFUSED;
+    }
+
+    /** Messages suggest this command at every node, and the cause is often at another site. */
+    private static List<PromotionBlockersReply> queryOtherSites(
+        OperatorClient client, PromotionBlockersReply local) {
+      return client.status().getServicesList().stream()
+          .filter(status -> status.getService().equals(local.getService()))
+          .flatMap(status -> status.getAddressesList().stream())
+          .map(address -> address.getSite())
+          .filter(site -> !site.equals(local.getSite()))
+          .map(
+              site ->
+                  PromotionBlockersRequest.newBuilder()
+                      .setService(local.getService())
+                      .setSite(site)
+                      .build())
+          .map(request -> client.query(stub -> stub.listPromotionBlockers(request)))
+          .toList();
     }
 
     private int showSiteLoss() {

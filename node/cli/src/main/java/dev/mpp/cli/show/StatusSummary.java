@@ -6,6 +6,7 @@ import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
+import dev.mpp.proto.v1.PromotionBlockerKind;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Summarizes the health of each service as reported by the queried node, worst first. */
 public final class StatusSummary {
@@ -238,5 +240,20 @@ public final class StatusSummary {
         ? "%s is unreachable. Its data is from the last contact, %s ago."
             .formatted(peer.getSite(), ElapsedTime.formatMillis(peer.getLastContactAgeMillis()))
         : peer.getSite() + " has been unreachable since this node started.";
+  }
+
+  /** Lists the in-sync set, and marks a member that is known to lack data nevertheless. */
+  public static String describeInSyncSites(StatusReply reply, ServiceStatus service) {
+    return service.getInSyncSitesList().stream()
+        .map(site -> hasIncompleteData(reply, service, site) ? site + " (data incomplete)" : site)
+        .collect(Collectors.joining(", ", "in sync: ", ""));
+  }
+
+  private static boolean hasIncompleteData(StatusReply reply, ServiceStatus service, String site) {
+    return ReportedSiteView.of(reply).stream()
+        .filter(reported -> reported.view().getSite().equals(site))
+        .flatMap(reported -> reported.pool(service.getService()).stream())
+        .flatMap(pool -> pool.getBlockersList().stream())
+        .anyMatch(b -> b.getKind() == PromotionBlockerKind.PROMOTION_BLOCKER_KIND_INCOMPLETE_DATA);
   }
 }

@@ -103,7 +103,7 @@ public record CompactStatusScreen(StatusReply reply, Terminal terminal, AnsiColo
       notes.addAll(
           wrap(
               StatusSummary.qualifyIfNoQuorum(
-                  reply, "in sync: " + String.join(", ", service.getInSyncSitesList()))));
+                  reply, StatusSummary.describeInSyncSites(reply, service))));
     }
     if (!service.getFailoverPrediction().isEmpty()) {
       notes.addAll(wrap(service.getFailoverPrediction()));

@@ -204,9 +204,7 @@ public final class StatusCommand extends Subcommand.WithOutput {
       }
       if (s.getInSyncSitesCount() > 0) {
         page.paragraph(
-            2,
-            StatusSummary.qualifyIfNoQuorum(
-                reply, "in sync: " + String.join(", ", s.getInSyncSitesList())));
+            2, StatusSummary.qualifyIfNoQuorum(reply, StatusSummary.describeInSyncSites(reply, s)));
       }
       if (!s.getFailoverPrediction().isEmpty()) {
         page.paragraph(2, s.getFailoverPrediction());

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.stream.Stream;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.cli.install.FragmentInstaller.Mode;
 import dev.mpp.cli.install.InstallPlan.Ownership;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,11 +79,16 @@ class InstallPlanningTest {
 
   @Test
   void recognizesLinesThatOptionFilesAlreadyHave() throws IOException {
-    Path file = write("my.cnf", "[mysqld]\nskip_slave_start\nread-only=ON\nsync_binlog=1\nsync_binlog=0\n[client]\nlog_bin\n");
+    Path file =
+        write(
+            "my.cnf",
+            "[mysqld]\nskip_slave_start\nread-only=ON\nsync_binlog=1\nsync_binlog=0\n[client]\nlog_bin\n");
     var options = InstalledOptions.read(List.of("--defaults-file=" + file)).orElseThrow();
     assertEquals(
         List.of("skip-slave-start", "read_only=1"),
-        Stream.of("skip-slave-start", "read_only=1", "sync_binlog=1", "log_bin").filter(options::contains).toList());
+        Stream.of("skip-slave-start", "read_only=1", "sync_binlog=1", "log_bin")
+            .filter(options::contains)
+            .toList());
   }
 
   @Test

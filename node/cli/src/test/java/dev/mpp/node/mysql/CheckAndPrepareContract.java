@@ -519,7 +519,8 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
         .assertExit(0)
         .assertOutContains("'chain'@'127.0.0.0/255.0.0.0' has the required privileges");
 
-    db.executeInDialect("CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, MASTER_CONNECT_RETRY = 60");
+    db.executeInDialect(
+        "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, MASTER_CONNECT_RETRY = 60");
     CliResult slowRetry = mpp.check(db);
     assertFindings(slowRetry, "NOTICE", "CONNECT_RETRY");
     slowRetry.unwrapped().assertOutContains("MPP corrects this").assertOutOmits("CONNECT_RETRY=1");

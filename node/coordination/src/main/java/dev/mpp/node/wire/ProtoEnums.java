@@ -180,6 +180,7 @@ final class ProtoEnums {
       case UNEXPECTED_ACK -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_UNEXPECTED_ACK;
       case HOLD_DOWN -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_HOLD_DOWN;
       case MANUAL_RECOVERY -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_MANUAL_RECOVERY;
+      case REPLICATION_PENDING -> dev.mpp.proto.v1.HealthCause.HEALTH_CAUSE_REPLICATION_PENDING;
     };
   }
 

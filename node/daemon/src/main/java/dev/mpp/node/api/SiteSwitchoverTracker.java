@@ -8,6 +8,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SwitchoverPhase;
 import dev.mpp.proto.v1.SwitchoverEnd;
 import dev.mpp.view.snapshot.NodeSnapshot;
+import dev.mpp.view.status.WorkInProgress;
 import dev.mpp.view.status.WriterHealth;
 import java.time.Duration;
 import java.util.Optional;
@@ -121,7 +122,12 @@ final class SiteSwitchoverTracker implements SwitchoverTracker {
     if (phase != SwitchoverPhase.NONE && phase != SwitchoverPhase.CATCH_UP) {
       pause.begin(nowNanos);
     }
-    reporter.reportPhase(phase, site);
+    String work = WorkInProgress.describeRunningWork(snapshot, target.service());
+    if (phase == SwitchoverPhase.CATCH_UP && !running.interruptsWork() && !work.isEmpty()) {
+      reporter.reportWaitingForWork(site, work);
+    } else {
+      reporter.reportPhase(phase, site);
+    }
   }
 
   /** The outcome of a failed switchover depends on which site serves next. */

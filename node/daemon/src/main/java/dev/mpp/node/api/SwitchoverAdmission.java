@@ -175,14 +175,18 @@ final class SwitchoverAdmission {
         SwitchoverPrecondition.describeFailures(preconditions)
             .map(SwitchoverAdmission::refuse)
             .or(() -> checkReadiness(standby -> standby.site().equals(target.site())));
-    reportRunningWork(work);
+    boolean cannotBeginNow = request.dryRun() && !work.isEmpty() && !request.force();
+    if (refusal.isPresent() || !cannotBeginNow) {
+      reportRunningWork(work);
+    }
     if (refusal.isPresent()) {
       return refusal.get();
     }
     Verdict verdict = approve(false);
-    // A real switchover waits for the work, but cannot begin now.
-    return request.dryRun() && !work.isEmpty() && !request.force()
-        ? refuse(SwitchoverPrecondition.describeRunningWork(work))
+    return cannotBeginNow
+        ? refuse(
+            "the switchover could not begin now, because it would interrupt " + work,
+            "start it without --dry-run to let it begin when that work has ended, or add --force to interrupt the work")
         : verdict;
   }
 

@@ -18,6 +18,9 @@ import java.util.function.LongSupplier;
  * often it is reported in a row. Not thread-safe.
  */
 final class SwitchoverReporter implements SwitchoverAdmission.Listener {
+  /** Clients see this wait as part of the catch-up phase. */
+  private static final String WORK_PHASE = "WORK";
+
   private final SiteId target;
   private final Consumer<SwitchoverEvent> eventSink;
   private final LongSupplier elapsedNanos;
@@ -79,6 +82,14 @@ final class SwitchoverReporter implements SwitchoverAdmission.Listener {
           case TAKE_OVER -> "the target is acquiring the lease and promoting its server";
         };
     sendPhase(phase == SwitchoverPhase.NONE ? "REQUESTED" : phase.code(), site, text);
+  }
+
+  /** Reports that the ACTIVE site postpones its fence for work that the fence would interrupt. */
+  void reportWaitingForWork(SiteId site, String work) {
+    if (!lastPhase.equals(WORK_PHASE)) {
+      lastPhase = WORK_PHASE;
+      send(SwitchoverPhase.CATCH_UP.code(), site, "waiting for " + work + "; writes continue");
+    }
   }
 
   /** Reports the only phase of a service that is not fenced, such as a Galera cluster. */

@@ -68,7 +68,7 @@ record Notification(
             case DISK_FAILING, DISK_NEARLY_FULL -> Event.DISK;
             default -> Event.WARNING;
           };
-      String command = event == Event.DISK ? "df -h; dmesg" : "mpp status";
+      String command = event == Event.DISK ? "df -h; dmesg" : "mpp status --at " + site;
       return new Topic(subject, event, Optional.empty(), List.of(site), command, Optional.of(code));
     }
 

@@ -25,6 +25,7 @@ import dev.mpp.view.status.OutageHistory;
 import dev.mpp.view.status.RecentRevert;
 import dev.mpp.view.status.ServiceVerdict;
 import dev.mpp.view.status.VerdictEvaluator;
+import dev.mpp.view.status.WorkInProgress;
 import dev.mpp.view.status.WriteStatus;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -470,7 +471,9 @@ final class NotificationPlanner {
         pool.servers()
             .forEach(
                 serverView ->
-                    result.add(serverCondition(view.site(), pool, serverView, managed, nowNanos)));
+                    result.add(
+                        serverCondition(
+                            snapshot, view.site(), pool, serverView, managed, nowNanos)));
         result.addAll(networkConditions(view.site(), pool));
       }
     }
@@ -529,7 +532,7 @@ final class NotificationPlanner {
                 Event.SPLIT_BRAIN,
                 Optional.of(name),
                 senderSites,
-                "mpp journal --kind split-brain"),
+                "mpp journal --kind split-brain --at " + site),
             headline(name, faults, FaultCode.SPLIT_BRAIN),
             name + ": the split brain is resolved at " + site));
     // The incident stays open during the hold-down, so a flapping uplink is reported once.
@@ -543,7 +546,7 @@ final class NotificationPlanner {
                   Event.ISOLATED,
                   Optional.of(name),
                   senderSites,
-                  "mpp list checkpoint"),
+                  "mpp list checkpoint --at " + site),
               headline(name, faults, FaultCode.SITE_ISOLATED),
               name + ": " + site + " is no longer isolated"));
     }
@@ -742,7 +745,12 @@ final class NotificationPlanner {
    * @param managed whether MPP manages the service; if not, no failure is reported
    */
   private Condition serverCondition(
-      SiteId site, SiteView.PoolView pool, ServerView serverView, boolean managed, long nowNanos) {
+      NodeSnapshot snapshot,
+      SiteId site,
+      SiteView.PoolView pool,
+      ServerView serverView,
+      boolean managed,
+      long nowNanos) {
     ServiceName name = pool.service();
     String subject = "server/" + name + "/" + serverView.address();
     List<SiteId> senderSites = Notification.senderOrder(site, sites.get());
@@ -753,7 +761,13 @@ final class NotificationPlanner {
                 fault ->
                     serverView.state().isFailed()
                         || (serverView.state() == ServerState.UNKNOWN && fault.isFailure()))
-            .findFirst();
+            .findFirst()
+            .map(
+                fault ->
+                    snapshot
+                        .findService(name)
+                        .map(service -> WorkInProgress.withRejoinRemedy(snapshot, service, fault))
+                        .orElse(fault));
     return new Condition(
         new Topic(
             subject,

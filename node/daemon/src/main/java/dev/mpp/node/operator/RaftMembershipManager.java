@@ -91,7 +91,7 @@ public record RaftMembershipManager(
                 "",
                 entry.getValue(),
                 false,
-                "in mpp.yml but not a voting node: run mpp node add"));
+                "in mpp.yml but not a voting node: run mpp node add " + entry.getKey()));
       }
     }
     return result;
@@ -181,7 +181,7 @@ public record RaftMembershipManager(
       return "not in mpp.yml";
     }
     return replacementStorageId(member)
-        .map(s -> "has new, non-voting storage " + s + ": run mpp node replace")
+        .map(s -> "has new, non-voting storage " + s + ": run " + replaceCommand(member.site()))
         .or(() -> nonVotingReason(member.site()))
         .orElse(address.equals(member.address()) ? "" : "mpp.yml has the address " + address);
   }
@@ -230,7 +230,8 @@ public record RaftMembershipManager(
         newVoters.add(requireJoinableMember(request.site()));
       }
       case REPLACE -> {
-        refuseIf(existing.isEmpty(), request.site() + " does not vote: mpp node add");
+        refuseIf(
+            existing.isEmpty(), request.site() + " does not vote: mpp node add " + request.site());
         Member next = requireJoinableMember(request.site());
         refuseIf(
             existing.map(member -> member.id().equals(next.id())).orElse(false),

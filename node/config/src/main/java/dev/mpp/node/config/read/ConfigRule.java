@@ -178,7 +178,7 @@ enum ConfigRule {
       "@ has more than two servers, so replication is managed by default, but"
           + " replication-account is missing",
       "add replication-account: {user: repl, password-file: FILE} and run mpp"
-          + " mysql prepare; if rpo is not zero, you can instead set \"replication:"
+          + " mysql prepare --all; if rpo is not zero, you can instead set \"replication:"
           + " circular\" and configure replication yourself"),
   RETRY_INTERVAL_TOO_LONG(
       "retry-interval",

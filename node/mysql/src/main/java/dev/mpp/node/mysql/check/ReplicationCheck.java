@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.core.check.Severity;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.check.Finding.Fix;
+import dev.mpp.core.check.Severity;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.check.ServerCheck.ServerUsage;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
@@ -149,7 +149,8 @@ final class ReplicationCheck implements Check {
       CheckContext context,
       Requirements requirements,
       ReplicationChannel channel,
-      List<String> others) throws SQLException {
+      List<String> others)
+      throws SQLException {
     String source = channel.sourceHostAndPort();
     String using = Rows.text(channel.row(), "Using_Gtid");
     boolean isManaged = requirements.replication().isPresent();
@@ -160,8 +161,10 @@ final class ReplicationCheck implements Check {
           Finding.error(
                   CheckId.SOURCE,
                   "replication from " + source + " does not use GTID",
-                  isAdopted ? MANAGED_REMEDY : changeSourceRemedy(
-                      context, channel, "MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"))
+                  isAdopted
+                      ? MANAGED_REMEDY
+                      : changeSourceRemedy(
+                          context, channel, "MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"))
               .withFix(Fix.ENABLE_GTID));
     } else if (context.isMariaDb() && !using.equals("Slave_Pos")) {
       context.add(
@@ -178,7 +181,7 @@ final class ReplicationCheck implements Check {
               isAdopted
                   ? MANAGED_REMEDY
                   : changeSourceRemedy(context, channel, "MASTER_HOST=…", "SOURCE_HOST=…")
-                  + ", or use the same address in mpp.yml"));
+                      + ", or use the same address in mpp.yml"));
     } else {
       context.add(Finding.passed(CheckId.SOURCE, "replicates from " + source + " using GTID"));
     }
@@ -199,7 +202,8 @@ final class ReplicationCheck implements Check {
               isManaged && !context.isMariaDb(),
               RETRY_COUNT,
               "the replica gives up after " + retries + " attempts to reach its source",
-              changeSourceRemedy(context, channel, "MASTER_RETRY_COUNT=86400", "SOURCE_RETRY_COUNT=86400")));
+              changeSourceRemedy(
+                  context, channel, "MASTER_RETRY_COUNT=86400", "SOURCE_RETRY_COUNT=86400")));
     }
     long delay = Rows.number(channel.row(), "SQL_Delay");
     if (delay > 0 && requirements.usage() != ServerUsage.READ_ONLY) {

@@ -154,7 +154,8 @@ public final class ServerCheck {
             return new Report(context.readIdentity(), context.findings());
           });
     } catch (IOException e) {
-      String remedy = "; grant that privilege or, for the manager account, run mpp mysql prepare";
+      String remedy =
+          "; grant that privilege or, for the manager account, run mpp mysql prepare --all";
       throw e.getCause() instanceof SQLException cause && ServerError.DENIED.matches(cause)
           ? session.wrapFailure(cause, remedy)
           : e;

@@ -70,7 +70,7 @@ final class SettingCheck implements Check {
               check,
               "is %s after every restart because of SET PERSIST: %s"
                   .formatted(settings.persistedValue(setting.name()), setting.consequence()),
-              "RESET PERSIST %s (or run mpp mysql prepare), and set %s in my.cnf"
+              "RESET PERSIST %s (or run mpp mysql prepare --all), and set %s in my.cnf"
                   .formatted(setting.name(), setting.optionLine())));
     } else if (!setting.isCorrect() && settings.isDeferredUntilManaged(setting)) {
       context.add(

@@ -236,7 +236,7 @@ final class ApplicationLoginBlocker {
       return Rows.text(Rows.queryRow(connection, call, account.user(), account.host()), "verdict");
     } catch (SQLException e) {
       if (ServerError.NO_PROCEDURE.matches(e)) {
-        return "accounts not locked (run mpp mysql prepare: " + e.getMessage() + ")";
+        return "accounts not locked (" + e.getMessage() + "; run mpp mysql prepare --all)";
       }
       if (ServerError.READ_ONLY.matches(e)) {
         return "accounts not locked (the server was read-only already)";

@@ -382,7 +382,8 @@ final class ServerReplication {
           throw e;
         }
         log.warn(
-            "cannot enable or disable semi-sync ACKs: run mpp mysql prepare ({})", e.getMessage());
+            "cannot enable or disable semi-sync ACKs: run mpp mysql prepare --all ({})",
+            e.getMessage());
       }
     }
   }

@@ -43,7 +43,7 @@ public final class ZoneFile {
    */
   private static final int MAX_EXTRA_RECORDS = 1_000;
 
-  private static final int MAX_EXTRA_BYTES = 1 << 20;
+  public static final int MAX_EXTRA_BYTES = 1 << 20;
 
   /** Applies to all files combined, counting every inclusion. */
   private static final int MAX_TOTAL_BYTES = 4 << 20;

@@ -114,7 +114,10 @@ public record Daemon(
       return EXIT_INVALID_CONFIG;
     }
     Optional<String> problem =
-        findMissingInstanceName(config).or(() -> HeapRequirement.findShortage(config));
+        findMissingInstanceName(config)
+            .or(() -> SiteReportSize.findError(config))
+            .or(() -> HeapRequirement.findShortage(config));
+    SiteReportSize.findWarning(config).filter(_ -> problem.isEmpty()).ifPresent(LOG::warn);
     problem.ifPresent(Daemon::printError);
     return problem.isPresent() ? EXIT_INVALID_CONFIG : run(config, servers);
   }
@@ -152,6 +155,7 @@ public record Daemon(
     }
     Optional<String> problem =
         findUnusableStorage(loaded.config(), /* readJournal= */ true)
+            .or(() -> SiteReportSize.findError(loaded.config()))
             .or(() -> restart ? findMissingStartOption(loaded.config()) : Optional.empty());
     if (problem.isPresent()) {
       printError("the node would not start: " + problem.get());
@@ -168,6 +172,8 @@ public record Daemon(
         .ifPresent(warnings::add);
     // Only a warning, because the node may be started with a larger heap than this command.
     HeapRequirement.findShortage(loaded.config())
+        .ifPresent(reason -> warnings.add("warning: " + reason));
+    SiteReportSize.findWarning(loaded.config())
         .ifPresent(reason -> warnings.add("warning: " + reason));
     findMissingInstanceName(loaded.config())
         .ifPresent(reason -> warnings.add("warning: " + reason));

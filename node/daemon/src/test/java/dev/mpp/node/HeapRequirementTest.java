@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class HeapRequirementTest {
   @Test
-  void refusesServicesBeyondHeapAndRecommendsOneThatSuffices() {
+  void refusesServersBeyondHeapAndRecommendsOneThatSuffices() {
     assertEquals(Optional.empty(), HeapRequirement.findShortage(2_730, 256 << 20));
     assertContains(
         HeapRequirement.findShortage(2_731, 256 << 20).orElseThrow(), "at most 2730", "-Xmx2731m");

@@ -72,7 +72,7 @@ final class TopologyDiscovery implements AutoCloseable {
           List.of(),
           Finding.error(
               TOO_MANY,
-              "discovery stopped at the limit of " + MAX_SERVERS + " servers",
+              "discovery stopped, because it found more than " + (MAX_SERVERS - 1) + " servers",
               "run mpp init for one service at a time, or write the file manually"));
     }
     members.forEach(this::resolveToIpAddress);
@@ -146,7 +146,7 @@ final class TopologyDiscovery implements AutoCloseable {
   /** Inspects an address not seen before. An already known server gains it as an alias. */
   private void visit(ServerAddress address) {
     try {
-      if (findByAddress(address).isEmpty()) {
+      if (members.size() < MAX_SERVERS && findByAddress(address).isEmpty()) {
         SurveyedServer unused = inspect(address);
       }
     } catch (IOException e) {
@@ -191,7 +191,8 @@ final class TopologyDiscovery implements AutoCloseable {
    */
   private void locateReplica(
       SurveyedServer source, DiscoveredServer details, DiscoveredServer.Replica replica) {
-    if (members.stream().anyMatch(m -> isReplica(m, source, replica))) {
+    if (members.size() >= MAX_SERVERS
+        || members.stream().anyMatch(m -> isReplica(m, source, replica))) {
       return;
     }
     int port = replica.port() == 0 ? source.address().port() : replica.port();

@@ -13,6 +13,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A secret read from a file, environment variable or command. It is re-read when its file changes
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The value never appears in {@link #toString}, reports or logs. Thread-safe.
  */
 public final class Secret implements PasswordSource {
+  private static final Logger LOG = LoggerFactory.getLogger(Secret.class);
   private static final long INITIAL_BACKOFF_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long MAX_BACKOFF_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long REFRESH_INTERVAL_NANOS = Duration.ofMinutes(10).toNanos();
@@ -37,6 +40,11 @@ public final class Secret implements PasswordSource {
      */
     default @Nullable Object version() throws IOException {
       return null;
+    }
+
+    /** Returns a warning about a newly read value that the configuration's check cannot give. */
+    default Optional<String> findWarning(String value) {
+      return Optional.empty();
     }
 
     /** Returns whether reading starts an external process. */
@@ -263,6 +271,10 @@ public final class Secret implements PasswordSource {
       Object version = source.version();
       String text = source.read();
       LogSanitizer.registerSecret(this, text);
+      Value before = value;
+      if (before == null || !before.text().equals(text)) {
+        source.findWarning(text).ifPresent(LOG::warn);
+      }
       value = new Value(text, version);
       problem = "";
       return text;

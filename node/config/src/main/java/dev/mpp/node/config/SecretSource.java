@@ -23,6 +23,10 @@ public final class SecretSource {
     WHOLE
   }
 
+  /** The character stays in the secret, because a server's account may have been given it. */
+  public static final String STRAY_CHARACTER_REMEDY =
+      "if mpp mysql prepare has set this password, replace it with mpp mysql rotate-password; otherwise, remove the character";
+
   private static final long COMMAND_TIMEOUT_SECONDS = 5;
   private static final int MAX_FILE_BYTES = 1 << 20;
   private static final int BYTE_ORDER_MARK = 0xFEFF;
@@ -76,6 +80,17 @@ public final class SecretSource {
         process.destroyForcibly();
         children.forEach(ProcessHandle::destroyForcibly);
       }
+    }
+
+    /** The configuration's check runs no command, so it has not seen the output. */
+    @Override
+    public Optional<String> findWarning(String value) {
+      return findStrayCharacter(value)
+          .filter(_ -> shape == Shape.FIRST_LINE)
+          .map(
+              character ->
+                  "the output of %s has %s that counts as part of the secret (%s)"
+                      .formatted(commandLine.getFirst(), character, STRAY_CHARACTER_REMEDY));
     }
 
     @Override

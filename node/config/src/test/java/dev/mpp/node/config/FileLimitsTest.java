@@ -9,8 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.mpp.access.TokenFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +59,33 @@ class FileLimitsTest {
 
   private String findProblems(String text) {
     return assertThrows(ConfigException.class, () -> ConfigFixtures.load(dir, text))
+        .problems()
+        .toString();
+  }
+
+  @Test
+  void dnsRecordsEndAtThousandRecordsAndOneMebibyte() throws Exception {
+    Path file = dir.resolve("extra.zone");
+    String records =
+        IntStream.range(0, 1_000)
+            .mapToObj("h%d 60 IN A 192.0.2.1\n"::formatted)
+            .collect(Collectors.joining());
+    Files.writeString(file, records + "\n".repeat(MIB - records.length()));
+    var _ = ConfigFixtures.withDns(dir, "records: extra.zone");
+
+    Files.writeString(file, records + "last 60 IN A 192.0.2.1\n");
+    assertContains(findDnsProblems(), "limit of 1000");
+    Files.writeString(file, "\n".repeat(MIB + 1));
+    assertContains(findDnsProblems(), "larger than 1 MiB");
+    try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+      sparse.setLength(3L << 30);
+    }
+    assertContains(findDnsProblems(), "larger than 1 MiB");
+  }
+
+  private String findDnsProblems() {
+    return assertThrows(
+            ConfigException.class, () -> ConfigFixtures.withDns(dir, "records: extra.zone"))
         .problems()
         .toString();
   }

@@ -148,4 +148,20 @@ final class SecretIT {
     ConfigFixtures.writeSecret(directory, "second", "rw-------");
     assertEquals("first", secret.reveal());
   }
+
+  @Test
+  void keepsByteOrderMarkInOutputOfCommandAndWarns() throws Exception {
+    replaceAtomically(dir.resolve("password"), "\uFEFFhunter2\n");
+    List<String> command = List.of("cat", "password");
+    var source = new SecretSource.CommandSource(command, dir, Shape.FIRST_LINE);
+    String value = new Secret("command cat", source).reveal();
+    assertEquals("\uFEFFhunter2", value);
+    String warning = source.findWarning(value).orElseThrow();
+    assertContains(warning, "the output of cat has a byte order mark");
+    assertFalse(warning.contains("hunter2"));
+
+    assertEquals(Optional.empty(), source.findWarning("hunter2"));
+    var keys = new SecretSource.CommandSource(command, dir, Shape.WHOLE);
+    assertEquals(Optional.empty(), keys.findWarning("key \"a\" {\n};\n"));
+  }
 }

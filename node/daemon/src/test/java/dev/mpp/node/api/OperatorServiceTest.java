@@ -195,6 +195,29 @@ final class OperatorServiceTest {
   }
 
   @Test
+  void journalPageEndsAtThousandEntries() {
+    control.appendJournalEntries("test", 0, 1_000);
+    var request = JournalRequest.newBuilder().setMax(1_001).build();
+    assertEquals(1_000, stub().readJournal(request).getEntriesCount());
+  }
+
+  @Test
+  void shortensReasonAndRefusesRequestBeyondOneMebibyte() {
+    OperatorRequest.Builder request = recoverRequest("10.1.0.2").toBuilder();
+    int overhead = request.setReason("x".repeat(1 << 20)).build().getSerializedSize() - (1 << 20);
+    OperatorRequest largest = request.setReason("x".repeat((1 << 20) - overhead)).build();
+    var _ = stub().execute(largest);
+    var recover = (SiteEvent.OperatorRecover) control.submittedEvents.getFirst();
+    assertEquals("x".repeat(500) + "…", recover.reason());
+
+    assertThrowsWithMessage(
+        StatusRuntimeException.class,
+        () -> stub().execute(request.setReason(largest.getReason() + "x").build()),
+        "RESOURCE_EXHAUSTED");
+    assertEquals(1, control.submittedEvents.size());
+  }
+
+  @Test
   void watchDeliversEachEventOnce() {
     control.appendJournalEntry("start", "before the follower", "");
     Iterator<WatchEvent> events = stub().watch(WatchRequest.newBuilder().setAfter(0).build());

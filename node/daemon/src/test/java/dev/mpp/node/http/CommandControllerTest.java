@@ -285,6 +285,14 @@ final class CommandControllerTest {
   }
 
   @Test
+  void commandBodyEndsAt8192Characters() throws IOException {
+    CONTROL.nextResults = FakeNodeControl.done("checked again");
+    String largest = "%-8192s".formatted("{\"server\":\"10.1.0.2:3306\"}");
+    postAsAdmin("recover", largest).assertStatus(200);
+    postAsAdmin("recover", largest + " ").assertStatus(413, "limited to 8192 characters");
+  }
+
+  @Test
   void loginEndsSessionWhoseCookieItReplaces() throws IOException {
     String cookie = login(AccessRole.OPERATOR)[0];
     request("POST", "session", JSON_CONTENT_TYPE + cookie, "{\"token\":\"mistyped\"}");

@@ -6,10 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests journal pruning. */
@@ -90,6 +94,24 @@ class JournalRetentionTest {
     try (NodeStore store = open()) {
       store.prune(NINETY_DAYS, NOW_MILLIS + 36_500 * DAY_MILLIS);
       assertEquals(1_701, store.readJournal(0, 1).getFirst().sequence());
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  @Timeout(300)
+  void prunesJournalJustAboveDefaultSize() throws Exception {
+    long limitBytes = 256 << 20;
+    try (NodeStore store = open()) {
+      while (Files.size(dir.resolve("mpp.db")) <= limitBytes + (1 << 20)) {
+        append(store, 1_000, NOW_MILLIS, "x".repeat(500));
+      }
+      JournalRetention retention = new JournalRetention(Duration.ofDays(36_500), limitBytes);
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> !store.prune(retention, NOW_MILLIS));
+      long oldest = store.readJournal(0, 1).getFirst().sequence();
+      assertTrue(oldest > 1 && oldest < store.lastSequence() / 4, "the oldest entry: " + oldest);
     }
   }
 }

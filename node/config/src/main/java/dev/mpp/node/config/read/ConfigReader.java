@@ -471,6 +471,14 @@ final class ConfigReader {
       return "";
     }
     try {
+      // The parser counts characters, which have up to three bytes each.
+      if (Files.size(file) > 3L * ZoneFile.MAX_EXTRA_BYTES) {
+        dns.reportError(
+            "records",
+            "@ is " + file + ", which is larger than 1 MiB",
+            "move the records to a separate delegated zone");
+        return "";
+      }
       String text = Utf8Text.read(file);
       var unused = ZoneFile.parseExtraRecords(file.toString(), text, zone + ".");
       return text;

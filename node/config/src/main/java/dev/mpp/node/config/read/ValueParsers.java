@@ -630,7 +630,6 @@ final class ValueParsers {
     return false;
   }
 
-  /** The character stays in the secret, because a server's account may have been given it. */
   private static void warnAboutStrayCharacter(
       ConfigBlock block, String sourceKey, String origin, String secret) {
     SecretSource.findStrayCharacter(secret)
@@ -640,8 +639,7 @@ final class ValueParsers {
                     sourceKey,
                     "@ refers to %s, which has %s that counts as part of the secret"
                         .formatted(origin, character),
-                    "if mpp mysql prepare has set this password, replace it with mpp mysql"
-                        + " rotate-password; otherwise, remove the character"));
+                    SecretSource.STRAY_CHARACTER_REMEDY));
   }
 
   /**

@@ -249,8 +249,9 @@ public final class ServerTraitsReader {
       traitsByKind.remove(kind);
       String description =
           kind.externalName().toLowerCase(Locale.ROOT)
-              + "s, of which there are more than "
-              + MAX_ROWS;
+              + "s, of which there are "
+              + MAX_ROWS
+              + " or more";
       traitsOf(Kind.NOT_COMPARED).put(description, "compare them manually if needed");
     }
     removeExpectedAccountDifferences();

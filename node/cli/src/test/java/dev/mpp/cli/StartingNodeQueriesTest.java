@@ -23,6 +23,6 @@ final class StartingNodeQueriesTest extends CliTestBase {
 
     mpp("list site").assertOutContains("CONNECTING").assertOutOmits("UNREACHABLE");
     mpp("ready --blockers %s site2", SERVICE).assertOutContains("site2 is not connected yet");
-    mpp("status").assertOutContains("node-starting");
+    mpp("status").assertOutContains("node-starting").assertOutOmits("unreachable");
   }
 }

@@ -236,6 +236,9 @@ public final class StatusSummary {
   }
 
   private static String describeUnreachablePeer(PeerStatus peer) {
+    if (peer.getConnecting()) {
+      return "This node has just started and is connecting to " + peer.getSite() + ".";
+    }
     return peer.hasLastContactAgeMillis()
         ? "%s is unreachable. Its data is from the last contact, %s ago."
             .formatted(peer.getSite(), ElapsedTime.formatMillis(peer.getLastContactAgeMillis()))

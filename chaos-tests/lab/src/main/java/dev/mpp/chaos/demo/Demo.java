@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Sets up the demo, a lab on loopback with persistent data, and checks its prerequisites. */
@@ -65,11 +66,25 @@ public final class Demo {
       int servers,
       Optional<Path> serverHome,
       LabConsole console) {
+    return prepare(folder, portOffset, servers, serverHome, console, UnaryOperator.identity());
+  }
+
+  /** Prepares a demo whose topology a test adjusts. */
+  static Lab prepare(
+      LabDirectory folder,
+      int portOffset,
+      int servers,
+      Optional<Path> serverHome,
+      LabConsole console,
+      UnaryOperator<LabTopology> adjust) {
     if (servers < 1 || servers > 3) {
       throw new LabException("--servers must be 1 to 3, but is " + servers);
     }
     LabTopology topology =
-        LabTopology.demo(LabPorts.demo(portOffset)).withServers(servers).withManagedReplication();
+        adjust.apply(
+            LabTopology.demo(LabPorts.demo(portOffset))
+                .withServers(servers)
+                .withManagedReplication());
     InstalledServer server = HostRequirements.findServer(serverHome);
     requireUsableFolder(folder);
     requireCurrentDataFormat(folder);

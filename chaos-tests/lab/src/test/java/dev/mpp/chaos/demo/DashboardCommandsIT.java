@@ -46,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DashboardCommandsIT {
+  private static final DashboardScheme SCHEME = DashboardScheme.selected();
   private static final LabPorts PORTS = LabPorts.demo(9_560);
   private static final LabTopology TOPOLOGY =
       LabTopology.demo(PORTS).withManagedReplication().withExtraConfig("    site-failback: auto");
@@ -65,7 +66,7 @@ class DashboardCommandsIT {
         new Lab(
             new LabDirectory(folder),
             new LabConsole(System.out),
-            TOPOLOGY,
+            SCHEME.applyTo(TOPOLOGY, folder),
             Optional.empty(),
             HostRequirements.findServer(Optional.empty()),
             _ -> Program.installed(List.of("-XX:TieredStopAtLevel=1")));
@@ -92,7 +93,8 @@ class DashboardCommandsIT {
     page.context().clearCookies();
     // On a busy machine, the page would otherwise move to a site where the user has no session.
     page.context().route("**/dashboard/icon.svg*", route -> route.abort());
-    page.navigate("http://%s:%d/".formatted(SITE2.address(), PORTS.http()));
+    SCHEME.grantAccess(page, lab, SITE2);
+    page.navigate(SCHEME.url(lab, SITE2));
     assertThat(page.locator("#writes .level")).containsText("site1");
     assertThat(page.locator("#resilience .level")).hasText("Yes");
   }
@@ -103,8 +105,10 @@ class DashboardCommandsIT {
     assertThat(button("Drain site1…")).isEnabled();
     logIn(DashboardIT.createToken(lab, SITE2, "victor", "viewer"));
     assertThat(page.locator("#action .actions")).hasText("Your role, viewer, cannot run commands.");
-    button("Log out").click();
-    assertThat(button("Drain site1…")).isEnabled();
+    if (SCHEME == DashboardScheme.HTTP) {
+      button("Log out").click();
+      assertThat(button("Drain site1…")).isEnabled();
+    }
   }
 
   @Test
@@ -199,10 +203,12 @@ class DashboardCommandsIT {
   }
 
   private void logIn(String token) {
-    button("Log in").click();
+    // Over HTTPS, the login dialog opens by itself after a logout.
+    button(SCHEME == DashboardScheme.HTTP ? "Log in" : "Log out").click();
     page.locator("input[name=token]").fill(token);
     page.keyboard().press("Enter");
     assertThat(button("Log out")).isVisible();
+    assertThat(page.locator("#main")).isVisible();
   }
 
   /** Opens a command's dialog, again if the deployment is not ready for the command yet. */

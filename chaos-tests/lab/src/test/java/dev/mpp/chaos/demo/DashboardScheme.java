@@ -8,12 +8,14 @@ import com.microsoft.playwright.options.RequestOptions;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabPorts;
 import dev.mpp.chaos.lab.LabSite;
+import dev.mpp.chaos.lab.LabTopology;
 import dev.mpp.chaos.process.SystemCommands;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /** The two ways in which a browser reaches a lab's dashboards. */
@@ -37,6 +39,13 @@ enum DashboardScheme {
     SystemCommands.execute(List.of(request.split(" ")), Map.of(), folder, "").orFail("openssl");
     return "https:\n  port: %d\n  certificate: ../web.crt\n  key: ../web.key"
         .formatted(HTTPS.port(ports));
+  }
+
+  /** Returns the topology with the configuration that this scheme needs. */
+  LabTopology applyTo(LabTopology topology, Path folder) {
+    return this == HTTP
+        ? topology
+        : topology.withExtraConfig(prepareHttps(folder, topology.ports()));
   }
 
   /** Creates an access token at a site, and returns its secret. */
@@ -68,6 +77,17 @@ enum DashboardScheme {
         .atMost(Duration.ofMinutes(2))
         .ignoreExceptions()
         .until(() -> page.request().get(url(lab, site)).ok());
+  }
+
+  /**
+   * Waits until the page can read the site, and logs in as an operator if reading needs a login.
+   */
+  void grantAccess(Page page, Lab lab, LabSite site) {
+    awaitListening(page, lab, site);
+    if (this == HTTPS && !page.request().get(url(lab, site) + "api/v1/session").ok()) {
+      String user = "user-" + UUID.randomUUID().toString().substring(0, 4);
+      logIn(page, lab, site, createToken(lab, site, user, "operator"));
+    }
   }
 
   /** Gives the page's browser a session at the site, without the login dialog. */

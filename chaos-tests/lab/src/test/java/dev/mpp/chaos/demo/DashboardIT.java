@@ -187,6 +187,7 @@ class DashboardIT {
     assertThat(page.locator("#main"))
         .not()
         .containsText(Pattern.compile("cannot write|not writable|cannot vote", CASE_INSENSITIVE));
+    assertThat(page.locator("#action .actions > button:enabled")).hasCount(0);
     assertThat(page.locator(".chart canvas").first()).isVisible();
     browser.inspect(name + "-at-" + isolated.label());
     assertFalse(isOutageShaded());
@@ -222,7 +223,35 @@ class DashboardIT {
       assertThat(page.locator("#topology .region:not(:has(.writer)) .region-state"))
           .containsText(Pattern.compile("Region (east|west) "));
       inspectService("regions");
+
+      browser.replayStatus(copyStandbySiteIntoEachRegion());
+      assertThat(regions.first().locator(".site")).hasCount(2);
+      assertThat(regions.last().locator(".site")).hasCount(2);
+      assertThat(page.locator("#connectors .replication")).hasCount(3);
+      browser.inspect("regions-of-two-sites");
     }
+  }
+
+  /** Returns the current status with four sites, because the loopback lab has room for only two. */
+  private String copyStandbySiteIntoEachRegion() {
+    return (String)
+        page.evaluate(
+            """
+            async () => {
+              const status = await (await fetch("api/v1/status")).json();
+              const [{verdict, addresses, activeSite}] = status.services;
+              const standby = [status.local, ...status.peers.map(({view}) => view)].find(view => !view.witness && view.site !== activeSite);
+              verdict.regions.forEach((region, i) => {
+                const [site, host] = [`site${i + 3}`, `127.0.${i + 4}.1`];
+                const view = {...structuredClone(standby), site};
+                view.pools[0].servers[0].host = host;
+                status.peers.push({site, witness: false, stale: false, view});
+                addresses.push({site, addresses: [host]});
+                region.sites.push(site);
+              });
+              return JSON.stringify(status);
+            }
+            """);
   }
 
   @Test
@@ -234,12 +263,14 @@ class DashboardIT {
       open(first);
       try (Workload _ = startClients(demo)) {
         assertAnswers("OK", first, "Yes");
+        open(first); // The page leaves a node that is slow to respond while it starts.
+        assertThat(page.locator("#queried-site")).hasText("Connected to " + first.label());
         demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, first);
         demo.control(ProcessKind.Action.KILL, ProcessKind.NODE, LabSite.WITNESS);
         assertThat(page.locator("#queried-site"))
             .containsText(first.label() + "'s node is unreachable");
         assertThat(page.locator("article h2")).containsText("failsafe mode");
-        assertAnswers("DEGRADED", first, "No");
+        assertAnswers("DEGRADED", first, "Unknown"); // The queried node has no quorum.
         assertThat(page.locator(".summary"))
             .containsText("MPP node at " + first.label() + " is unreachable");
         assertThat(page.locator("#writes")).containsText("writes continue");
@@ -425,11 +456,14 @@ class DashboardIT {
 
   /** Opens a site's dashboard as soon as its node is listening. */
   private void open(LabSite site) {
+    String url = "http://%s:%d/".formatted(site.address(), PORTS.http());
+    // Chromium reloads a page that failed to load, which would interrupt the next navigation.
     await()
         .pollInSameThread()
         .atMost(Duration.ofMinutes(2))
         .ignoreExceptions()
-        .until(() -> page.navigate("http://%s:%d/".formatted(site.address(), PORTS.http())).ok());
+        .until(() -> page.request().get(url).ok());
+    page.navigate(url);
   }
 
   private Locator siteBox(LabSite site) {

@@ -343,11 +343,14 @@ export function listWarnings(status, services) {
 /** Lists the sites that can be drained or returned in principle, with any obstacle to a drain now. */
 export function listSiteActions(sites, services) {
   const movable = services.filter(service => !service.observed && service.addresses.length > 1);
+  // A node that does not know where writes go cannot preview which services a drain would move.
+  const blind = movable.every(service => service.obstacle && service.writes.level === "UNKNOWN") ? movable[0] : undefined;
   const hasServers = site => movable.some(service => service.addresses.some(entry => entry.site === site));
   return sites.filter(({site, maintenanceMode}) => maintenanceMode || hasServers(site)).map(({site, maintenanceMode}) => {
     const active = movable.filter(service => service.activeSite === site);
     const isStuck = active.length && active.every(service => !service.paused && service.switchoverTargets.every(target => target.obstacle));
-    return {site, maintenanceMode, activeServices: active.map(service => service.service), obstacle: isStuck ? "no other site can take over" : ""};
+    const obstacle = blind?.obstacle ?? (isStuck ? "no other site can take over" : "");
+    return {site, maintenanceMode, activeServices: active.map(service => service.service), obstacle};
   });
 }
 

@@ -68,6 +68,9 @@ final class BugScript {
           case REUSED_GTIDS ->
               script ->
                   new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);
+          case UNKNOWN_IS_OUTAGE, STALE_PROMISE, NEEDLESS_UNKNOWN -> BugScript::isolateStandbySite;
+          case STALE_WRITER -> BugScript::crashSettledActive;
+          case ENDLESS_WAIT -> BugScript::crashActiveAndStayPaused;
           default -> null;
         });
   }
@@ -237,6 +240,21 @@ final class BugScript {
     world.faults.crash(active);
     world.advance(15_000 * MS);
     new SimOperator(world).pause(activeSite, active.service, false);
+  }
+
+  private void crashActiveAndStayPaused() {
+    new SimOperator(world).pause(activeSite, active.service, true);
+    crashSettledActive();
+  }
+
+  private void crashSettledActive() {
+    world.advance(VerdictChecker.SETTLING_NANOS);
+    world.faults.crash(active);
+  }
+
+  private void isolateStandbySite() {
+    world.advance(VerdictChecker.SETTLING_NANOS);
+    isolate(otherSite);
   }
 
   private void restoreBackupOnOnlyServer() {

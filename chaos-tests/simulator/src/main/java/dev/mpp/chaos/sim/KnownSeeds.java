@@ -76,7 +76,7 @@ public final class KnownSeeds implements Callable<Integer> {
         Stream.ofNullable(recorded.getProperty(bug.optionValue())).mapToLong(Long::parseLong);
     LeaseSimulation.Plan plan = planFor(bug);
     return LongStream.concat(known, LongStream.rangeClosed(1, maxSeed))
-        .filter(seed -> !LeaseSimulation.run(plan, seed, false).violations().isEmpty())
+        .filter(seed -> LeaseSimulation.run(plan, seed, false).hasViolation())
         .findFirst();
   }
 

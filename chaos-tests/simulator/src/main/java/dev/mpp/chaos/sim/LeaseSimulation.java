@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,6 +110,8 @@ public final class LeaseSimulation {
    * @param exercised the features that took effect
    * @param violations the safety violations; empty if there were none
    * @param recoveryFailures the services that were not writable at exactly one site at the end
+   * @param falseVerdicts the findings of {@link VerdictChecker}
+   * @param checkedSeconds for how long verdicts were checked, on average over the services
    * @param acknowledgements how often writes were acknowledged to clients
    * @param promotions how often a server became writable
    * @param needlessFences the counts of {@link NeedlessFenceCounter} by cause
@@ -121,27 +124,39 @@ public final class LeaseSimulation {
       Set<Feature> exercised,
       List<String> violations,
       List<String> recoveryFailures,
+      List<String> falseVerdicts,
+      double checkedSeconds,
       long acknowledgements,
       long promotions,
       Map<String, Integer> needlessFences,
       long steps,
       double seconds,
       List<String> trace) {
-    public boolean isSuccessful() {
-      return violations.isEmpty() && recoveryFailures.isEmpty();
+    /** Returns whether a safety checker or the verdict checker has a finding. */
+    boolean hasViolation() {
+      return !violations.isEmpty() || !falseVerdicts.isEmpty();
     }
 
-    /**
-     * Returns the first violation, or else the first recovery failure. Requires an unsuccessful
-     * run.
-     */
+    public boolean isSuccessful() {
+      return violations.isEmpty() && recoveryFailures.isEmpty() && falseVerdicts.isEmpty();
+    }
+
+    /** Returns the first of {@link #firstFindings}. Requires an unsuccessful run. */
     String firstFinding() {
-      return (violations.isEmpty() ? recoveryFailures : violations).getFirst();
+      return firstFindings().getFirst();
+    }
+
+    /** Returns the first violation, recovery failure and false verdict, as far as they exist. */
+    List<String> firstFindings() {
+      return Stream.of(violations, recoveryFailures, falseVerdicts)
+          .flatMap(findings -> findings.stream().limit(1))
+          .toList();
     }
 
     void print(Consumer<String> lines) {
       trace.forEach(lines);
       violations.forEach(v -> lines.accept("VIOLATION: " + v));
+      falseVerdicts.forEach(v -> lines.accept("VIOLATION: " + v));
     }
   }
 
@@ -188,6 +203,8 @@ public final class LeaseSimulation {
         Set.copyOf(world.exercised),
         List.copyOf(world.checker.violations()),
         recoveryFailures,
+        world.services.stream().flatMap(s -> s.verdictChecker.findings().stream()).toList(),
+        world.services.stream().mapToLong(s -> s.verdictChecker.checkedNanos()).average().orElse(0) / 1e9,
         world.checker.acknowledgements(),
         world.checker.promotions(),
         world.needlessFences.counts(),
@@ -611,8 +628,13 @@ public final class LeaseSimulation {
             && world.pair == null
             && hasReadyStandby(service, active);
     boolean hasInSyncStandby = world.leaseStore.latestLease(service.name).inSyncSites().size() > 1;
+    boolean promised = world.pair == null && world.deployment.dataSites() > 1
+        && service.verdictChecker.isFailoverPromised(world.time.now());
     faults.loseSite(world.sites[active.site], !active.isDiskHung());
     world.advance(45_000 * MS);
+    if (promised && service.writer().isEmpty()) {
+      service.verdictChecker.recordBrokenPromise(describeSiteDecisions(service), world.time.now());
+    }
     if (canTakeOver && hasInSyncStandby && service.writer().isEmpty()) {
       world.checker.recordMissedFailover(service, describeSiteDecisions(service), world.time.now());
     }

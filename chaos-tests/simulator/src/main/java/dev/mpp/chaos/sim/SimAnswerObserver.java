@@ -42,6 +42,9 @@ final class SimAnswerObserver {
   }
 
   void onSnapshot(SimSite node, NodeAnswers answers) {
+    for (SimService service : world.services) {
+      service.verdictChecker.onSnapshot(node.name(), answers.snapshot(), world.time.now());
+    }
     answers
         .selectDnsAnswers()
         .forEach(service -> observeDnsAnswer(node, answers.snapshot(), service));

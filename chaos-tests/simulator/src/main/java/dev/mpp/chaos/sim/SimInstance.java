@@ -37,6 +37,8 @@ final class SimInstance {
   /** Each overlapping partition adds its own elements. */
   private final List<Cut> cuts = new ArrayList<>();
 
+  int partitionChangeCount;
+
   private boolean linkUp;
   private long lastHeardAtNanos;
 
@@ -82,6 +84,7 @@ final class SimInstance {
 
   /** Starts or ends one partition. */
   void setPartitioned(List<Cut> partition, boolean on) {
+    partitionChangeCount++;
     if (on) {
       cuts.addAll(partition);
     } else {

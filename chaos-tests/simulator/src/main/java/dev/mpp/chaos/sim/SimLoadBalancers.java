@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * One load balancer at each site of a service, and the nodes' probes of them. A load balancer
@@ -46,6 +47,7 @@ final class SimLoadBalancers {
     Arrays.fill(probeIntervalNanos, SECOND_NANOS);
     writerSite = service.writer().orElseThrow().site;
     followsAtNanos = world.time.now();
+    service.loadBalancers = this;
     Map<SiteId, List<String>> hosts = new TreeMap<>();
     world.sitesWith(service).forEach(site -> hosts.put(site.id, List.of(hostOf(site))));
     for (SimSite observer : world.sites) {
@@ -60,6 +62,11 @@ final class SimLoadBalancers {
     world.faults.logFault(
         isDown ? "stop the load balancer of" : "start the load balancer of", site.id);
     down[site.index] = isDown;
+  }
+
+  /** Returns the indexes of the sites whose load balancer is down. */
+  List<Integer> listStoppedSites() {
+    return IntStream.range(0, down.length).filter(site -> down[site]).boxed().toList();
   }
 
   /** Makes a firewall block the node's probes of the writer's load balancer. */
@@ -85,6 +92,7 @@ final class SimLoadBalancers {
   /** Returns the service to direct connections. */
   void remove() {
     removed = true;
+    service.loadBalancers = null;
     for (SimSite observer : world.sites) {
       observer.dispatch(new SiteEvent.AddressProbesConfigured(service.name, Map.of()));
     }

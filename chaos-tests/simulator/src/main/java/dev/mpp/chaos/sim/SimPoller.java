@@ -33,6 +33,7 @@ final class SimPoller {
   /** The last result in which the server was connected to its source or was writable. */
   private @Nullable ServerFacts lastConnectedFacts;
 
+  private long succeededAtNanos;
   private boolean pollInFlight;
   private boolean accessDenied;
 
@@ -59,6 +60,16 @@ final class SimPoller {
   /** Makes all further polls time out, as on an overloaded server that keeps its dead-man lock. */
   void timeOutAfter(long timeoutNanos) {
     forcedTimeoutNanos = timeoutNanos;
+  }
+
+  /** Returns whether polls fail although the server may be reachable. */
+  boolean isRejected() {
+    return accessDenied || forcedTimeoutNanos > 0;
+  }
+
+  /** Returns whether the last poll succeeded, and is no older than the duration. */
+  boolean hasSucceededWithin(long durationNanos) {
+    return lastFacts != null && world.time.now() - succeededAtNanos <= durationNanos;
   }
 
   void onProcessStarted() {
@@ -115,6 +126,7 @@ final class SimPoller {
       world.giveBacks.onPolled(server);
       ServerFacts before = lastFacts;
       lastFacts = facts;
+      succeededAtNanos = world.time.now();
       stateChanged = before == null || !hasSameState(before, facts);
       lastConnectedFacts =
           facts.isConnectedToSource() || !facts.isReadOnly() ? facts : lastConnectedFacts;

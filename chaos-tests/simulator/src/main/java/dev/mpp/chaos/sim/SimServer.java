@@ -25,6 +25,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.WriteAccess;
 import dev.mpp.core.model.ServerFactsBuilder;
 import dev.mpp.core.model.Vitals;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -335,6 +336,16 @@ final class SimServer {
 
   boolean isWritable() {
     return up && !frozen && !readOnly;
+  }
+
+  /** Adds the values that change with this server's availability, role or replication. */
+  void captureState(List<Object> state) {
+    Collections.addAll(
+        state, up, bootCount, frozen, frozenAtNanos, readOnly, promotedAtNanos, isDiskHung(),
+        diskHangStartNanos, semiSync, ioThreadStarted, ioThreadConnected, connectionId,
+        sqlThreadRunning, rejectsMpp, dropsMpp, rejectsReplicas, poweredOff,
+        unknownReplicaSinceNanos, lacksRows(), filterEnabled, delayed, binlogDisabled,
+        isApplyingLargeTransaction(), ackSessionSource != null);
   }
 
   boolean isResponsive() {

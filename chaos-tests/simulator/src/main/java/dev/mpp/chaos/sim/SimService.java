@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the servers of one service and lazily simulates their client writes and replication.
@@ -21,6 +22,11 @@ final class SimService {
   /** The initial pool configuration, which is the same at every site. */
   final Map<SiteId, List<ServerAddress>> pools = new LinkedHashMap<>();
 
+  final VerdictChecker verdictChecker;
+
+  /** The load balancers through which clients connect, or null if they connect directly. */
+  @Nullable SimLoadBalancers loadBalancers;
+
   private final SimWorld world;
   private long updatedAtNanos;
 
@@ -28,6 +34,8 @@ final class SimService {
     this.world = world;
     this.name = name;
     this.index = index;
+    this.verdictChecker =
+        new VerdictChecker(name, new SimReality(world, this), world.deployment.holdDownNanos(), world.bugs);
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.mpp.chaos.sim.base.InjectedBug;
 import dev.mpp.chaos.sim.base.NodeAnswers;
 import dev.mpp.chaos.sim.base.SimClock;
 import dev.mpp.chaos.sim.base.SimRandom;
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.event.InheritedLease;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -30,6 +31,7 @@ import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -140,6 +142,8 @@ final class SimSite {
   private boolean viewChanged;
 
   private long frozenAtNanos;
+  private int reloadCount;
+  private int overrideCount;
   private long relaxedAtNanos = Long.MIN_VALUE;
 
   /** The last contact with each peer on this site's clock, or NEVER while the link is down. */
@@ -238,6 +242,15 @@ final class SimSite {
     return running && !frozen;
   }
 
+  /** Adds the values that change with this process's availability or configuration. */
+  void captureState(List<Object> state) {
+    Collections.addAll(
+        state, processGeneration, running, frozen, frozenAtNanos, applyLagNanos, caughtUp,
+        reloadCount, overrideCount, world.sites[index] == this,
+        instance == null ? 0 : instance.partitionChangeCount);
+    pollers.forEach(poller -> state.add(poller.isRejected()));
+  }
+
   /** Schedules an action that is dropped if this process exits first. */
   void at(long trueNanos, Runnable action) {
     long generation = processGeneration;
@@ -317,6 +330,7 @@ final class SimSite {
             settings(services),
             configuredPools(),
             participation(),
+            this::findFailoverSettings,
             world.scenario.seed(),
             world.listener);
     if (world.scenario.has(Feature.SELECTIVE_EVALUATION)) {
@@ -340,6 +354,11 @@ final class SimSite {
     if (!world.skipIdleTicks && instance == null) {
       runIdleTick();
     }
+  }
+
+  private Optional<FailoverPlan.PlanSettings> findFailoverSettings(ServiceName service) {
+    boolean rpoZero = witness ? world.deployment.rpoZero() : serviceSettings(service).rpoZero();
+    return Optional.of(world.failoverSettings(service, rpoZero));
   }
 
   private LeaseStoreHealth.Participation participation() {
@@ -409,6 +428,7 @@ final class SimSite {
         world.time.after(5_000 * MS, () -> reload(service, edit, retryIfRefused, onApplied));
       }
     } else {
+      reloadCount++;
       newestSettings.put(service, serviceSettings(service));
       if (instance != null
           && !instance.other().serviceSettings(service).equals(newestSettings(service))) {
@@ -582,6 +602,9 @@ final class SimSite {
       return;
     }
     long at = now();
+    if (event instanceof SiteEvent.OperatorOverride) {
+      overrideCount++;
+    }
     List<SiteCommand> commands = current.handle(world.bugInjector.hidePause(event), at);
     if (instance != null && !current.isActing()) {
       instance.recordPassive();

@@ -2,6 +2,7 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.DecisionListener;
 import dev.mpp.chaos.sim.base.NodeAnswers;
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.lease.LeaseStoreHealth;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ final class SimSnapshots {
   private final SiteController controller;
   private final SnapshotAssembler assembler;
   private final LeaseStoreHealth.Participation participation;
+  private final Function<ServiceName, Optional<FailoverPlan.PlanSettings>> failoverSettings;
   private final Duration lease;
   private final boolean fixedAddresses;
   private final DecisionListener listener;
@@ -44,11 +47,13 @@ final class SimSnapshots {
       SiteSettings settings,
       Map<ServiceName, Map<SiteId, List<ServerAddress>>> pools,
       LeaseStoreHealth.Participation participation,
+      Function<ServiceName, Optional<FailoverPlan.PlanSettings>> failoverSettings,
       long seed,
       DecisionListener listener) {
     this.controller = controller;
     this.assembler = new SnapshotAssembler(controller);
     this.participation = participation;
+    this.failoverSettings = failoverSettings;
     this.lease = Duration.ofNanos(settings.timing().durationNanos());
     this.fixedAddresses = seed % 3 == 0;
     this.listener = listener;
@@ -75,7 +80,7 @@ final class SimSnapshots {
     Map<ServiceName, List<SiteAddress>> addresses = new TreeMap<>();
     pools.forEach((service, sites) -> addresses.put(service, toAddresses(sites)));
     return new SnapshotAssembler.Configuration(
-        peers, addresses, _ -> false, _ -> Optional.empty(), false);
+        peers, addresses, _ -> false, failoverSettings, false);
   }
 
   private List<SiteAddress> toAddresses(Map<SiteId, List<ServerAddress>> pools) {

@@ -48,6 +48,7 @@ final class SimUplinks {
   private final long[] extraProbeDelayNanos;
   private boolean targetsDown;
   private boolean detailed;
+  private long changeCount;
 
   SimUplinks(SimWorld world, boolean independentPath) {
     this.world = world;
@@ -84,12 +85,18 @@ final class SimUplinks {
     }
   }
 
+  /** Returns how often an uplink, the independent path or the checkpoint's target has changed. */
+  long changeCount() {
+    return changeCount;
+  }
+
   boolean isDetailed() {
     return detailed;
   }
 
   /** Fails or restores the external checkpoint's target for all sites. The uplinks keep working. */
   void setTargetsDown(boolean down) {
+    changeCount++;
     targetsDown = down;
   }
 
@@ -160,6 +167,7 @@ final class SimUplinks {
   }
 
   private void onUplinkChanged(int site, boolean wasUp) {
+    changeCount++;
     SimSite s = world.sites[site];
     if (wasUp && !isUplinkUp(site) && s.isAlive() && world.pair != null) {
       world.pair.side(s).reportLastSuccessfulProbe();
@@ -172,6 +180,7 @@ final class SimUplinks {
    * distinguish this from a failed peer.
    */
   void setIndependentPathDown(boolean on) {
+    changeCount++;
     independentPathFaults += on ? 1 : -1;
   }
 

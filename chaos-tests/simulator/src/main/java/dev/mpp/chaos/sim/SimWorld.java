@@ -10,6 +10,7 @@ import dev.mpp.chaos.sim.base.SimDeployment;
 import dev.mpp.chaos.sim.base.SimNetwork;
 import dev.mpp.chaos.sim.base.SimRandom;
 import dev.mpp.chaos.sim.base.VirtualScheduler;
+import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseCommandResult;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +95,7 @@ final class SimWorld {
   final Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
   private final Map<ServerAddress, SimServer> servers = new LinkedHashMap<>();
   private final Map<SiteId, Integer> indexes = new HashMap<>();
+  private final Map<List<Object>, FailoverPlan.PlanSettings> failoverSettings = new HashMap<>();
   private int lastWritePeriod;
 
   /** Whether ticks that change nothing are omitted. */
@@ -279,6 +282,21 @@ final class SimWorld {
           draft.siteFailback = deployment.siteFailback();
           draft.pollIntervalNanos = deployment.pollIntervalNanos();
           draft.retryIntervalNanos = deployment.pollIntervalNanos() / 4;
+        });
+  }
+
+  /** Returns the settings with which a node forecasts a failover. The times are not used. */
+  FailoverPlan.PlanSettings failoverSettings(ServiceName name, boolean rpoZero) {
+    return failoverSettings.computeIfAbsent(
+        List.of(name, rpoZero),
+        _ -> {
+          Set<SiteId> dataSites = service(name).pools.keySet();
+          return new FailoverPlan.PlanSettings(
+              name, members, dataSites, rpoZero, deployment.timing(), 0, OptionalLong.empty(),
+              deployment.rpoBound(),
+              pair == null ? OptionalLong.empty() : OptionalLong.of(0),
+              pair == null || uplinks.hasIndependentPath() ? Set.of() : dataSites,
+              OptionalLong.empty());
         });
   }
 

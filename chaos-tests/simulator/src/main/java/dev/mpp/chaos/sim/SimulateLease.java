@@ -264,6 +264,7 @@ public final class SimulateLease implements Callable<Integer> {
   private void searchForFailures(SeedRangeRunner range, PrintWriter out) {
     List<Result> failures = new ArrayList<>();
     DoubleAdder seconds = new DoubleAdder();
+    DoubleAdder checkedSeconds = new DoubleAdder();
     FeatureCoverage coverage = new FeatureCoverage(sites);
     Map<String, Integer> needlessFences = new TreeMap<>();
     long before = cpuNanos();
@@ -271,6 +272,7 @@ public final class SimulateLease implements Callable<Integer> {
         () -> DecisionListener.NONE,
         (result, _) -> {
           seconds.add(result.seconds());
+          checkedSeconds.add(result.checkedSeconds());
           coverage.recordRun(result.exercised());
           result
               .needlessFences()
@@ -283,9 +285,10 @@ public final class SimulateLease implements Callable<Integer> {
         });
     double cpuSeconds = (cpuNanos() - before) / 1e9;
     double hours = seconds.sum() / 3600;
+    double checkedShare = checkedSeconds.sum() / seconds.sum();
     hasFindings = !failures.isEmpty();
     if (json) {
-      out.println(toJson(failures, coverage, hours, cpuSeconds));
+      out.println(toJson(failures, coverage, hours, cpuSeconds).put("verdictsCheckedShare", Math.round(checkedShare * 1000) / 1000.0));
       return;
     }
     if (hasFindings && !printTrace) {
@@ -300,7 +303,8 @@ public final class SimulateLease implements Callable<Integer> {
     int pairs = coverage.counts().size();
     out.printf(
         "%d of %d possible feature pairs ran%n", pairs - coverage.missingPairs().size(), pairs);
-    long unsafe = failures.stream().filter(r -> !r.violations().isEmpty()).count();
+    out.printf("verdicts were checked during %.0f%% of the simulated time%n", 100 * checkedShare);
+    long unsafe = failures.stream().filter(Result::hasViolation).count();
     out.printf(
         "%d seeds, %.0f simulated hours: %d with a violation, %d not healed; %.0f s"
             + " of CPU time, %.0f simulated hours per minute%n",
@@ -309,7 +313,7 @@ public final class SimulateLease implements Callable<Integer> {
 
   private void printFirstFinding(Result result) {
     PrintWriter err = spec.commandLine().getErr();
-    err.println("seed " + result.seed() + ": " + result.firstFinding());
+    result.firstFindings().forEach(finding -> err.println("seed " + result.seed() + ": " + finding));
     err.flush();
   }
 
@@ -326,7 +330,7 @@ public final class SimulateLease implements Callable<Integer> {
     ArrayNode violations = all.putArray("violations");
     ArrayNode unhealed = all.putArray("unhealed");
     for (Result result : failures) {
-      ArrayNode list = result.violations().isEmpty() ? unhealed : violations;
+      ArrayNode list = result.hasViolation() ? violations : unhealed;
       list.addObject().put("seed", result.seed()).put("what", result.firstFinding());
     }
     ObjectNode pairs = all.putObject("featurePairs");

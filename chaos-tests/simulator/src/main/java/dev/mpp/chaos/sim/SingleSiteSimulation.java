@@ -37,6 +37,7 @@ import dev.mpp.core.site.SiteController;
 import dev.mpp.view.routing.LoadBalancerCheck.Answer;
 import dev.mpp.view.routing.LoadBalancerCheck.Kind;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -117,6 +118,45 @@ final class SingleSiteSimulation {
     }
   }
 
+  /** The state of the servers and the process, for {@link VerdictChecker}. */
+  private final class Reality implements VerdictChecker.Reality {
+    @Override
+    public List<Object> captureState() {
+      List<Object> state = new ArrayList<>(List.of(processGeneration, lastDisturbanceNanos, promotions));
+      for (Server server : servers) {
+        Collections.addAll(state, server.isWritable(), server.unreachableFromMpp, server.isolated,
+            Optional.ofNullable(server.source));
+      }
+      return state;
+    }
+
+    @Override
+    public List<ServerAddress> findWriters() {
+      return servers.stream().filter(Server::isWritable).map(server -> server.address).toList();
+    }
+
+    @Override
+    public Optional<String> findFailoverObstacle(ServerAddress writer, String target) {
+      return pool.addresses().stream()
+              .filter(address -> address.host().equals(target) && !address.equals(writer))
+              .map(SingleSiteSimulation.this::server)
+              .anyMatch(server -> server.up && !server.unreachableFromMpp)
+          ? Optional.empty()
+          : Optional.of("MPP cannot reach that server");
+    }
+
+    @Override
+    public boolean isPromotionDelayed() {
+      return false;
+    }
+
+    @Override
+    public boolean canObserve(String node, ServerAddress writer) {
+      return pool.addresses().contains(writer) && !server(writer).unreachableFromMpp;
+    }
+  }
+
+  private final VerdictChecker verdictChecker;
   private final SimRandom random;
   private final BugSelection bugs;
   private final @Nullable List<String> trace;
@@ -185,6 +225,7 @@ final class SingleSiteSimulation {
     }
     fullPool = PoolConfig.failover("p", members);
     pool = fullPool;
+    verdictChecker = new VerdictChecker(SERVICE, new Reality(), holdDownNanos, bugs);
   }
 
   /**
@@ -211,6 +252,8 @@ final class SingleSiteSimulation {
         scenario.features(),
         List.copyOf(world.violations),
         recoveryFailures,
+        List.copyOf(world.verdictChecker.findings()),
+        world.verdictChecker.checkedNanos() / 1e9,
         0,
         world.promotions,
         Map.of(),
@@ -248,6 +291,7 @@ final class SingleSiteSimulation {
     }
     NodeAnswers answers =
         snapshots.take(controller.view(nowNanos, Map.of()), Optional.empty(), nowNanos);
+    verdictChecker.onSnapshot(SITE.name(), answers.snapshot(), nowNanos);
     for (Server server : servers) {
       checkWriteAnswer(answers, server);
     }
@@ -330,6 +374,7 @@ final class SingleSiteSimulation {
             settings,
             Map.of(SERVICE, service.pools()),
             LeaseStoreHealth.Participation.SOLO,
+            _ -> Optional.empty(),
             seed,
             listener);
     if (selective) {

@@ -36,6 +36,9 @@ final class InjectedBugTest {
     LeaseSimulation.Result control =
         LeaseSimulation.run(KnownSeeds.planFor(bug).withoutBug(), seed, false);
     assertEquals(List.of(), control.violations(), "seed " + seed + " without the bug");
+    if (bug.distortsVerdicts()) {
+      assertEquals(List.of(), control.falseVerdicts(), "seed " + seed + " without the bug");
+    }
     assertTrue(
         Collections.disjoint(
             control.exercised(),

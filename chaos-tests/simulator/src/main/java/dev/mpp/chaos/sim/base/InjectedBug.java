@@ -112,7 +112,12 @@ public enum InjectedBug {
   LONG_TTL("R10", "a DNS answer is valid for a minute, regardless of the remaining lease time"),
   STALE_WRITE_CHECK("R36", "/check/rw repeats its last UP while the node cannot tell"),
   STALE_READ_CHECK("R36", "/check/ro repeats its last UP while the node cannot tell"),
-  UNKNOWN_IS_DOWN("R36", "/check/rw answers DOWN while the node cannot tell");
+  UNKNOWN_IS_DOWN("R36", "/check/rw answers DOWN while the node cannot tell"),
+  UNKNOWN_IS_OUTAGE("S1", "a node that cannot know says that clients cannot write"),
+  STALE_WRITER("S2", "the status keeps naming the former writer after a failover"),
+  STALE_PROMISE("S2", "the status keeps promising a failover to a site that is lost"),
+  ENDLESS_WAIT("S3", "the status announces a recovery although the service is paused"),
+  NEEDLESS_UNKNOWN("S4", "a node calls the writer unknown whenever any site is unreachable");
 
   private final String rule;
   private final String description;
@@ -218,6 +223,19 @@ public enum InjectedBug {
       case STALE_WRITE_CHECK -> "stale-write-check";
       case STALE_READ_CHECK -> "stale-read-check";
       case UNKNOWN_IS_DOWN -> "unknown-is-down";
+      case UNKNOWN_IS_OUTAGE -> "unknown-is-outage";
+      case STALE_WRITER -> "stale-writer";
+      case STALE_PROMISE -> "stale-promise";
+      case ENDLESS_WAIT -> "endless-wait";
+      case NEEDLESS_UNKNOWN -> "needless-unknown";
+    };
+  }
+
+  /** Returns whether the bug falsifies only what the nodes tell operators. */
+  public boolean distortsVerdicts() {
+    return switch (this) {
+      case UNKNOWN_IS_OUTAGE, STALE_WRITER, STALE_PROMISE, ENDLESS_WAIT, NEEDLESS_UNKNOWN -> true;
+      default -> false;
     };
   }
 

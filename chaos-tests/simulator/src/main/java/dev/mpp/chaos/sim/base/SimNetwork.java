@@ -19,6 +19,8 @@ public final class SimNetwork {
   /** For each directed link, the constant one-way delay that its length causes. */
   private final long[] distanceNanos;
 
+  private long changeCount;
+
   public SimNetwork(int size, int pathCount, SimRandom random) {
     this.size = size;
     this.pathCount = pathCount;
@@ -27,6 +29,16 @@ public final class SimNetwork {
     extraDelayMillis = new int[size];
     lossOneIn = new int[size];
     distanceNanos = new long[size * size];
+  }
+
+  /** Returns how often a link has been cut, restored or degraded. */
+  public long changeCount() {
+    return changeCount;
+  }
+
+  /** Returns whether the member's links are slow or lose messages. */
+  public boolean isDegraded(int member) {
+    return extraDelayMillis[member] > 0 || lossOneIn[member] > 0;
   }
 
   public int pathCount() {
@@ -79,6 +91,7 @@ public final class SimNetwork {
    */
   public void cut(int path, int from, int to, boolean on) {
     if (from != to) {
+      changeCount++;
       cuts[path][from * size + to] += on ? 1 : -1;
     }
   }
@@ -111,6 +124,7 @@ public final class SimNetwork {
    * @param lostOneIn one in this many messages is lost; 0 for no loss
    */
   public void degrade(int member, int slowMillis, int lostOneIn) {
+    changeCount++;
     extraDelayMillis[member] = slowMillis;
     lossOneIn[member] = lostOneIn;
   }

@@ -5,6 +5,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.ClusterView;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.HealthLevel;
+import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -505,8 +506,12 @@ public record LoadBalancerCheck(Duration lease, Supplier<Duration> readLagLimit)
   }
 
   private static boolean isUsableActive(ServerView server) {
+    // During a pause, a server that is down stays ACTIVE and never reaches the level FAIL.
     return server.state() == ServerState.ACTIVE
-        && !server.status().isAtLeastAsBadAs(HealthLevel.FAIL);
+        && !server.status().isAtLeastAsBadAs(HealthLevel.FAIL)
+        && !(server.status().isAtLeastAsBadAs(HealthLevel.OK_CRITICAL)
+            && !server.isServingUnpolled()
+            && server.pollFailure().filter(PollFailure::indicatesServerDown).isPresent());
   }
 
   /** The lag is unknown while the source is down, and reads must continue then. */

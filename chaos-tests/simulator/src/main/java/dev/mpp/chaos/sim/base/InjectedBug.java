@@ -242,6 +242,7 @@ public enum InjectedBug {
   public boolean supportsSiteCount(int sites) {
     return switch (this) {
       case HASTY_ALONE -> sites == 1;
+      case UNKNOWN_IS_OUTAGE, STALE_WRITER, STALE_PROMISE, ENDLESS_WAIT, NEEDLESS_UNKNOWN -> sites == 3;
       // These need a third site with servers.
       case MISDATED_RENEWAL, UNLISTED_ACKNOWLEDGES, DISTANT_ACKS_STAY, UNVERIFIED_FORCED_TAKEOVER ->
           sites > 3;
@@ -354,6 +355,8 @@ public enum InjectedBug {
           Set.of(Feature.FAILSAFE);
       case STALE_READ_CHECK -> Set.of(Feature.LOCAL_REPLICAS, Feature.FORCED_TAKEOVER);
       case UNKNOWN_IS_DOWN -> Set.of(Feature.NODE_OUTAGES);
+      // A witness that only votes counts as unreachable, so no node promises a failover.
+      case STALE_PROMISE, NEEDLESS_UNKNOWN -> Set.of(Feature.OBSERVING_WITNESSES);
       case LAN_TAKEOVER -> Set.of(Feature.STANDBY_INSTANCES);
       // Without a permit, the dead-man switch is usually faster than a hook.
       case HOOK_UNVERIFIED, HOOK_LIES ->

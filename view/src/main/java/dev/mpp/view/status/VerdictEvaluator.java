@@ -78,7 +78,7 @@ public final class VerdictEvaluator {
     OutageVerdict outage = new OutageVerdict(evidence, problems, history, writes);
     FailoverVerdict failover = new FailoverVerdict(evidence, problems, history, outage);
     RegionEvaluator regions = new RegionEvaluator(evidence);
-    WritableVerdict writable = new WritableVerdict(evidence, problems);
+    WritableVerdict writable = new WritableVerdict(evidence, problems, writes);
     return switch (condition) {
       case NodeStalled _ -> outage.describeStalledNode();
       case GaleraCluster _ ->

@@ -30,7 +30,7 @@ import java.util.Optional;
  *   none of these                                                    OK
  * </pre>
  */
-record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
+record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, WriteStatus writes) {
   /** Describes a writable server that MPP is about to adopt. */
   ServiceVerdict describePendingAdoption(ServerAddress writer) {
     FaultCode code = FaultCode.ADOPTION_PENDING;
@@ -59,7 +59,7 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
 
   private ServiceVerdict describeWorstProblem(SiteId active) {
     FailoverOutlook outlook = FailoverOutlook.of(evidence, problems.readiness(), active);
-    String writable = "writable" + LocationText.describe(evidence, active);
+    String writable = describeWrites() + LocationText.describe(evidence, active);
     String standby = outlook.describe(evidence, active);
     boolean hasRegularTarget = hasTargetOutsideHoldDown(active);
     List<Fault> faults =
@@ -137,6 +137,14 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems) {
       return ServiceVerdict.degraded(FaultCode.SITE_ISOLATED, text, Clauses.split(alert.remedy()));
     }
     return ServiceVerdict.healthy(Level.OK, VerdictText.of(writable, standby));
+  }
+
+  private String describeWrites() {
+    return switch (writes.state()) {
+      case WRITABLE -> "writable";
+      case UNKNOWN -> "last seen writable";
+      case NOT_WRITABLE -> "no writes complete";
+    };
   }
 
   /** Returns whether a failover target exists that a switchover could use as well. */

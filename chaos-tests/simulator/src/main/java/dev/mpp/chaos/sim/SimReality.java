@@ -42,22 +42,10 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
   public List<ServerAddress> findWriters() {
     SimLoadBalancers balancers = service.loadBalancers;
     return service.servers.stream()
-        .filter(this::canCommit)
+        .filter(server -> server.isWritable() && !server.isDiskHung() && !server.lacksSemiSyncAcks())
         .filter(server -> balancers == null || !balancers.listStoppedSites().contains(server.site))
         .map(server -> server.address)
         .toList();
-  }
-
-  private boolean canCommit(SimServer server) {
-    return server.isWritable()
-        && !server.isDiskHung()
-        && (!server.semiSync
-            || server.hasUnknownReplica()
-            || service.servers.stream().anyMatch(replica -> acknowledges(replica, server)));
-  }
-
-  private static boolean acknowledges(SimServer replica, SimServer source) {
-    return replica.sendsAcksTo(source) && replica.isConnectedToSource() && !replica.isDiskHung();
   }
 
   @Override
@@ -86,7 +74,7 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
     if (site.serviceSettings(service.name).rpoZero()
         && (!writer.semiSync
             || service.servers.stream()
-                .noneMatch(s -> s.site == site.index && acknowledges(s, writer)))) {
+                .noneMatch(s -> s.site == site.index && s.canAcknowledge(writer)))) {
       return Optional.of("commits do not wait for a replica there");
     }
     return singleSite ? Optional.empty() : findSiteObstacle(writer.site, site);

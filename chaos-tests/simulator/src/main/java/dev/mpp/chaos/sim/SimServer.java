@@ -42,6 +42,10 @@ final class SimServer {
   private static final long MS = SimWorld.MS;
   private static final long EVENT_PERIOD_NANOS = 1_000 * MS;
   private static final long NET_TIMEOUT_NANOS = 8_000 * MS;
+
+  /** Polls report a heartbeat commit that waits for an ACK after this time at the latest. */
+  private static final long ACK_WAIT_DETECTION_NANOS = 8_000 * MS;
+
   private static final int CLIENTS = 8;
   private static final long GTID_JUMP = 1_000_000;
 
@@ -282,6 +286,9 @@ final class SimServer {
   private int lastKnownReplicaCount;
 
   private long promotedAtNanos;
+
+  /** Since when every poll has found commits without ACKs; {@code Long.MAX_VALUE} otherwise. */
+  private long withoutAcksSinceNanos = Long.MAX_VALUE;
 
   /** Whether strict mode was configured when the server became writable. */
   private boolean promotedInStrictMode;
@@ -1588,7 +1595,27 @@ final class SimServer {
     return isDiskHung() && isWritable() ? (world.time.now() - diskHangStartNanos) / MS : 0;
   }
 
+  /** Returns whether a commit would wait now, because no replica sends a semi-sync ACK. */
+  boolean lacksSemiSyncAcks() {
+    return isWritable()
+        && semiSync
+        && !hasUnknownReplica()
+        && service.servers.stream().noneMatch(replica -> replica.canAcknowledge(this));
+  }
+
+  boolean canAcknowledge(SimServer from) {
+    return sendsAcksTo(from) && isConnectedToSource() && !isDiskHung();
+  }
+
   private Vitals vitals() {
+    long nowNanos = world.time.now();
+    withoutAcksSinceNanos =
+        lacksSemiSyncAcks() ? Math.min(withoutAcksSinceNanos, nowNanos) : Long.MAX_VALUE;
+    long waitingNanos = nowNanos - withoutAcksSinceNanos;
+    if (waitingNanos >= ACK_WAIT_DETECTION_NANOS && !isDiskHung()) {
+      return Vitals.NONE.withCommitProbe(
+          new CommitProbe(CommitProbe.Outcome.WAITS_FOR_REPLICA, waitingNanos / MS, ""));
+    }
     if (!isDiskHung() || !isWritable()) {
       return Vitals.NONE;
     }

@@ -132,10 +132,14 @@ public final class ReadinessEvaluator {
             && readiness.activeFindings().stream().noneMatch(Finding::hasFailed);
     String result =
         answer.possible() ? "a failover would work now: " : "a failover would NOT work now: ";
+    String noActiveSite =
+        status.writes().state() == WriteStatus.State.NOT_WRITABLE
+            ? "no site is ACTIVE: "
+            : "no site is ACTIVE as far as " + evidence.localSite() + " knows: ";
     return new ReadinessReport(
         answer.possible(),
         ready,
-        answer.withPrefix(plan.activeSite().isEmpty() ? "no site is ACTIVE: " : result).reasons(),
+        answer.withPrefix(plan.activeSite().isEmpty() ? noActiveSite : result).reasons(),
         plan.activeSite(),
         plan.sites().stream().map(this::describeSite).toList());
   }

@@ -903,7 +903,7 @@ public class ServiceVerdictTest {
             activeWithCommitOutcome(CommitProbe.Outcome.FAILED, "the disk is full"), STANDBY));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
-            + "writable at site1 (10.1.0.1); site2 ready to take over -> start the standby "
+            + "no writes complete at site1 (10.1.0.1); site2 ready to take over -> start the standby "
             + "server, or restart its replication [waiting-for-ack]",
         healthySnapshot(
             activeWithCommitOutcome(CommitProbe.Outcome.WAITS_FOR_REPLICA, "it waits"), STANDBY));

@@ -920,7 +920,7 @@ public class ServiceVerdictTest {
     var facts = behindOthers.facts().map(f -> with(f, "semiSync", others));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
-            + "writable at site1 (10.1.0.1); site2 ready to take over -> start the standby "
+            + "no writes complete at site1 (10.1.0.1); site2 ready to take over -> start the standby "
             + "server, or restart its replication [waiting-for-ack]",
         healthySnapshot(with(behindOthers, "facts", facts), STANDBY));
   }

@@ -204,7 +204,8 @@ public final class LeaseSimulation {
         List.copyOf(world.checker.violations()),
         recoveryFailures,
         world.services.stream().flatMap(s -> s.verdictChecker.findings().stream()).toList(),
-        world.services.stream().mapToLong(s -> s.verdictChecker.checkedNanos()).average().orElse(0) / 1e9,
+        world.services.stream().mapToLong(s -> s.verdictChecker.checkedNanos()).average().orElse(0)
+            / 1e9,
         world.checker.acknowledgements(),
         world.checker.promotions(),
         world.needlessFences.counts(),
@@ -628,8 +629,10 @@ public final class LeaseSimulation {
             && world.pair == null
             && hasReadyStandby(service, active);
     boolean hasInSyncStandby = world.leaseStore.latestLease(service.name).inSyncSites().size() > 1;
-    boolean promised = world.pair == null && world.deployment.dataSites() > 1
-        && service.verdictChecker.isFailoverPromised(world.time.now());
+    boolean promised =
+        world.pair == null
+            && world.deployment.dataSites() > 1
+            && service.verdictChecker.isFailoverPromised(world.time.now());
     faults.loseSite(world.sites[active.site], !active.isDiskHung());
     world.advance(45_000 * MS);
     if (promised && service.writer().isEmpty()) {

@@ -42,7 +42,8 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
   public List<ServerAddress> findWriters() {
     SimLoadBalancers balancers = service.loadBalancers;
     return service.servers.stream()
-        .filter(server -> server.isWritable() && !server.isDiskHung() && !server.lacksSemiSyncAcks())
+        .filter(
+            server -> server.isWritable() && !server.isDiskHung() && !server.lacksSemiSyncAcks())
         .filter(server -> balancers == null || !balancers.listStoppedSites().contains(server.site))
         .map(server -> server.address)
         .toList();
@@ -137,7 +138,8 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
 
   private boolean hasGoodLink(SimSite a, SimSite b) {
     return world.canConnect(a, b)
-        && (a.index == b.index || !(world.net.isDegraded(a.index) || world.net.isDegraded(b.index)));
+        && (a.index == b.index
+            || !(world.net.isDegraded(a.index) || world.net.isDegraded(b.index)));
   }
 
   private LeaseEntry committedLease() {

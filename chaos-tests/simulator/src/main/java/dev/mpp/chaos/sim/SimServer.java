@@ -348,11 +348,31 @@ final class SimServer {
   /** Adds the values that change with this server's availability, role or replication. */
   void captureState(List<Object> state) {
     Collections.addAll(
-        state, up, bootCount, frozen, frozenAtNanos, readOnly, promotedAtNanos, isDiskHung(),
-        diskHangStartNanos, semiSync, ioThreadStarted, ioThreadConnected, connectionId,
-        sqlThreadRunning, rejectsMpp, dropsMpp, rejectsReplicas, poweredOff,
-        unknownReplicaSinceNanos, lacksRows(), filterEnabled, delayed, binlogDisabled,
-        isApplyingLargeTransaction(), ackSessionSource != null);
+        state,
+        up,
+        bootCount,
+        frozen,
+        frozenAtNanos,
+        readOnly,
+        promotedAtNanos,
+        isDiskHung(),
+        diskHangStartNanos,
+        semiSync,
+        ioThreadStarted,
+        ioThreadConnected,
+        connectionId,
+        sqlThreadRunning,
+        rejectsMpp,
+        dropsMpp,
+        rejectsReplicas,
+        poweredOff,
+        unknownReplicaSinceNanos,
+        lacksRows(),
+        filterEnabled,
+        delayed,
+        binlogDisabled,
+        isApplyingLargeTransaction(),
+        ackSessionSource != null);
   }
 
   boolean isResponsive() {

@@ -35,7 +35,8 @@ final class SimService {
     this.name = name;
     this.index = index;
     this.verdictChecker =
-        new VerdictChecker(name, new SimReality(world, this), world.deployment.holdDownNanos(), world.bugs);
+        new VerdictChecker(
+            name, new SimReality(world, this), world.deployment.holdDownNanos(), world.bugs);
   }
 
   /**

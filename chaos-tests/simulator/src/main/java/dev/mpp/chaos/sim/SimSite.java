@@ -245,8 +245,16 @@ final class SimSite {
   /** Adds the values that change with this process's availability or configuration. */
   void captureState(List<Object> state) {
     Collections.addAll(
-        state, processGeneration, running, frozen, frozenAtNanos, applyLagNanos, caughtUp,
-        reloadCount, overrideCount, world.sites[index] == this,
+        state,
+        processGeneration,
+        running,
+        frozen,
+        frozenAtNanos,
+        applyLagNanos,
+        caughtUp,
+        reloadCount,
+        overrideCount,
+        world.sites[index] == this,
         instance == null ? 0 : instance.partitionChangeCount);
     pollers.forEach(poller -> state.add(poller.isRejected()));
   }

@@ -292,7 +292,13 @@ final class SimWorld {
         _ -> {
           Set<SiteId> dataSites = service(name).pools.keySet();
           return new FailoverPlan.PlanSettings(
-              name, members, dataSites, rpoZero, deployment.timing(), 0, OptionalLong.empty(),
+              name,
+              members,
+              dataSites,
+              rpoZero,
+              deployment.timing(),
+              0,
+              OptionalLong.empty(),
               deployment.rpoBound(),
               pair == null ? OptionalLong.empty() : OptionalLong.of(0),
               pair == null || uplinks.hasIndependentPath() ? Set.of() : dataSites,

@@ -288,7 +288,9 @@ public final class SimulateLease implements Callable<Integer> {
     double checkedShare = checkedSeconds.sum() / seconds.sum();
     hasFindings = !failures.isEmpty();
     if (json) {
-      out.println(toJson(failures, coverage, hours, cpuSeconds).put("verdictsCheckedShare", Math.round(checkedShare * 1000) / 1000.0));
+      out.println(
+          toJson(failures, coverage, hours, cpuSeconds)
+              .put("verdictsCheckedShare", Math.round(checkedShare * 1000) / 1000.0));
       return;
     }
     if (hasFindings && !printTrace) {
@@ -313,7 +315,9 @@ public final class SimulateLease implements Callable<Integer> {
 
   private void printFirstFinding(Result result) {
     PrintWriter err = spec.commandLine().getErr();
-    result.firstFindings().forEach(finding -> err.println("seed " + result.seed() + ": " + finding));
+    result
+        .firstFindings()
+        .forEach(finding -> err.println("seed " + result.seed() + ": " + finding));
     err.flush();
   }
 

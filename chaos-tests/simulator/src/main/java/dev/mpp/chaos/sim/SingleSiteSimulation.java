@@ -122,9 +122,14 @@ final class SingleSiteSimulation {
   private final class Reality implements VerdictChecker.Reality {
     @Override
     public List<Object> captureState() {
-      List<Object> state = new ArrayList<>(List.of(processGeneration, lastDisturbanceNanos, promotions));
+      List<Object> state =
+          new ArrayList<>(List.of(processGeneration, lastDisturbanceNanos, promotions));
       for (Server server : servers) {
-        Collections.addAll(state, server.isWritable(), server.unreachableFromMpp, server.isolated,
+        Collections.addAll(
+            state,
+            server.isWritable(),
+            server.unreachableFromMpp,
+            server.isolated,
             Optional.ofNullable(server.source));
       }
       return state;

@@ -216,7 +216,8 @@ final class VerdictChecker {
   private Optional<String> checkWrites(
       String node, ServiceVerdict verdict, List<ServerAddress> writers) {
     WriteStatus writes = verdict.writes();
-    if (writes.state() != WriteStatus.State.WRITABLE && verdict.level() == ServiceVerdict.Level.OK) {
+    if (writes.state() != WriteStatus.State.WRITABLE
+        && verdict.level() == ServiceVerdict.Level.OK) {
       return Optional.of("reports OK without a writer");
     }
     return switch (writes.state()) {
@@ -258,7 +259,8 @@ final class VerdictChecker {
 
   private Optional<String> checkWaiting(NodeHistory past, ServiceVerdict verdict, long nowNanos) {
     boolean waiting =
-        verdict.recoversAutomatically() || verdict.code().filter(PASSING_FAULTS::contains).isPresent();
+        verdict.recoversAutomatically()
+            || verdict.code().filter(PASSING_FAULTS::contains).isPresent();
     if (!waiting || reality.isPromotionDelayed()) {
       past.waitingSinceNanos = Long.MAX_VALUE;
       return Optional.empty();

@@ -242,7 +242,8 @@ public enum InjectedBug {
   public boolean supportsSiteCount(int sites) {
     return switch (this) {
       case HASTY_ALONE -> sites == 1;
-      case UNKNOWN_IS_OUTAGE, STALE_WRITER, STALE_PROMISE, ENDLESS_WAIT, NEEDLESS_UNKNOWN -> sites == 3;
+      case UNKNOWN_IS_OUTAGE, STALE_WRITER, STALE_PROMISE, ENDLESS_WAIT, NEEDLESS_UNKNOWN ->
+          sites == 3;
       // These need a third site with servers.
       case MISDATED_RENEWAL, UNLISTED_ACKNOWLEDGES, DISTANT_ACKS_STAY, UNVERIFIED_FORCED_TAKEOVER ->
           sites > 3;

@@ -438,9 +438,18 @@ public sealed interface SiteEvent {
   /**
    * An operator runs {@code mpp takeover --force}, confirming that the peer is not serving and will
    * not serve.
+   *
+   * @param refusesAssumptions whether the operator has confirmed no {@code
+   *     OperatorResult.Assumption}, so that a takeover that needs one is refused
    */
-  record OperatorTakeover(ServiceName service, String requestedBy, String reason)
-      implements ServiceRequest {}
+  record OperatorTakeover(
+      ServiceName service, String requestedBy, String reason, boolean refusesAssumptions)
+      implements ServiceRequest {
+
+    public OperatorTakeover(ServiceName service, String requestedBy, String reason) {
+      this(service, requestedBy, reason, false);
+    }
+  }
 
   /**
    * Operator: resume the writes that strict mode has suspended, until a replica is in sync again.

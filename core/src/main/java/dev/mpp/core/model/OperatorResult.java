@@ -16,6 +16,14 @@ public sealed interface OperatorResult {
   record Started(String message) implements OperatorResult {}
 
   /**
+   * The operation avoids split brain only by a fact that MPP cannot verify, and that the operator
+   * confirms.
+   *
+   * @param fact a clause, such as "the server is powered off"
+   */
+  record Assumption(String fact) implements OperatorResult {}
+
+  /**
    * The command was refused and changed nothing.
    *
    * @param remedy what the operator can do; may be empty
@@ -62,6 +70,7 @@ public sealed interface OperatorResult {
     return switch (this) {
       case Done done -> done.message();
       case Started started -> started.message();
+      case Assumption assumption -> "this causes split brain unless " + assumption.fact();
       case Refused refused ->
           refused.remedy().isEmpty()
               ? refused.reason()

@@ -1,5 +1,6 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.service.failsafe.WriterOverlapDetector;
 import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.model.PromotionBlocker;
@@ -94,6 +95,7 @@ final class ServiceComponents {
   final FailsafeMonitor failsafe;
   final FailsafeController failsafeController;
   final PermitExpiryTracker permitExpiry;
+  final WriterOverlapDetector writerOverlap;
   final HeartbeatRepair heartbeatRepair;
   final SingleSiteContinuity singleSite;
   final WriterDiscovery discovery;
@@ -172,6 +174,7 @@ final class ServiceComponents {
     failsafe = new FailsafeMonitor(context, inSyncSet, site);
     failsafeController = new FailsafeController(context, inSyncSet, inSyncController, strictMode);
     permitExpiry = new PermitExpiryTracker(context);
+    writerOverlap = new WriterOverlapDetector(context, splitBrain);
     heartbeatRepair = new HeartbeatRepair(context);
     singleSite =
         new SingleSiteContinuity(context, promotionState, replicaSelector, strictMode, replication);

@@ -312,6 +312,7 @@ public final class ServiceController implements RunningService {
       }
       case SiteEvent.RemoteServerChecked e -> {
         components.formerWriterFencer.onServerChecked(e, step);
+        components.permitExpiry.onServerChecked(e, step);
         components.unloggedWrites.onServerChecked(e, step);
       }
       case SiteEvent.HookDone e -> components.fencing.onHookDone(e, step);
@@ -452,6 +453,7 @@ public final class ServiceController implements RunningService {
     components.giveBack.update(step);
     components.failsafe.update(step);
     components.permitExpiry.update(step);
+    components.writerOverlap.update(step);
     components.processHandover.fenceAtStartupIfDue(step);
     components.poolDriver.evaluateFirstActive(step);
   }

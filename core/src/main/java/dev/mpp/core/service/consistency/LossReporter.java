@@ -1,5 +1,6 @@
 package dev.mpp.core.service.consistency;
 
+import dev.mpp.core.settings.Regions;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -72,6 +73,11 @@ public final class LossReporter {
 
   private final PersistentServerStates persistentStates;
   private final Map<ServerAddress, ErrantTransactionDetector> formerActives = new LinkedHashMap<>();
+
+  /** The replicas of a lost region that may have transactions which the ACTIVE server lacks. */
+  private final Map<ServerAddress, ErrantTransactionDetector> abandonedReplicas =
+      new LinkedHashMap<>();
+
   private final Map<ServerAddress, LossReport> reports = new LinkedHashMap<>();
 
   /** The position of each server's first report, which stands in for a missing audit. */
@@ -156,6 +162,7 @@ public final class LossReporter {
     localInspections.values().removeIf(this::isOutdated);
     if (ownership.isHeldByOtherSite()) {
       formerActives.clear();
+      abandonedReplicas.clear();
       reports.clear();
       reportForReplicas = null;
       if (lease.isCaughtUp()) { // After a restart, the lease store first replays earlier holders.
@@ -219,6 +226,10 @@ public final class LossReporter {
         basis != null
             || formerActives.containsKey(server.address())
             || (audit != null && !activeExecuted.contains(server.requireFacts().executed()));
+    if (!wasActive && isInAbandonedRegion(server, step)) {
+      evaluateAbandonedReplica(server, active, step);
+      return;
+    }
     if (!wasActive) {
       evaluateReplica(server, activeExecuted, step);
       return;
@@ -272,6 +283,48 @@ public final class LossReporter {
             "none",
             "the former ACTIVE server is back, and all its transactions are present here");
       }
+    }
+  }
+
+  /** Returns whether this site took over from the server's region without being in sync. */
+  private boolean isInAbandonedRegion(ServerObservation server, StepContext step) {
+    Regions regions = topology.config().regions();
+    if (abandonedReplicas.containsKey(server.address())) {
+      return true;
+    }
+    return !regions.areInSameRegion(server.site(), topology.localSite())
+        && stored().replacements().stream()
+            .filter(item -> item.basis() == Basis.NOT_IN_SYNC)
+            .flatMap(
+                item ->
+                    directory.findObservation(s -> s.address().equals(item.former()), step).stream())
+            .anyMatch(former -> regions.areInSameRegion(former.site(), server.site()));
+  }
+
+  /**
+   * Reports what a replica of a lost region has received beyond the ACTIVE server. The former ACTIVE
+   * server may never return, and this replica then has the only copy of acknowledged commits.
+   */
+  private void evaluateAbandonedReplica(
+      ServerObservation replica, LocalServerState active, StepContext step) {
+    ErrantTransactionDetector detector =
+        abandonedReplicas.computeIfAbsent(
+            replica.address(), _ -> new ErrantTransactionDetector(topology::settleTimeNanos));
+    WriteLoss comparison =
+        detector.compare(
+            replica.requireFacts(),
+            ServerObservation.ofActive(
+                topology.localSite(), active.address, active.polls.requireFacts()),
+            step.nowNanos());
+    if (comparison instanceof WriteLoss.Known errant && detector.errantHeartbeats().isEmpty()) {
+      GtidSet position = replica.requireFacts().executed();
+      var _ =
+          publish(
+              new LossReport(replica.address(), position, errant.missing(), Verdict.UNPROTECTED),
+              step);
+    } else if (comparison instanceof WriteLoss.None) {
+      abandonedReplicas.remove(replica.address());
+      reports.remove(replica.address());
     }
   }
 

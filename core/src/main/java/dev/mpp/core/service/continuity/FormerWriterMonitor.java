@@ -44,12 +44,12 @@ public interface FormerWriterMonitor {
   /** Explains why a promotion fails while {@link #assess} returns no deadline. */
   String describeUnstoppableWriter();
 
-  /**
-   * Returns what an operator must make sure of before forcing a takeover, as whole sentences, or
-   * empty if MPP can stop the former writer by itself.
-   */
-  Optional<String> describeTakeoverHazard(StepContext step);
+  /** Returns the former writer that no reachable node can stop, if there is one. */
+  Optional<TakeoverHazard> findTakeoverHazard(StepContext step);
 
-  /** Records a forced takeover, which confirms the current {@link #describeTakeoverHazard}. */
+  /**
+   * Records a forced takeover. If {@link #findTakeoverHazard} finds a silent writer, the operator
+   * has confirmed that the writer or its replica is powered off.
+   */
   void onTakeoverForced(StepContext step);
 }

@@ -1,5 +1,7 @@
 package dev.mpp.core.service.failsafe;
 
+import dev.mpp.core.service.continuity.TakeoverHazard.Activity;
+import dev.mpp.core.service.continuity.TakeoverHazard;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteEvent;
@@ -45,6 +47,7 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
   private final LocalPoolState localPool;
   private final ServerDirectory directory;
   private final LossAcceptance lossAcceptance;
+  private final WriterActivityProbe activity;
 
   /** The replica's received position at its latest observation; null before the first. */
   private @Nullable GtidSet received;
@@ -90,6 +93,7 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
     this.localPool = context.localPool();
     this.directory = context.directory();
     this.lossAcceptance = context.lossAcceptance();
+    this.activity = new WriterActivityProbe(context);
   }
 
   /** Records the replica's latest position; called in every evaluation. */
@@ -104,6 +108,15 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
     }
     findReplica(step).ifPresent(replica -> observe(replica.requireFacts(), step.nowNanos()));
     informLocalServers(step);
+    activity.update(findUnstoppableGrant(step).map(FailsafeGrant::server).orElse(null), step);
+    if (activity.isRunning(step.nowNanos())) {
+      hazardConfirmed = false; // The operator was wrong, so only a verified fence counts.
+    }
+  }
+
+  /** Handles the result of a check of the writer, if this class requested the check. */
+  public void onServerChecked(SiteEvent.RemoteServerChecked result, StepContext step) {
+    activity.onServerChecked(result, step.nowNanos());
   }
 
   /**
@@ -160,7 +173,11 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
             && findReplica(step)
                 .filter(replica -> replica.requireFacts().isConnectedToSource())
                 .isPresent();
-    return grant.map(FailsafeGrant::server).filter(_ -> receiving && localWriter() == null);
+    boolean seenByOtherReplica =
+        lossAcceptance.isLossAccepted(step.nowNanos()) && activity.isRunning(step.nowNanos());
+    return grant
+        .map(FailsafeGrant::server)
+        .filter(_ -> (receiving || seenByOtherReplica) && localWriter() == null);
   }
 
   @Override
@@ -250,15 +267,21 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
   }
 
   @Override
-  public Optional<String> describeTakeoverHazard(StepContext step) {
+  public Optional<TakeoverHazard> findTakeoverHazard(StepContext step) {
+    Activity seen =
+        !activity.isRunning(step.nowNanos())
+            ? Activity.SILENT
+            : activity.canLogIn() ? Activity.FENCEABLE : Activity.UNSTOPPABLE;
+    return findUnstoppableGrant(step)
+        .map(current -> new TakeoverHazard(current.server(), current.replica(), seen));
+  }
+
+  private Optional<FailsafeGrant> findUnstoppableGrant(StepContext step) {
     return lease
         .entry()
         .failsafe()
-        .filter(current -> !canStopEitherServer(current, step))
-        .map(
-            current ->
-                "In failsafe mode, %s stays writable for as long as %s replicates from it, and MPP can stop neither server. Make sure that one of them is down and stays down, or this causes split brain"
-                    .formatted(current.server(), current.replica()));
+        .filter(_ -> localPool.activeServer() == null)
+        .filter(current -> !canStopEitherServer(current, step));
   }
 
   /** Returns whether the replica is reachable or the writer is seen to be read-only. */
@@ -276,7 +299,8 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
 
   @Override
   public void onTakeoverForced(StepContext step) {
-    hazardConfirmed = describeTakeoverHazard(step).isPresent();
+    hazardConfirmed = 
+        findTakeoverHazard(step).filter(hazard -> hazard.activity() == Activity.SILENT).isPresent();
   }
 
   @Override

@@ -1,5 +1,10 @@
 package dev.mpp.core.service.fencing;
 
+import dev.mpp.core.service.server.LocalServerState;
+import dev.mpp.core.service.network.SplitBrainTracker;
+import java.util.Objects;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
@@ -100,6 +105,9 @@ public final class FormerWriterFencer {
   private final FormerWriterMonitor formerWriter;
 
   private final Map<ServerAddress, Target> watched = new LinkedHashMap<>();
+  /** The servers that were seen writable after a promotion that did not stop their ACKs. */
+  private final Set<ServerAddress> splitBrainWriters = new LinkedHashSet<>();
+
   private long epoch;
 
   /** The writer that was running at the claim of the current epoch, if any. */
@@ -159,6 +167,7 @@ public final class FormerWriterFencer {
     runningWriter = null;
     stage = Stage.NONE;
     watched.clear();
+    splitBrainWriters.clear();
   }
 
   private void enter(Stage next, StepContext step) {
@@ -217,10 +226,17 @@ public final class FormerWriterFencer {
   private void watchFormerWriters(StepContext step) {
     List<LossEvidence.Replacement> replacements =
         persistentStates.lossEvidence(localPool.pool()).replacements();
+    splitBrainWriters.retainAll(
+        replacements.stream().map(LossEvidence.Replacement::former).toList());
     if (replacements.isEmpty()) {
       watched.clear();
       return;
     }
+    LocalServerState active = Objects.requireNonNull(localPool.activeServer());
+    remoteServers(step)
+        .filter(server -> server.isWritable() && server.requireFacts().failsafe().permitValid())
+        .filter(server -> server.polledAfterNanos() > active.writability.promotedAtNanos())
+        .forEach(server -> reportSplitBrain(server.address(), step));
     List<ServerObservation> unattended =
         remoteServers(step)
             .filter(server -> !server.isReachable())
@@ -240,8 +256,41 @@ public final class FormerWriterFencer {
     }
   }
 
-  /** Returns an alert for each former writer that is still writable. */
+  /**
+   * Returns whether a forced takeover replaced the server while its semi-sync replica may have kept
+   * acknowledging, so that the server commits whenever it is writable.
+   */
+  private boolean wasReplacedByForce(ServerAddress server) {
+    return topology.service().rpoZero()
+        && topology.hasMoreThanTwoServers()
+        && persistentStates.lossEvidence(localPool.pool()).replacements().stream()
+            .anyMatch(r -> r.former().equals(server) && r.basis() == LossEvidence.Basis.NOT_IN_SYNC);
+  }
+
+  private void reportSplitBrain(ServerAddress writer, StepContext step) {
+    if (wasReplacedByForce(writer) && splitBrainWriters.add(writer)) {
+      journal.append(
+          step,
+          JournalKind.SPLIT_BRAIN,
+          topology.localSite(),
+          "",
+          epoch,
+          ("split brain: %s was still writable after the forced takeover. The commits that it"
+                  + " acknowledged meanwhile are missing here; list them with mpp server errant")
+              .formatted(writer));
+    }
+  }
+
+  /** Returns an alert for each former writer that is still writable, or was in a split brain. */
   public List<NetworkAlert> alerts() {
+    return Stream.concat(
+            splitBrainWriters.stream()
+                .map(writer -> SplitBrainTracker.alertFor(writer, "after the forced takeover")),
+            writableAlerts())
+        .toList();
+  }
+
+  private Stream<NetworkAlert> writableAlerts() {
     return watched.values().stream()
         .filter(Target::isStillWritable)
         .map(
@@ -257,8 +306,7 @@ public final class FormerWriterFencer {
                                 : ": " + target.command.lastOutcome()),
                     ("start MPP at %s, or kill the server at %s with SIGKILL; a normal shutdown"
                             + " could acknowledge its unreplicated commits")
-                        .formatted(target.site, target.address)))
-        .toList();
+                        .formatted(target.site, target.address)));
   }
 
   // Commands and results
@@ -357,6 +405,10 @@ public final class FormerWriterFencer {
     Target target = completeCommand(result.commandId(), step);
     if (target == null) {
       return;
+    }
+    if (result.writable() && target != runningWriter && wasReplacedByForce(target.address)) {
+      reportSplitBrain(target.address, step);
+      target.writableChecks++; // Its commits count as lost in any case, so the fence does not wait.
     }
     boolean wasStillWritable = target.isStillWritable();
     target.finalPosition = result.finalPosition().orElse(null);

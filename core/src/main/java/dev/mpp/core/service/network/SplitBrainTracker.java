@@ -35,7 +35,7 @@ public final class SplitBrainTracker {
    *
    * @param period when both sites may have been writable, for display
    */
-  void record(String period, PoolState pool, StepContext step) {
+  public void record(String period, PoolState pool, StepContext step) {
     reportUntilNanos = step.nowNanos() + MIN_REPORT_NANOS;
     for (PoolState.Server server : pool.servers()) {
       if (lastActive == null || server.address().equals(lastActive)) {
@@ -67,15 +67,19 @@ public final class SplitBrainTracker {
     for (PoolState.Server server : pool.servers()) {
       Optional<String> period = persistentStates.get(server.address()).splitBrain();
       if (period.isPresent()) {
-        return Optional.of(
-            new NetworkAlert(
-                NetworkAlert.Kind.SPLIT_BRAIN,
-                "both sites held the ACTIVE role %s; commits that %s acknowledged may be missing on the ACTIVE server"
-                    .formatted(period.get(), server.address()),
-                "list them with mpp server errant %1$s --admin root, re-apply what you need, then run mpp rejoin %1$s --discard-errant --out discarded.sql --admin root"
-                    .formatted(server.address())));
+        return Optional.of(alertFor(server.address(), period.get()));
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the alert for a server that was writable beside its successor during the period. */
+  public static NetworkAlert alertFor(ServerAddress server, String period) {
+    return new NetworkAlert(
+        NetworkAlert.Kind.SPLIT_BRAIN,
+        "both sites held the ACTIVE role %s; commits that %s acknowledged may be missing on the ACTIVE server"
+            .formatted(period, server),
+        "list them with mpp server errant %1$s --admin root, re-apply what you need, then run mpp rejoin %1$s --discard-errant --out discarded.sql --admin root"
+            .formatted(server));
   }
 }

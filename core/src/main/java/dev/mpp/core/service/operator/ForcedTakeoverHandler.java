@@ -1,5 +1,8 @@
 package dev.mpp.core.service.operator;
 
+import dev.mpp.core.service.server.DataAtRisk;
+import java.util.ArrayList;
+import dev.mpp.core.service.continuity.TakeoverHazard;
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -98,11 +101,18 @@ public final class ForcedTakeoverHandler {
    * Accepts data loss for one minute so that this site can claim the lease, or refuses the command.
    * A dry run only returns the reply.
    */
-  OperatorResult handleForcedTakeover(
+  List<OperatorResult> handleForcedTakeover(
       SiteEvent.OperatorTakeover command, boolean dryRun, StepContext step) {
     long previousDeadlineNanos = lossAcceptance.lossAcceptedUntilNanos();
     Set<SiteId> previousAbandoned = abandonedSites;
-    OperatorResult result = tryAcceptLoss(step);
+    OperatorResult claim = tryAcceptLoss(step);
+    List<OperatorResult> results =
+        formerWriter
+            .findTakeoverHazard(step)
+            .filter(_ -> claim.isAccepted())
+            .map(hazard -> weighHazard(hazard, claim, command.refusesAssumptions(), step))
+            .orElse(List.of(claim));
+    OperatorResult result = results.getFirst();
     if (dryRun || !result.isAccepted()) {
       lossAcceptance.acceptUntil(previousDeadlineNanos);
       abandonedSites = previousAbandoned;
@@ -113,7 +123,7 @@ public final class ForcedTakeoverHandler {
             topology.name(),
             command.requestedBy(),
             command.reason(),
-            List.of(result),
+            results,
             dryRun,
             step);
     if (dryRun) {
@@ -127,7 +137,62 @@ public final class ForcedTakeoverHandler {
                 topology.name(), command.requestedBy(), command.reason()));
       }
     }
-    return result;
+    return results;
+  }
+
+  /** Explains what the takeover does about a writer that no node can stop, or refuses it. */
+  private List<OperatorResult> weighHazard(
+      TakeoverHazard hazard, OperatorResult claim, boolean refusesAssumptions, StepContext step) {
+    return switch (hazard.activity()) {
+      case FENCEABLE ->
+          List.of(
+              claim,
+              OperatorResult.started(
+                  "%s is still running, so MPP promotes a server only after it has fenced %1$s"
+                      .formatted(hazard.writer())));
+      case UNSTOPPABLE ->
+          List.of(
+              OperatorResult.refused(
+                  ("%s is still writing in failsafe mode. MPP can neither log in to fence it nor"
+                          + " stop the ACKs of %s, so a takeover would cause split brain")
+                      .formatted(hazard.writer(), hazard.replica()),
+                  "power off one of the two servers, or restore its MPP node, and repeat this"
+                      + " command"));
+      case SILENT ->
+          refusesAssumptions
+              ? List.of(
+                  OperatorResult.refused(
+                      "%s and its replica %s are now both unreachable, and may still be writing"
+                          .formatted(hazard.writer(), hazard.replica()),
+                      "repeat this command to see what you must confirm"))
+              : describeSilentWriter(hazard, claim, step);
+    };
+  }
+
+  private List<OperatorResult> describeSilentWriter(
+      TakeoverHazard hazard, OperatorResult claim, StepContext step) {
+    List<OperatorResult> results = new ArrayList<>(List.of(claim));
+    LocalServerState candidate = candidates.bestCandidate();
+    if (candidate != null) {
+      DataAtRisk risk = lossEstimator.dataAtRisk(candidate, step.nowNanos());
+      results.add(
+          OperatorResult.started(
+              "this loss is a minimum: %s whatever %s has committed since it was last seen"
+                  .formatted(
+                      risk.missing().isEmpty()
+                          ? "the takeover loses"
+                          : "the takeover loses at least " + risk.missing().describeCount() + ", and",
+                      hazard.writer())));
+    }
+    results.add(
+        OperatorResult.started(
+            ("silence proves nothing: behind a partition, %s keeps accepting writes in failsafe"
+                    + " mode for as long as %s acknowledges them")
+                .formatted(hazard.writer(), hazard.replica())));
+    results.add(
+        new OperatorResult.Assumption(
+            "%s or %s is powered off and stays off".formatted(hazard.writer(), hazard.replica())));
+    return results;
   }
 
   /**
@@ -226,13 +291,8 @@ public final class ForcedTakeoverHandler {
                         + ")");
     String qualifier = pairPeer.isUnreachable() ? " without the other site" + pause.orElse("") : "";
     return OperatorResult.started(
-        "%s claims %s%s; at risk: %s%s"
-            .formatted(
-                topology.localSite(),
-                topology.name(),
-                qualifier,
-                risk,
-                formerWriter.describeTakeoverHazard(step).map(". "::concat).orElse("")));
+        "%s claims %s%s; at risk: %s"
+            .formatted(topology.localSite(), topology.name(), qualifier, risk));
   }
 
   /** Returns why forcing a takeover would have no effect, or null if it may. */

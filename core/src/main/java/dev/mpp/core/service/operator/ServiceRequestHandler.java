@@ -203,7 +203,7 @@ public final class ServiceRequestHandler {
                 step);
       }
       case SiteEvent.OperatorTakeover command ->
-          List.of(forcedTakeover.handleForcedTakeover(command, dryRun, step));
+          forcedTakeover.handleForcedTakeover(command, dryRun, step);
       case SiteEvent.OperatorFailover command ->
           journal.journalCommand(
               "failover",

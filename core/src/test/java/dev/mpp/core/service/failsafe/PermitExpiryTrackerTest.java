@@ -8,6 +8,10 @@ import static dev.mpp.core.fixture.FactsBuilder.replica;
 import static dev.mpp.core.fixture.FactsBuilder.stopped;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.service.continuity.TakeoverHazard.Activity;
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.FenceDoneBuilder;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.fixture.FactsBuilder;
@@ -95,6 +99,55 @@ final class PermitExpiryTrackerTest extends ServiceContextFixture {
     assertEquals(Reason.PERMIT_UNKNOWN, tracker.assess(step()).reason());
     tracker.onTakeoverForced(step());
     assertEquals(Reason.DEAD_MAN, tracker.assess(step()).reason());
+  }
+
+  @Test
+  void confirmationDoesNotCountWhileAnotherReplicaReceivesFromWriter() {
+    receiveOnSecondServer(7);
+    assertEquals(Activity.SILENT, activity());
+    tracker.onTakeoverForced(step());
+    tracker.onPromotionStarted(server(SECOND_SERVER), nowNanos);
+
+    receiveOnSecondServer(8);
+    nowNanos += waitNanos;
+    context.lossAcceptance().acceptUntil(nowNanos + SECOND);
+    assertEquals(Reason.PERMIT_UNKNOWN, tracker.assess(step()).reason());
+  }
+
+  @Test
+  void runningWriterIsUnstoppableUnlessItAnswersThisSite() {
+    nowNanos += 60 * SECOND;
+    receiveOnSecondServer(7);
+    answerCheck(receiveOnSecondServer(8), false);
+    assertEquals(Activity.UNSTOPPABLE, activity());
+
+    answerCheck(receiveOnSecondServer(9), true);
+    assertEquals(Activity.FENCEABLE, activity());
+
+    nowNanos += waitNanos;
+    receiveOnSecondServer(9);
+    assertEquals(Activity.SILENT, activity());
+  }
+
+  /** Polls a replica other than the failsafe replica a second later, and returns the step. */
+  private StepContext receiveOnSecondServer(int heartbeat) {
+    nowNanos += SECOND;
+    var _ = poll(SECOND_SERVER, replica("0-1-10,1900000001-1-" + heartbeat).from(REMOTE_SERVER));
+    StepContext step = step();
+    tracker.update(step);
+    return step;
+  }
+
+  private void answerCheck(StepContext request, boolean writable) {
+    long id = ((SiteCommand.CheckRemoteServer) request.commands().getFirst()).commandId();
+    tracker.onServerChecked(
+        new SiteEvent.RemoteServerChecked(
+            SERVICE, REMOTE_SERVER, id, writable, Optional.empty(), false),
+        step());
+  }
+
+  private Activity activity() {
+    return tracker.findTakeoverHazard(step()).orElseThrow().activity();
   }
 
   private void observe(FactsBuilder facts) {

@@ -209,6 +209,11 @@ public final class OperatorClient {
     return lastResponder == null ? this : pinTo(lastResponder);
   }
 
+  /** Returns whether requests stay with one node, as they do after {@code --at}. */
+  public boolean isPinned() {
+    return pinned;
+  }
+
   /** Returns a client for only the given node, with the same credentials. */
   public OperatorClient pinTo(Address address) {
     return new OperatorClient(List.of(address), List.of(), true, timeoutMillis, credentials, err);

@@ -67,6 +67,11 @@ public final class OperatorRequests {
     throwIfRefused(send(nodes, request, true));
   }
 
+  /** Returns what a request would do, without executing it or printing. */
+  public static OperatorReply preview(OperatorClient nodes, OperatorRequest request) {
+    return send(nodes, request, true);
+  }
+
   /**
    * Prints what a request would do, so that the caller can ask for confirmation.
    *
@@ -75,7 +80,11 @@ public final class OperatorRequests {
    */
   public static boolean printConsequences(
       Terminal terminal, OperatorClient nodes, OperatorRequest request) {
-    OperatorReply reply = send(nodes, request, true);
+    return printConsequences(terminal, preview(nodes, request));
+  }
+
+  /** Like {@link #printConsequences(Terminal, OperatorClient, OperatorRequest)}, for a preview. */
+  public static boolean printConsequences(Terminal terminal, OperatorReply reply) {
     List<OperatorResult> accepted = filterResults(reply, false);
     if (accepted.isEmpty()) {
       throwIfRefused(reply);
@@ -186,7 +195,7 @@ public final class OperatorRequests {
    *
    * @param dryRun whether to present the results as a preview
    */
-  static void printReply(Terminal terminal, OperatorReply reply, boolean dryRun) {
+  public static void printReply(Terminal terminal, OperatorReply reply, boolean dryRun) {
     List<OperatorResult> accepted = filterResults(reply, false);
     if (dryRun && !accepted.isEmpty()) {
       boolean changesState = accepted.stream().anyMatch(a -> a.getOutcome() == Outcome.STARTED);

@@ -1,5 +1,8 @@
 package dev.mpp.cli.operator;
 
+import java.util.Optional;
+import dev.mpp.proto.v1.OperatorResult;
+import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
@@ -236,6 +239,10 @@ public final class CustomOperatorCommands {
             + " data loss exceeds the policy (mpp ready --blockers SERVICE SITE).",
         "- Before the first promotion, a server at another site has not been"
             + " reached, or has transactions that this site lacks.",
+        "- The ACTIVE region is lost. A region that is only partitioned keeps writing, so"
+            + " first power off its ACTIVE server or that server's semi-sync replica. With"
+            + " regions, the site with the most advanced server takes over, unless you name"
+            + " a site with --at.",
       },
       footer =
           """
@@ -279,28 +286,64 @@ public final class CustomOperatorCommands {
     public Integer call() {
       String reason = dryRun ? audit.reason() : audit.requireReason("mpp takeover", terminal());
       OperatorClient client = client();
+      Target target = contact(client, reason);
+      OperatorReply preview = target.preview();
+      String mostAdvanced = preview.getMostAdvancedSite();
+      if (!mostAdvanced.isEmpty() && !client.isPinned()) {
+        try {
+          Target better = contact(client.pinToSite(mostAdvanced), reason);
+          OperatorRequests.requireDryRunAccepted(better.client(), better.request());
+          printLine("%s has the most advanced server, so the takeover goes there.", mostAdvanced);
+          target = better;
+          preview = better.preview();
+        } catch (CliFailure e) {
+          printLine(
+              "%s has the most advanced server, but cannot take over: %s",
+              mostAdvanced, e.getMessage());
+        }
+      }
+      printTakeoverRisks(target.status(), target.service());
+      if (dryRun) {
+        OperatorRequests.printReply(terminal(), preview, true);
+        return 0;
+      }
+      var _ = OperatorRequests.printConsequences(terminal(), preview);
+      Optional<String> assumption =
+          preview.getResultsList().stream()
+              .map(OperatorResult::getAssumption)
+              .filter(fact -> !fact.isEmpty())
+              .findFirst();
+      String purpose = assumption.map("confirm that "::concat).orElse("continue");
+      if (!terminal().confirm("Type the service name to " + purpose + ": ", service)) {
+        throw CliFailure.refused("not confirmed; nothing was done");
+      }
+      OperatorRequest.Builder request = target.request().toBuilder();
+      request.getTakeoverBuilder().setConfirm(service).setRefuseAssumptions(assumption.isEmpty());
+      OperatorRequests.executeAndPrint(terminal(), target.client(), request.build(), false);
+      return 0;
+    }
+
+    /** A site's node, its status, and the unconfirmed request for a takeover at that site. */
+    private record Target(
+        OperatorClient client, StatusReply status, ServiceStatus service, OperatorRequest request) {
+
+      OperatorReply preview() {
+        return OperatorRequests.preview(client, request);
+      }
+    }
+
+    private Target contact(OperatorClient client, String reason) {
       StatusReply status = client.status();
-      OperatorClient pinnedClient = client.pinToLastResponder();
       ServiceStatus serviceStatus =
           status.getServicesList().stream()
               .filter(s -> s.getService().equals(service))
               .findFirst()
               .orElseThrow(
                   () -> CliFailure.refused("the contacted node has no service " + service));
-      printTakeoverRisks(status, serviceStatus);
-      OperatorRequest.Builder operatorRequest =
+      OperatorRequest.Builder request =
           OperatorRequest.newBuilder().setReason(reason).setUser(audit.user());
-      operatorRequest.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
-      if (!dryRun) {
-        var _ =
-            OperatorRequests.printConsequences(terminal(), pinnedClient, operatorRequest.build());
-        if (!terminal().confirm("Type the service name to continue: ", service)) {
-          throw CliFailure.refused("not confirmed; nothing was done");
-        }
-        operatorRequest.getTakeoverBuilder().setConfirm(service);
-      }
-      OperatorRequests.executeAndPrint(terminal(), pinnedClient, operatorRequest.build(), dryRun);
-      return 0;
+      request.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
+      return new Target(client.pinToLastResponder(), status, serviceStatus, request.build());
     }
 
     private void printTakeoverRisks(StatusReply status, ServiceStatus s) {

@@ -5,6 +5,8 @@ import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.collapseWhitespace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.concurrent.CompletableFuture;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.CliTestBase;
@@ -21,10 +23,12 @@ import org.junit.jupiter.api.Test;
 final class TakeoverCommandTest extends CliTestBase {
 
   private static final SiteEvent TAKEOVER =
-      new SiteEvent.OperatorTakeover(SnapshotFixtures.SERVICE, "alice", "site2 burnt down");
+      new SiteEvent.OperatorTakeover(SnapshotFixtures.SERVICE, "alice", "site2 burnt down", true);
 
   /** Before prompting, the CLI sends one dry run to learn whether the site would refuse. */
-  private static final SiteEvent DRY_RUN = new SiteEvent.DryRun(TAKEOVER);
+  private static final SiteEvent DRY_RUN = 
+      new SiteEvent.DryRun(
+          new SiteEvent.OperatorTakeover(SnapshotFixtures.SERVICE, "alice", "site2 burnt down"));
 
   @BeforeEach
   void start() {
@@ -52,6 +56,22 @@ final class TakeoverCommandTest extends CliTestBase {
             "If you continue:\n  site1 claims it",
             "causes split brain\nType the service name to continue:");
     assertEquals(List.of(DRY_RUN, TAKEOVER), control.submittedEvents);
+  }
+
+  @Test
+  void asksToConfirmWhatTheTakeoverAssumes() {
+    control.nextResults =
+        CompletableFuture.completedFuture(
+            List.of(
+                OperatorResult.started("site1 claims it"),
+                new OperatorResult.Assumption("a or b is powered off")));
+    takeover(SERVICE + "\n")
+        .assertExit(0)
+        .assertOutContains("Type the service name to confirm that a or b is powered off:");
+    assertEquals(
+        new SiteEvent.OperatorTakeover(
+            SnapshotFixtures.SERVICE, "alice", "site2 burnt down", false),
+        control.submittedEvents.getLast());
   }
 
   @Test

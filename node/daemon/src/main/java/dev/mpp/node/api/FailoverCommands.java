@@ -2,6 +2,7 @@ package dev.mpp.node.api;
 
 import static dev.mpp.node.api.TargetResolver.refuseIf;
 
+import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.OperatorResult;
@@ -88,8 +89,13 @@ final class FailoverCommands {
     return results;
   }
 
-  /** Makes this site ACTIVE although it may lack writes, if the operator has confirmed that. */
-  List<OperatorResult> forceTakeover(OperatorRequest.Takeover arguments) {
+  /**
+   * Makes this site ACTIVE although it may lack writes, if the operator has confirmed that.
+   *
+   * @param reply receives the advice about a more advanced server
+   */
+  List<OperatorResult> forceTakeover(
+      OperatorRequest.Takeover arguments, OperatorReply.Builder reply) {
     ServiceName service = targets.resolveService(arguments.getService());
     SiteId localSite = snapshot.localView().site();
     refuseIf(
@@ -112,16 +118,52 @@ final class FailoverCommands {
     List<OperatorResult> results =
         new ArrayList<>(
             submitter.submit(
-                new SiteEvent.OperatorTakeover(service, request.user(), request.reason())));
+                new SiteEvent.OperatorTakeover(
+                    service, request.user(), request.reason(), arguments.getRefuseAssumptions())));
+    adviseOfMoreAdvancedServer(service, !OperatorResult.noneAccepted(results), reply);
     if (request.dryRun() && !OperatorResult.noneAccepted(results)) {
       snapshot.localView().pool(service).map(PoolView::blockers).orElse(List.of()).stream()
           .filter(g -> TAKEOVER_OVERRIDDEN_BLOCKERS.contains(g.kind()))
           .forEach(g -> results.add(OperatorResult.started("although " + g.description())));
-      String risk = "writes that did not reach " + localSite + " are lost";
-      results.add(
-          OperatorResult.started(
-              risk + "; if another site is still serving, this causes split brain"));
+      if (results.stream().noneMatch(OperatorResult.Assumption.class::isInstance)) {
+        String risk = "writes that did not reach " + localSite + " are lost";
+        results.add(
+            OperatorResult.started(
+                risk + "; if another site is still serving, this causes split brain"));
+      }
     }
     return results;
+  }
+
+  /** Names the site that would lose the least, and warns of what a takeover here leaves behind. */
+  private void adviseOfMoreAdvancedServer(
+      ServiceName service, boolean isAccepted, OperatorReply.Builder reply) {
+    SiteId localSite = snapshot.localView().site();
+    List<TakeoverTarget> all = TakeoverTarget.findAll(snapshot, service, request.startNanos());
+    List<TakeoverTarget> usable = all.stream().filter(target -> !target.isFailed()).toList();
+    TakeoverTarget.findMostAdvanced(usable)
+        .map(TakeoverTarget::site)
+        .filter(site -> request.dryRun() && !site.equals(localSite))
+        .filter(site -> snapshot.regions().regionOf(site).isPresent())
+        .ifPresent(site -> reply.setMostAdvancedSite(site.name()));
+    TakeoverTarget local =
+        TakeoverTarget.findMostAdvanced(
+                usable.stream().filter(target -> target.site().equals(localSite)).toList())
+            .orElse(null);
+    if (local == null || !isAccepted) {
+      return;
+    }
+    TakeoverTarget.findMostAdvanced(all)
+        .filter(best -> !best.site().equals(localSite) && !local.hasTransactionsOf(best))
+        .map(
+            best ->
+                "%s at %s has %s that %s lacks; to keep them, %sforce the takeover at %2$s instead"
+                    .formatted(
+                        best.address(),
+                        best.site(),
+                        best.describeLeadOver(local),
+                        local.address(),
+                        best.isFailed() ? "run mpp recover " + best.address() + " and " : ""))
+        .ifPresent(reply::addWarnings);
   }
 }

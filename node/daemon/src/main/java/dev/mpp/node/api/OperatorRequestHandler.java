@@ -107,7 +107,7 @@ final class OperatorRequestHandler {
           switchovers.cancelSwitchover(command.getCancelSwitchover().getService());
       case ACTIVATE_PRIMARY -> switchovers.activatePrimary(command.getActivatePrimary().getPool());
       case FAILOVER -> failovers.failOver(command.getFailover().getService());
-      case TAKEOVER -> failovers.forceTakeover(command.getTakeover());
+      case TAKEOVER -> failovers.forceTakeover(command.getTakeover(), reply);
       case PAUSE -> services.setPaused(command.getPause(), true);
       case RESUME -> services.setPaused(command.getResume(), false);
       case ALLOW_ASYNC -> services.allowAsync(command.getAllowAsync().getService());
@@ -153,6 +153,8 @@ final class OperatorRequestHandler {
     return switch (result) {
       case OperatorResult.Done a -> b.setOutcome(Outcome.DONE).setText(a.message()).build();
       case OperatorResult.Started a -> b.setOutcome(Outcome.STARTED).setText(a.message()).build();
+      case OperatorResult.Assumption a ->
+          b.setOutcome(Outcome.STARTED).setText(a.describe()).setAssumption(a.fact()).build();
       case OperatorResult.Refused a ->
           b.setOutcome(Outcome.REFUSED).setText(a.reason()).setRemedy(a.remedy()).build();
     };

@@ -212,6 +212,23 @@ public final class NamespaceNetwork implements AutoCloseable {
         .forEach(site -> router.ip("rule add pref 300 iif %s lookup 300".formatted(site)));
   }
 
+  /**
+   * Delays all packets between hosts in different /24 networks by half of {@code roundTrip}. Cuts
+   * take precedence. Call once, instead of {@link #delayBetweenSites}.
+   *
+   * @param hosts addresses by label, as given to {@link #addRoutedHost}
+   */
+  public void delayBetweenSubnets(Map<String, String> hosts, Duration roundTrip) {
+    delay = Optional.of(new PacketDelay(router, roundTrip.dividedBy(2)));
+    router.ip("route add default dev %s table 300".formatted(PacketDelay.DEVICE));
+    hosts.forEach(
+        (label, from) ->
+            hosts.values().stream()
+                .filter(to -> !to.startsWith(from.substring(0, from.lastIndexOf('.') + 1)))
+                .forEach(
+                    to -> router.ip("rule add pref 300 iif %s to %s lookup 300".formatted(label, to))));
+  }
+
   private void assignAddress(String label, String address) {
     namespace(label).ip("addr add %s/32 dev lo".formatted(address));
     router.ip("route add %s dev %s".formatted(address, label));

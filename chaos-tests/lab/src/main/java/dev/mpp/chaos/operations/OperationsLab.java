@@ -235,7 +235,21 @@ final class OperationsLab implements AutoCloseable {
     }
   }
 
-  /** Undoes every {@link #disconnect} and {@link #partition}. */
+  /** Silently drops all packets between the two hosts. */
+  void cut(Host first, Host second) {
+    network.cutBothWays(first.address, second.address);
+  }
+
+  /** Puts each /24 network of hosts at this distance from the others. Clients have no delay. */
+  void separateSubnets(Duration roundTrip) {
+    Map<String, String> addresses = new HashMap<>();
+    for (Host host : Host.values()) {
+      addresses.put(host.label(), host.address);
+    }
+    network.delayBetweenSubnets(addresses, roundTrip);
+  }
+
+  /** Undoes every {@link #disconnect}, {@link #partition} and {@link #cut}. */
   void reconnect() {
     network.heal();
   }

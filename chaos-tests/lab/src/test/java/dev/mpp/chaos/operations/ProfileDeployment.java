@@ -88,7 +88,7 @@ final class ProfileDeployment {
     }
   }
 
-  private static InstalledServer findServer(Vendor vendor) throws IOException {
+  static InstalledServer findServer(Vendor vendor) throws IOException {
     String property = "mpp." + vendor.name().toLowerCase(Locale.ROOT) + ".base";
     String base = System.getProperty(property, "");
     return base.isEmpty()

@@ -1,6 +1,5 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.service.failsafe.WriterOverlapDetector;
 import dev.mpp.core.event.RouterDirectory;
 import dev.mpp.core.event.SiteConditions;
 import dev.mpp.core.model.PromotionBlocker;
@@ -29,6 +28,7 @@ import dev.mpp.core.service.failsafe.FailsafeMonitor;
 import dev.mpp.core.service.failsafe.FailsafeWriterSearch;
 import dev.mpp.core.service.failsafe.HeartbeatRepair;
 import dev.mpp.core.service.failsafe.PermitExpiryTracker;
+import dev.mpp.core.service.failsafe.WriterOverlapDetector;
 import dev.mpp.core.service.fencing.FencingCoordinator;
 import dev.mpp.core.service.fencing.FormerWriterFencer;
 import dev.mpp.core.service.health.CrashDetector;

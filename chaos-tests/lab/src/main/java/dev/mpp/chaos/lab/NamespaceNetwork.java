@@ -226,7 +226,9 @@ public final class NamespaceNetwork implements AutoCloseable {
             hosts.values().stream()
                 .filter(to -> !to.startsWith(from.substring(0, from.lastIndexOf('.') + 1)))
                 .forEach(
-                    to -> router.ip("rule add pref 300 iif %s to %s lookup 300".formatted(label, to))));
+                    to ->
+                        router.ip(
+                            "rule add pref 300 iif %s to %s lookup 300".formatted(label, to))));
   }
 
   private void assignAddress(String label, String address) {

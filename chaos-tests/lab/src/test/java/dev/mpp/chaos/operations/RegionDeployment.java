@@ -157,9 +157,11 @@ final class RegionDeployment {
     Map<Host, String> names = new EnumMap<>(Map.of(Host.WITNESS, "witness"));
     for (Site site : sites) {
       names.put(site.host, site.toString());
-      SystemCommands.run("cp", "-aT", bundles + "/operator", lab.file(site.host, ".mpp").toString());
+      SystemCommands.run(
+          "cp", "-aT", bundles + "/operator", lab.file(site.host, ".mpp").toString());
     }
-    installConfig(names.keySet().stream(), host -> "'" + bundles + "/hosts/" + names.get(host) + "'");
+    installConfig(
+        names.keySet().stream(), host -> "'" + bundles + "/hosts/" + names.get(host) + "'");
     runCommand(first, readCommand(INSTALL_GUIDE, "mpp mysql prepare"), 1);
     for (Host host : names.keySet()) {
       nodes.put(host, lab.start(host, readCommand(INSTALL_GUIDE, "mpp node")));
@@ -227,7 +229,9 @@ final class RegionDeployment {
     nodes.put(site.host, lab.start(site.host, command));
   }
 
-  /** Cuts the site's region off from the other region and from the witness, but not from clients. */
+  /**
+   * Cuts the site's region off from the other region and from the witness, but not from clients.
+   */
   void isolateRegion(Site member) {
     for (Site site : member.region()) {
       member.distant().region().forEach(other -> lab.cut(site.host, other.host));

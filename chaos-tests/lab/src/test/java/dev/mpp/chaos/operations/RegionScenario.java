@@ -104,7 +104,9 @@ final class RegionScenario implements AutoCloseable {
       deployment.server(active).kill();
       assertEquals(active.neighbour(), deployment.awaitWriter(), "the successor");
       awaitWrites();
-      log("crash %d: %s took over in %d ms", round, active.neighbour(), Waits.millisSince(crashedAtNanos));
+      log(
+          "crash %d: %s took over in %d ms",
+          round, active.neighbour(), Waits.millisSince(crashedAtNanos));
       assertNothingLost(active.neighbour());
       deployment.server(active).start();
     }
@@ -115,8 +117,7 @@ final class RegionScenario implements AutoCloseable {
   void partitionRegions() {
     Site active = awaitProtectedWriter();
     survivePartition(
-        active,
-        () -> active.region().forEach(site -> cutFromRegion(site, active.distant())));
+        active, () -> active.region().forEach(site -> cutFromRegion(site, active.distant())));
     survivePartition(active, () -> deployment.isolateRegion(active));
   }
 
@@ -224,7 +225,9 @@ final class RegionScenario implements AutoCloseable {
   private void awaitLossReport(Site active, Site returned, int lostCount) {
     Pattern report =
         Pattern.compile(
-            "may be lost: " + Pattern.quote(returned.serverAddress()) + " .*?\\((\\d+) transactions");
+            "may be lost: "
+                + Pattern.quote(returned.serverAddress())
+                + " .*?\\((\\d+) transactions");
     await(
         "the loss report of %s covers %d commits".formatted(returned, lostCount),
         () -> {

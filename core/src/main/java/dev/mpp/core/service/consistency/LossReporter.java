@@ -1,6 +1,5 @@
 package dev.mpp.core.service.consistency;
 
-import dev.mpp.core.settings.Regions;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.LeaseClock;
@@ -30,6 +29,7 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import dev.mpp.core.settings.Regions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -297,13 +297,16 @@ public final class LossReporter {
             .filter(item -> item.basis() == Basis.NOT_IN_SYNC)
             .flatMap(
                 item ->
-                    directory.findObservation(s -> s.address().equals(item.former()), step).stream())
+                    directory
+                        .findObservation(s -> s.address().equals(item.former()), step)
+                        .stream())
             .anyMatch(former -> regions.areInSameRegion(former.site(), server.site()));
   }
 
   /**
-   * Reports what a replica of a lost region has received beyond the ACTIVE server. The former ACTIVE
-   * server may never return, and this replica then has the only copy of acknowledged commits.
+   * Reports what a replica of a lost region has received beyond the ACTIVE server. The former
+   * ACTIVE server may never return, and this replica then has the only copy of acknowledged
+   * commits.
    */
   private void evaluateAbandonedReplica(
       ServerObservation replica, LocalServerState active, StepContext step) {

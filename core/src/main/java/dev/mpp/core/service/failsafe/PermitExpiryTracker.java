@@ -1,7 +1,5 @@
 package dev.mpp.core.service.failsafe;
 
-import dev.mpp.core.service.continuity.TakeoverHazard.Activity;
-import dev.mpp.core.service.continuity.TakeoverHazard;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.PeerState;
 import dev.mpp.core.event.SiteEvent;
@@ -14,6 +12,8 @@ import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.service.continuity.FormerWriterMonitor;
+import dev.mpp.core.service.continuity.TakeoverHazard;
+import dev.mpp.core.service.continuity.TakeoverHazard.Activity;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -299,7 +299,7 @@ public final class PermitExpiryTracker implements FormerWriterMonitor {
 
   @Override
   public void onTakeoverForced(StepContext step) {
-    hazardConfirmed = 
+    hazardConfirmed =
         findTakeoverHazard(step).filter(hazard -> hazard.activity() == Activity.SILENT).isPresent();
   }
 

@@ -1,12 +1,12 @@
 package dev.mpp.core.service.failsafe;
 
+import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerAddress;
-import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.ServerDirectory;

@@ -1,10 +1,5 @@
 package dev.mpp.core.service.fencing;
 
-import dev.mpp.core.service.server.LocalServerState;
-import dev.mpp.core.service.network.SplitBrainTracker;
-import java.util.Objects;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.FenceOutcome;
 import dev.mpp.core.event.SiteCommand;
@@ -21,6 +16,8 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SwitchoverPhase;
 import dev.mpp.core.service.command.CommandTracker;
 import dev.mpp.core.service.continuity.FormerWriterMonitor;
+import dev.mpp.core.service.network.SplitBrainTracker;
+import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -30,8 +27,11 @@ import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -105,6 +105,7 @@ public final class FormerWriterFencer {
   private final FormerWriterMonitor formerWriter;
 
   private final Map<ServerAddress, Target> watched = new LinkedHashMap<>();
+
   /** The servers that were seen writable after a promotion that did not stop their ACKs. */
   private final Set<ServerAddress> splitBrainWriters = new LinkedHashSet<>();
 
@@ -264,7 +265,8 @@ public final class FormerWriterFencer {
     return topology.service().rpoZero()
         && topology.hasMoreThanTwoServers()
         && persistentStates.lossEvidence(localPool.pool()).replacements().stream()
-            .anyMatch(r -> r.former().equals(server) && r.basis() == LossEvidence.Basis.NOT_IN_SYNC);
+            .anyMatch(
+                r -> r.former().equals(server) && r.basis() == LossEvidence.Basis.NOT_IN_SYNC);
   }
 
   private void reportSplitBrain(ServerAddress writer, StepContext step) {

@@ -1,8 +1,5 @@
 package dev.mpp.core.service.operator;
 
-import dev.mpp.core.service.server.DataAtRisk;
-import java.util.ArrayList;
-import dev.mpp.core.service.continuity.TakeoverHazard;
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -17,11 +14,13 @@ import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
 import dev.mpp.core.service.continuity.FormerWriterMonitor;
+import dev.mpp.core.service.continuity.TakeoverHazard;
 import dev.mpp.core.service.continuity.WriterContinuity;
 import dev.mpp.core.service.eligibility.EligibilityRule;
 import dev.mpp.core.service.eligibility.PromotionCandidates;
 import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.promotion.PoolDriver;
+import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.ServerObservation;
 import dev.mpp.core.service.state.LocalPoolState;
@@ -31,6 +30,7 @@ import dev.mpp.core.service.state.ServiceContext;
 import dev.mpp.core.service.state.ServiceJournal;
 import dev.mpp.core.service.state.ServiceOwnership;
 import dev.mpp.core.service.state.ServiceTopology;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -181,7 +181,9 @@ public final class ForcedTakeoverHandler {
                   .formatted(
                       risk.missing().isEmpty()
                           ? "the takeover loses"
-                          : "the takeover loses at least " + risk.missing().describeCount() + ", and",
+                          : "the takeover loses at least "
+                              + risk.missing().describeCount()
+                              + ", and",
                       hazard.writer())));
     }
     results.add(

@@ -1,8 +1,5 @@
 package dev.mpp.cli.operator;
 
-import java.util.Optional;
-import dev.mpp.proto.v1.OperatorResult;
-import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
@@ -13,7 +10,9 @@ import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.core.text.ElapsedTime;
 import dev.mpp.proto.v1.HealthLevel;
+import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.proto.v1.OperatorRequest;
+import dev.mpp.proto.v1.OperatorResult;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PromotionBlocker;
 import dev.mpp.proto.v1.PromotionBlockerKind;
@@ -31,6 +30,7 @@ import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeSet;
@@ -299,7 +299,7 @@ public final class CustomOperatorCommands {
         } catch (CliFailure e) {
           printLine(
               "%s has the most advanced server, but cannot take over: %s",
-              mostAdvanced, e.getMessage());
+              mostAdvanced, String.valueOf(e.getMessage()));
         }
       }
       printTakeoverRisks(target.status(), target.service());

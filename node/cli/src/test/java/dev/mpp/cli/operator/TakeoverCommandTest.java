@@ -5,17 +5,17 @@ import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.collapseWhitespace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.concurrent.CompletableFuture;
-import dev.mpp.core.model.OperatorResult;
 import dev.mpp.cli.CliResult;
 import dev.mpp.cli.CliRunner;
 import dev.mpp.cli.CliTestBase;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.FailsafeState;
+import dev.mpp.core.model.OperatorResult;
 import dev.mpp.node.api.FakeNodeControl;
 import dev.mpp.view.snapshot.FailsafeSnapshots;
 import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +26,7 @@ final class TakeoverCommandTest extends CliTestBase {
       new SiteEvent.OperatorTakeover(SnapshotFixtures.SERVICE, "alice", "site2 burnt down", true);
 
   /** Before prompting, the CLI sends one dry run to learn whether the site would refuse. */
-  private static final SiteEvent DRY_RUN = 
+  private static final SiteEvent DRY_RUN =
       new SiteEvent.DryRun(
           new SiteEvent.OperatorTakeover(SnapshotFixtures.SERVICE, "alice", "site2 burnt down"));
 

@@ -2,7 +2,6 @@ package dev.mpp.node.api;
 
 import static dev.mpp.node.api.TargetResolver.refuseIf;
 
-import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.OperatorResult;
@@ -14,6 +13,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.proto.v1.OperatorReply;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.util.ArrayList;

@@ -25,7 +25,8 @@ final class TakeoverTargetTest {
 
   @Test
   void countsTransactionsThatAreReceivedButNotApplied() {
-    assertEquals(B, choose(replica("0-1-8"), replica("0-1-9").withExecuted(GtidSet.parse("0-1-5"))));
+    assertEquals(
+        B, choose(replica("0-1-8"), replica("0-1-9").withExecuted(GtidSet.parse("0-1-5"))));
   }
 
   @Test
@@ -37,7 +38,8 @@ final class TakeoverTargetTest {
 
   @Test
   void avoidsServerThatFiltersRows() {
-    var filtered = ReplicationIntegrity.INTACT.withRisks(Map.of(ConsistencyRisk.FILTERING_CHANGES, "db"));
+    var filtered =
+        ReplicationIntegrity.INTACT.withRisks(Map.of(ConsistencyRisk.FILTERING_CHANGES, "db"));
     assertEquals(A, choose(replica("0-1-8"), replica("0-1-9").withIntegrity(filtered)));
   }
 

@@ -227,8 +227,8 @@ final class CommandControllerTest {
     CONTROL.nextResults = FakeNodeControl.done("checked again");
     RawResponse done = postAsAdmin("recover", "{\"server\":\"10.1.0.2:3306\"}");
     assertEquals(
-        "{\"results\":[{\"outcome\":\"DONE\",\"text\":\"checked again\",\"remedy\":\"\"}],"
-            + "\"warnings\":[]}",
+        "{\"results\":[{\"outcome\":\"DONE\",\"text\":\"checked again\",\"remedy\":\"\","
+            + "\"assumption\":\"\"}],\"warnings\":[],\"mostAdvancedSite\":\"\"}",
         done.body());
     CONTROL.nextResults = FakeNodeControl.started("on its way");
     assertEquals(
@@ -264,7 +264,7 @@ final class CommandControllerTest {
       CONTROL.nextResults = FakeNodeControl.refused("not now", "wait");
       RawResponse refused = postAsAdmin(name, dryRunBody);
       assertEquals(
-          "[{\"outcome\":\"REFUSED\",\"text\":\"not now\",\"remedy\":\"wait\"}]",
+          "[{\"outcome\":\"REFUSED\",\"text\":\"not now\",\"remedy\":\"wait\",\"assumption\":\"\"}]",
           refused.json().get("results").toString());
     }
     for (SiteEvent submitted : CONTROL.submittedEvents) {

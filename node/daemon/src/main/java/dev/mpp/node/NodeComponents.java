@@ -53,6 +53,7 @@ record NodeComponents(
   /** Returns a supplier of the current warnings of all components. */
   Supplier<List<NodeWarning>> createWarningSource(ConfigReloader reloader) {
     FailsafeWarnings failsafeWarnings = new FailsafeWarnings();
+    SlowLinkWarnings slowLinkWarnings = new SlowLinkWarnings();
     return () -> {
       List<NodeWarning> all = new ArrayList<>(coordination.leaseStore().warnings());
       all.addAll(coordination.gate().warnings());
@@ -66,7 +67,7 @@ record NodeComponents(
       all.addAll(tls.warnings(node.time()));
       all.addAll(SnapshotWarnings.of(node.requireSnapshot(), node.nanos()));
       all.addAll(
-          SlowLinkWarnings.of(
+          slowLinkWarnings.update(
               node.requireSnapshot().peers(), node.config().election().min(), node.nanos()));
       all.addAll(
           failsafeWarnings.update(

@@ -14,21 +14,40 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SlowLinkWarningsTest {
-  private static NodeSnapshot.Peer peer(String site, boolean connected, long millis) {
+  private final SlowLinkWarnings warnings = new SlowLinkWarnings();
+
+  /** Returns the subjects of the warnings, given the round trip to the peer "far". */
+  private List<String> update(int second, long farMillis, int electionSeconds) {
+    long nowNanos = Duration.ofSeconds(second).toNanos();
+    var peers =
+        List.of(
+            peer("near", true, 250, nowNanos),
+            peer("far", true, farMillis, nowNanos),
+            peer("gone", false, 900, nowNanos));
+    return warnings.update(peers, Duration.ofSeconds(electionSeconds), nowNanos).stream()
+        .map(NodeWarning::subject)
+        .toList();
+  }
+
+  private static NodeSnapshot.Peer peer(
+      String site, boolean connected, long millis, long nowNanos) {
     var view = SnapshotFixtures.standard().localView();
     return new NodeSnapshot.Peer(
-        new SiteId(site), false, connected, 0, millis * 1_000, Optional.of(view));
+        new SiteId(site), false, connected, nowNanos, millis * 1_000, Optional.of(view));
   }
 
   @Test
-  void namesConnectedPeersBeyondTheLimitOfTheTimings() {
-    var peers = List.of(peer("near", true, 250), peer("far", true, 251), peer("gone", false, 900));
-    assertEquals(
-        List.of("far"),
-        SlowLinkWarnings.of(peers, Duration.ofSeconds(1), 0).stream()
-            .map(NodeWarning::subject)
-            .toList());
-    assertEquals(List.of(), SlowLinkWarnings.of(peers, Duration.ofSeconds(2), 0));
+  void namesConnectedPeersThatStayBeyondTheLimitOfTheTimings() {
+    assertEquals(List.of(), update(0, 251, 1));
+    assertEquals(List.of("far"), update(60, 251, 1));
+    assertEquals(List.of(), update(61, 251, 2));
+  }
+
+  @Test
+  void ignoresShortSlowPeriods() {
+    assertEquals(List.of(), update(0, 900, 1));
+    assertEquals(List.of(), update(30, 80, 1));
+    assertEquals(List.of(), update(60, 900, 1));
   }
 
   @Test

@@ -74,6 +74,23 @@ final class FailsafeSimulationTest {
     assertTrue(trace().contains("repeated the heartbeat"), this::trace);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void standbyWithoutQuorumDoesNotJournalThatTheLeaseHasLapsed(boolean restarts) {
+    deploy(2, 1, Feature.FAILSAFE);
+    int standby = 1 - active.site;
+    if (restarts) {
+      world.sites[standby].kill(false);
+    }
+    Stream.of(world.sites).filter(s -> s.index != standby).forEach(s -> s.kill(false));
+    if (restarts) {
+      world.sites[standby].boot(false, false);
+    }
+    world.advance(15 * SECOND_NANOS);
+    assertFalse(trace().contains("its lease is not being renewed"), this::trace);
+    assertEquals(!restarts, trace().contains("cannot see its lease"), this::trace);
+  }
+
   /** The checker reports a DNS answer that rests on the old heartbeats. */
   @Test
   void doesNotRouteToFencedServerWhenItsBacklogArrives() {

@@ -66,6 +66,7 @@ public final class FailsafeMonitor implements WriterContinuity {
   private final Set<ServerAddress> interrupted = new HashSet<>();
 
   private FailsafeState state = FailsafeState.NONE;
+  private boolean isRunningJournaled;
 
   /** How long the lease has been claimable while this site had a quorum. */
   private long postponedNanos;
@@ -101,14 +102,29 @@ public final class FailsafeMonitor implements WriterContinuity {
     }
     localReplica().ifPresent(this::trackApplier);
     countPostponement(grant != null, nowNanos);
-    FailsafeState previous = state;
     state = grant == null ? FailsafeState.NONE : deriveState(grant, nowNanos);
-    if (grant != null && state == FailsafeState.RUNNING && previous != state) {
-      String reason =
-          "its lease is not being renewed; it stays writable while %s acknowledges its heartbeats"
-              .formatted(grant.replica());
-      journal.append(step, JournalKind.UNATTENDED_WRITES, grant.server(), "FAILSAFE", reason);
+    if (grant == null || state != FailsafeState.RUNNING) {
+      isRunningJournaled = false;
+    } else if (!isRunningJournaled) {
+      journalRunning(grant, step);
     }
+  }
+
+  /** Without a quorum, only the holder knows whether the lease is being renewed. */
+  private void journalRunning(FailsafeGrant grant, StepContext step) {
+    boolean isBlind = ownership.isHeldByOtherSite() && site.isDisconnected(step.nowNanos());
+    if (isBlind && !site.hasHadQuorum()) {
+      return; // This node is still joining the others.
+    }
+    isRunningJournaled = true;
+    String reason =
+        "%s; it stays writable while %s acknowledges its heartbeats"
+            .formatted(
+                isBlind
+                    ? "this node has no quorum and cannot see its lease"
+                    : "its lease is not being renewed",
+                grant.replica());
+    journal.append(step, JournalKind.UNATTENDED_WRITES, grant.server(), "FAILSAFE", reason);
   }
 
   /** Returns the state as of the last {@link #update}. */

@@ -16,8 +16,8 @@ public final class AuditOptions {
       names = "--user",
       paramLabel = "NAME",
       description =
-          "Operator name to record in the journal (default: your login name). With"
-              + " TLS, the name in your certificate is used instead.")
+          "Operator name to record in the journal (default: your login name). A node"
+              + " that knows your name from your certificate or its local socket uses that name.")
   private String user = System.getProperty("user.name", "");
 
   public String reason() {

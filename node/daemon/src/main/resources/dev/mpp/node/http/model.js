@@ -44,6 +44,7 @@ function lacksOnlySemiSync({blockers}) {
 /** Returns what the site itself reports against a switchover to it, or "". The dry run has the last word. */
 function findSwitchoverObstacle(site, serviceName) {
   const pool = site.pools.find(({service}) => service === serviceName);
+  if (site.connecting) return `${site.seenFrom} is still connecting to ${site.site}`;
   if (site.stale || !pool) return `${site.site} is unreachable from ${site.seenFrom}`;
   if (site.maintenanceMode) return `${site.site} is ${site.maintenanceMode === "drain" ? "drained" : "in maintenance"}`;
   const alert = pool.alerts.find(({kind}) => REACHABILITY_ALERTS.includes(kind));
@@ -130,7 +131,7 @@ function describeWrites({verdict, failsafeWriter}, servers) {
 
 /** Explains how a site can be both unreachable and writable. Returns "" unless that is the case. */
 function explainUnreachableWriter(writes, sites) {
-  const isUnreachable = sites.some(({site, stale, isLocal}) => site === writes.site && stale && !isLocal);
+  const isUnreachable = sites.some(({site, stale, connecting, isLocal}) => site === writes.site && stale && !connecting && !isLocal);
   return isUnreachable ? `The MPP node at ${writes.site} is unreachable, but the database there is running.` : "";
 }
 
@@ -214,6 +215,7 @@ export function sortServices(services, {column, reversed}) {
 // ---- Sites and topology -----------------------------------------------------------------------
 
 function siteNote(site, hasWriter) {
+  if (site.connecting) return {level: "UNKNOWN", text: `${site.seenFrom} is connecting`};
   if (site.stale) return {level: "DOWN", text: `${hasWriter ? "MPP node " : ""}unreachable from ${site.seenFrom}`};
   if (isIsolated(site)) return {level: "DOWN", text: "isolated"};
   return site.maintenanceMode ? {level: "DEGRADED", text: site.maintenanceMode} : null;

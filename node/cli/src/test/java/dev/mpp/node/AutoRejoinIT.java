@@ -102,7 +102,8 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     resources.remove(node);
     node.close();
     node = startNode();
-    awaitCondition(TIMEOUT, "the revert is reported", () -> status().contains("Last rejoin:"));
+    awaitCondition(
+        TIMEOUT, "the revert is reported", () -> status().contains("automatic rejoin: "));
     awaitOk();
     assertEquals(0, old.countRows("app.t WHERE v = 4711"));
     assertTrue(

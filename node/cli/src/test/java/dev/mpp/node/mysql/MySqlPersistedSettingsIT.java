@@ -60,7 +60,9 @@ class MySqlPersistedSettingsIT extends RealServerTestBase {
       own.execute(
           "SET PERSIST_ONLY sync_binlog = 0, read_only = 0, binlog_format = ROW, max_connections = 99, enforce_gtid_consistency = 1");
       mpp.check(own).assertOutContains("because of SET PERSIST", "RESET PERSIST sync_binlog");
-      mpp.prepare(own).assertOutContains("RESET PERSIST IF EXISTS read_only", "sync_binlog=1");
+      mpp.prepare(own)
+          .assertOutContains(
+              "RESET PERSIST IF EXISTS read_only", "RESET PERSIST IF EXISTS sync_binlog");
       assertEquals("binlog_format,enforce_gtid_consistency,max_connections", own.queryValue(names));
       own.execute("SET PERSIST_ONLY super_read_only = 1");
       try (var session =

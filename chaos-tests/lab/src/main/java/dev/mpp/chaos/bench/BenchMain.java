@@ -3,6 +3,7 @@ package dev.mpp.chaos.bench;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.chaos.bench.table.TableCommand;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.ResultTable;
 import dev.mpp.chaos.process.LabDirectory;
@@ -36,6 +37,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "mpp bench",
     mixinStandardHelpOptions = true,
+    subcommands = TableCommand.class,
     description = {
       "Measure the cost of MPP's decisions and polling on this machine.",
       "",

@@ -220,7 +220,7 @@ public final class NamespaceNetwork implements AutoCloseable {
    */
   public void delayBetweenSubnets(Map<String, String> hosts, Duration roundTrip) {
     delay = Optional.of(new PacketDelay(router, roundTrip.dividedBy(2)));
-    router.ip("route add default dev %s table 300".formatted(PacketDelay.DEVICE));
+    setSubnetDelayEnabled(true);
     hosts.forEach(
         (label, from) ->
             hosts.values().stream()
@@ -229,6 +229,12 @@ public final class NamespaceNetwork implements AutoCloseable {
                     to ->
                         router.ip(
                             "rule add pref 300 iif %s to %s lookup 300".formatted(label, to))));
+  }
+
+  /** Suspends or resumes the delay of {@link #delayBetweenSubnets}. Calls must alternate. */
+  public void setSubnetDelayEnabled(boolean enabled) {
+    router.ip(
+        "route %s default dev %s table 300".formatted(enabled ? "add" : "del", PacketDelay.DEVICE));
   }
 
   private void assignAddress(String label, String address) {

@@ -33,15 +33,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * The hosts of {@link OperationsScenario}. Each has its own network namespace, so that grants and
- * certificates see real source addresses, and a directory that stands for both /etc/mpp and /root.
- * Used by one thread, except for {@link #close}.
+ * The hosts of {@link OperationsScenario} and the benchmarks. Each has its own network namespace,
+ * so that grants and certificates see real source addresses, and a directory that stands for both
+ * /etc/mpp and /root. Used by one thread, except for {@link #close}.
  */
-final class OperationsLab implements AutoCloseable {
-  static final Duration TIMEOUT = Duration.ofMinutes(3);
+public final class OperationsLab implements AutoCloseable {
+  public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /** The hosts, with the addresses that the documentation uses. */
-  enum Host {
+  public enum Host {
     /** Runs site1's node, the original primary and the operator's commands. */
     SITE1("10.1.0.1"),
     NEW_SERVER("10.1.0.2"),
@@ -50,7 +50,7 @@ final class OperationsLab implements AutoCloseable {
     NEW_NODE("10.2.0.11"),
     WITNESS("10.3.0.1");
 
-    final String address;
+    public final String address;
 
     Host(String address) {
       this.address = address;
@@ -75,7 +75,7 @@ final class OperationsLab implements AutoCloseable {
   private int startedCommands;
 
   /** Deletes the directory's contents and creates the network. Requires root. */
-  OperationsLab(LabDirectory folder, InstalledServer installed, LabConsole console) {
+  public OperationsLab(LabDirectory folder, InstalledServer installed, LabConsole console) {
     this.folder = folder;
     this.installed = installed;
     this.console = console;
@@ -85,7 +85,7 @@ final class OperationsLab implements AutoCloseable {
   }
 
   /** Connects the hosts to the network and creates their directories. */
-  void createHosts() {
+  public void createHosts() {
     for (Host host : Host.values()) {
       network.addRoutedHost(host.label(), host.address);
       UncheckedIo.get(() -> Files.createDirectories(file(host, "")));
@@ -151,7 +151,7 @@ final class OperationsLab implements AutoCloseable {
   }
 
   /** Configures the host's server with a certificate that {@link #serverCa} has signed. */
-  void installCertificate(Host host, DatabaseServer server) {
+  public void installCertificate(Host host, DatabaseServer server) {
     if (!Files.exists(serverCa())) {
       createCertificate("server-ca", "");
     }
@@ -174,7 +174,7 @@ final class OperationsLab implements AutoCloseable {
         .orFail(command);
   }
 
-  Path serverCa() {
+  public Path serverCa() {
     return folder.resolve("server-ca.crt");
   }
 
@@ -182,11 +182,11 @@ final class OperationsLab implements AutoCloseable {
     return Objects.requireNonNull(servers.get(host));
   }
 
-  Path file(Host host, String name) {
+  public Path file(Host host, String name) {
     return folder.resolve(host.label()).resolve(name);
   }
 
-  LabHost databaseHost(Host host) {
+  public LabHost databaseHost(Host host) {
     return new LabHost(host.label(), file(host, "database"), host.address, networkOf(host));
   }
 
@@ -217,7 +217,7 @@ final class OperationsLab implements AutoCloseable {
         .build();
   }
 
-  NetworkContext clientNetwork() {
+  public NetworkContext clientNetwork() {
     return network.namespace(NamespaceNetwork.CLIENTS);
   }
 
@@ -241,12 +241,17 @@ final class OperationsLab implements AutoCloseable {
   }
 
   /** Puts each /24 network of hosts at this distance from the others. Clients have no delay. */
-  void separateSubnets(Duration roundTrip) {
+  public void separateSubnets(Duration roundTrip) {
     Map<String, String> addresses = new HashMap<>();
     for (Host host : Host.values()) {
       addresses.put(host.label(), host.address);
     }
     network.delayBetweenSubnets(addresses, roundTrip);
+  }
+
+  /** Suspends or resumes the delay of {@link #separateSubnets}. */
+  public void setDelayEnabled(boolean enabled) {
+    network.setSubnetDelayEnabled(enabled);
   }
 
   /** Undoes every {@link #disconnect}, {@link #partition} and {@link #cut}. */
@@ -255,7 +260,7 @@ final class OperationsLab implements AutoCloseable {
   }
 
   /** A started {@code mpp} command and the file that receives its output. */
-  record Invocation(String command, ChildProcess process, Path log) {}
+  public record Invocation(String command, ChildProcess process, Path log) {}
 
   /** Starts a shell command that begins with "mpp", replacing the documentation's example paths. */
   Invocation start(Host host, String command) {
@@ -272,7 +277,7 @@ final class OperationsLab implements AutoCloseable {
   }
 
   /** Like {@link #start(Host, String)}, with the given build of MPP. */
-  Invocation start(Host host, String command, LabNode.Program mpp) {
+  public Invocation start(Host host, String command, LabNode.Program mpp) {
     console.log(host.label() + "$ " + command);
     Path home = file(host, "");
     String arguments =
@@ -305,7 +310,7 @@ final class OperationsLab implements AutoCloseable {
    *
    * @throws LabException if the command times out, or its exit status exceeds {@code maxExitCode}
    */
-  String finish(Invocation invocation, int maxExitCode) {
+  public String finish(Invocation invocation, int maxExitCode) {
     boolean exited = invocation.process().awaitExit(TIMEOUT);
     String output = UncheckedIo.read(invocation.log());
     console.log(output.stripTrailing());
@@ -320,7 +325,7 @@ final class OperationsLab implements AutoCloseable {
   /**
    * Returns whether the host's node answers and reports this value of {@code mpp_service_status}.
    */
-  boolean hasServiceStatus(Host host, int status) {
+  public boolean hasServiceStatus(Host host, int status) {
     return clientNetwork()
         .runInside(() -> ScrapedMetrics.read(host.address, LabPorts.DEFAULT.http()))
         .filter(metrics -> metrics.sum("mpp_service_status") == status)
@@ -339,7 +344,7 @@ final class OperationsLab implements AutoCloseable {
   }
 
   /** Waits for the condition, and throws {@link LabException} on a timeout. */
-  static void await(String description, BooleanSupplier condition) {
+  public static void await(String description, BooleanSupplier condition) {
     if (!Waits.await(TIMEOUT, Duration.ofMillis(250), condition)) {
       throw new LabException("timed out waiting until " + description);
     }

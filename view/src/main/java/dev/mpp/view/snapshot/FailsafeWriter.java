@@ -55,7 +55,10 @@ public record FailsafeWriter(SiteId site, ServerAddress server, ServerAddress re
     for (SiteId site : snapshot.sites()) {
       if (snapshot
           .freshPool(site, service.name(), nowNanos)
-          .filter(pool -> writer.isContradictedBy(site, pool))
+          .filter(
+              pool ->
+                  writer.isContradictedBy(site, pool)
+                      || writer.hasHeartbeatsOfOtherServer(pool, service))
           .isPresent()) {
         return Optional.empty();
       }
@@ -70,6 +73,23 @@ public record FailsafeWriter(SiteId site, ServerAddress server, ServerAddress re
             .flatMap(site -> snapshot.freshPool(site, service.name(), nowNanos).stream())
             .anyMatch(pool -> pool.failsafe().hasFreshHeartbeats());
     return fresh ? findRecorded(snapshot, service, nowNanos) : Optional.empty();
+  }
+
+  /** A node without a quorum can have missed a failover that the reporting site has followed. */
+  private boolean hasHeartbeatsOfOtherServer(PoolView pool, NodeSnapshot.Service service) {
+    if (!pool.failsafe().hasFreshHeartbeats()) {
+      return false;
+    }
+    List<ServerAddress> sources =
+        pool.servers().stream()
+            .flatMap(view -> view.facts().filter(ServerFacts::isConnectedToSource).stream())
+            .flatMap(
+                facts ->
+                    service.addresses().stream()
+                        .flatMap(address -> address.pool().stream())
+                        .filter(facts::hasSource))
+            .toList();
+    return !sources.isEmpty() && !sources.contains(server);
   }
 
   /**

@@ -1,7 +1,10 @@
 package dev.mpp.view.snapshot;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.SiteView;
@@ -17,6 +20,28 @@ class FailsafeConditionTest {
         SnapshotFixtures.withPoolChanges(
             withoutActiveServer, "failoverPhase", Optional.of(FailoverPhase.FENCE));
     assertEquals(FailsafeCondition.NOT_READY, conditionAt(fencing));
+  }
+
+  @Test
+  void heartbeatsOfAnotherServerDoNotShowThatTheRecordedWriterRuns() {
+    NodeSnapshot snapshot =
+        FailsafeSnapshots.expired(
+            FailsafeSnapshots.witness(), FailsafeSnapshots.standbySite(FailsafeState.READY));
+    assertTrue(findWriter(snapshot).isPresent());
+
+    // The standby replicates from SITE1_PRIMARY, whose promotion this node has missed.
+    var outdated =
+        new FailsafeGrant(SnapshotFixtures.SITE1_SECONDARY, SnapshotFixtures.SITE2_PRIMARY);
+    var entry =
+        with(snapshot.service(SnapshotFixtures.SERVICE).entry(), "failsafe", Optional.of(outdated));
+    assertEquals(
+        Optional.empty(),
+        findWriter(SnapshotFixtures.withServiceChanges(snapshot, "entry", entry)));
+  }
+
+  private static Optional<FailsafeWriter> findWriter(NodeSnapshot snapshot) {
+    return FailsafeWriter.findAtAnySite(
+        snapshot, snapshot.service(SnapshotFixtures.SERVICE), SnapshotFixtures.NOW_NANOS);
   }
 
   private static FailsafeCondition conditionAt(SiteView writerSite) {

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -485,6 +486,40 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
 
     assertEquals(List.of(), revokeReported());
     login.get();
+  }
+
+  /** A command's short session can take its lock and end between two looks at the process list. */
+  @Test
+  void needsSeveralSessionsThatEndEarlyWithoutSchema() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    db.executeLocally("CREATE USER dba@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO dba@'%'");
+    closeLater(() -> db.executeLocally("DROP USER dba@'%'"));
+    assertEquals(List.of(), revokeDuringShortSession("DO 0"));
+    assertEquals(List.of(), revokeDuringShortSession("DO 0"));
+    assertEquals(List.of("dba@%"), revokeDuringShortSession("DO 0"));
+  }
+
+  @Test
+  void revokesAfterOneShortSessionInSchema() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    db.executeLocally("CREATE USER dba@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO dba@'%'");
+    closeLater(() -> db.executeLocally("DROP USER dba@'%'"));
+    assertEquals(List.of("dba@%"), revokeDuringShortSession("USE app"));
+  }
+
+  /** The session ends as soon as the check has seen it and read the accounts. */
+  private List<String> revokeDuringShortSession(String statement) throws Exception {
+    Connection client = closeLater(db.connect("dba", "x"));
+    Rows.query(client, statement);
+    var revocation = new FutureTask<>(this::revokeReported);
+    Thread inspection = Thread.ofPlatform().start(revocation);
+    await(
+        "the check waits for the session",
+        () ->
+            Stream.of(inspection.getStackTrace())
+                .anyMatch(frame -> frame.getMethodName().equals("awaitNewSessions")));
+    client.close();
+    return revocation.get();
   }
 
   @Test

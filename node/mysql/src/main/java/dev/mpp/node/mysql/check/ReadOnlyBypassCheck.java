@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 public final class ReadOnlyBypassCheck implements Check {
   private static final String SESSIONS =
       """
-    SELECT ID AS id, USER AS user, HOST AS host,
+    SELECT ID AS id, USER AS user, HOST AS host, DB IS NOT NULL AS has_schema,
       IS_USED_LOCK(CONCAT('mpp_command_', ID)) <=> ID OR COMMAND = 'Binlog Dump' AS is_exempt
     FROM information_schema.PROCESSLIST
     WHERE HOST LIKE '%:%' AND COMMAND NOT IN ('Connect', 'Killed')
@@ -55,6 +55,17 @@ public final class ReadOnlyBypassCheck implements Check {
     String host() {
       return hostAndPort.replaceAll("^\\[|]?:\\d+$", "");
     }
+  }
+
+  /** What became of a session while the check waited for it to identify itself. */
+  private enum Identification {
+    CLIENT,
+    EXEMPT,
+    /**
+     * It ended first, as an mpp command's short session can between two reads of the process list.
+     * Unless it had selected a schema, only several such sessions indicate an application.
+     */
+    ENDED
   }
 
   private record AccountUse(List<String> accounts, long seenNanos) {}
@@ -106,7 +117,13 @@ public final class ReadOnlyBypassCheck implements Check {
     Set<String> reportedBefore = Set.copyOf(reportedAccounts);
     reportedAccounts.clear();
     // Sessions first: one that connects after a REVOKE must not be matched with the old privileges.
-    List<ClientSession> sessions = new ArrayList<>(readClientSessions(connection));
+    List<Map<String, String>> sessionRows = readClientRows(connection);
+    List<ClientSession> sessions = sessionRows.stream().map(ClientSession::new).toList();
+    List<ClientSession> withSchema =
+        sessionRows.stream()
+            .filter(row -> Rows.isOn(row, "has_schema"))
+            .map(ClientSession::new)
+            .toList();
     List<Map<String, String>> accounts =
         StoredProcedures.call(connection, "CALL mpp.describe_read_only_bypass()").getFirst();
     lastAccounts = accounts;
@@ -122,22 +139,25 @@ public final class ReadOnlyBypassCheck implements Check {
                 .filter(privileged::contains)
                 .map(ReadOnlyBypassCheck::nameOf)
                 .toList();
-    sessions.removeAll(
-        awaitExemptSessions(
+    Map<ClientSession, Identification> identified =
+        awaitNewSessions(
             connection,
             sessions.stream()
                 .filter(session -> !privilegedSessions.containsKey(session))
                 .filter(
                     session -> !reportedBefore.containsAll(findPrivilegedAccounts.apply(session)))
-                .toList()));
+                .toList());
     Set<String> connected = new TreeSet<>();
     for (ClientSession session : sessions) {
       AccountUse earlier = privilegedSessions.get(session);
       List<String> used =
           (earlier == null ? findPrivilegedAccounts.apply(session) : earlier.accounts())
               .stream().filter(isExempt.negate()).toList();
-      if (!used.isEmpty()) {
-        connected.addAll(used);
+      Identification identity = identified.getOrDefault(session, Identification.CLIENT);
+      if (!used.isEmpty() && identity != Identification.EXEMPT) {
+        if (identity == Identification.CLIENT || withSchema.contains(session)) {
+          connected.addAll(used);
+        }
         privilegedSessions.put(session, new AccountUse(used, nowNanos));
       }
     }
@@ -198,7 +218,8 @@ public final class ReadOnlyBypassCheck implements Check {
         row -> accounts.contains(nameOf(row)) && !Rows.text(row, "grantees").isEmpty();
     StoredProcedures.killSessions(
         connection,
-        readClientSessions(connection).stream()
+        readClientRows(connection).stream()
+            .map(ClientSession::new)
             .filter(
                 client ->
                     findPossibleAccounts(client, lastAccounts).stream().anyMatch(wasPrivileged))
@@ -214,29 +235,32 @@ public final class ReadOnlyBypassCheck implements Check {
   }
 
   /**
-   * Returns the sessions that turn out to be an mpp command's or a replica's. Both look like any
+   * Waits for new sessions to turn out to be an mpp command's or a replica's. Both look like any
    * client from their login until they take the command lock or request the binary log.
    */
-  private Set<ClientSession> awaitExemptSessions(
+  private Map<ClientSession, Identification> awaitNewSessions(
       Connection connection, List<ClientSession> newSessions) throws SQLException {
-    Set<ClientSession> exempt = new HashSet<>();
+    Map<ClientSession, Identification> identified = new HashMap<>();
     Set<ClientSession> undecided = new HashSet<>(newSessions);
     long startNanos = System.nanoTime();
     while (!undecided.isEmpty() && System.nanoTime() - startNanos < loginAllowanceNanos) {
       LockSupport.parkNanos(LOGIN_POLL_NANOS);
-      Set<ClientSession> clients = new HashSet<>();
+      undecided.forEach(session -> identified.put(session, Identification.ENDED));
       for (Map<String, String> row : Rows.queryRows(connection, SESSIONS)) {
-        (Rows.isOn(row, "is_exempt") ? exempt : clients).add(new ClientSession(row));
+        identified.replace(
+            new ClientSession(row),
+            Identification.ENDED,
+            Rows.isOn(row, "is_exempt") ? Identification.EXEMPT : Identification.CLIENT);
       }
-      undecided.retainAll(clients);
+      undecided.removeIf(session -> identified.get(session) != Identification.CLIENT);
     }
-    return exempt;
+    return identified;
   }
 
-  private static List<ClientSession> readClientSessions(Connection connection) throws SQLException {
+  private static List<Map<String, String>> readClientRows(Connection connection)
+      throws SQLException {
     return Rows.queryRows(connection, SESSIONS).stream()
         .filter(row -> !Rows.isOn(row, "is_exempt"))
-        .map(ClientSession::new)
         .toList();
   }
 

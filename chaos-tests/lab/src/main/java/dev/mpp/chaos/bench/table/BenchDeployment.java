@@ -71,6 +71,7 @@ final class BenchDeployment implements AutoCloseable {
    * on {@link Host#NEW_SERVER} without starting it.
    */
   void startServers(InstalledServer installed, int serviceCount) {
+    createStartupCache();
     services = serviceCount;
     DatabaseServer empty = defineServer(installed, Host.NEW_SERVER, 0);
     empty.initialize();
@@ -106,7 +107,9 @@ final class BenchDeployment implements AutoCloseable {
             lab.file(host, "database" + index),
             host.address,
             shared.network());
-    var server = new DatabaseServer(folder, own, "", PORT + index, host.ordinal() + 1, installed);
+    var server =
+        new DatabaseServer(
+            folder, own, "", PORT + index, 10 * index + host.ordinal() + 1, installed);
     servers.computeIfAbsent(host, _ -> new ArrayList<>()).add(server.withoutMppSetup());
     return server;
   }
@@ -126,7 +129,7 @@ final class BenchDeployment implements AutoCloseable {
   }
 
   /** Creates the node's start-up cache, as the installation of a package does. */
-  void createStartupCache() {
+  private void createStartupCache() {
     if (LabDirectory.files(build.cache()).isEmpty()) {
       timeScript(SITE1, build.root() + "/lib/create-aot-cache.sh");
     }
@@ -204,7 +207,8 @@ final class BenchDeployment implements AutoCloseable {
                     .replace(":" + PORT, ":" + (PORT + i))
                     .replace("name: site", "name: pool" + i + "_site"));
           }
-          return text.replace(service, copies);
+          // The stagger lets site1 claim every service.
+          return text.replace(service, copies) + "lease: {stagger: 10s}\n";
         });
     String hosts = SITE1.address + "," + SITE2.address;
     Program simulated = build.withSimulatedServers(hosts, folder.resolve("positions"));
@@ -212,14 +216,14 @@ final class BenchDeployment implements AutoCloseable {
       LabDirectory.deleteRecursively(lab.file(host, "data"));
       startNode(host, simulated, " --bootstrap");
     }
-    awaitServing(count);
+    awaitServing(SITE1, count);
     return simulated;
   }
 
-  void awaitServing(int count) {
+  void awaitServing(Host host, int count) {
     await(
         "every service has an ACTIVE server",
-        () -> readMetrics(SITE1).filter(m -> m.sum("mpp_service_serving") >= count).isPresent());
+        () -> readMetrics(host).filter(m -> m.sum("mpp_service_serving") >= count).isPresent());
   }
 
   void editConfig(UnaryOperator<String> edit) {

@@ -30,6 +30,8 @@ record CommandRows(TableCommand options) {
     try (BenchDeployment deployment = options.createHosts("commands", build)) {
       deployment.startServers(options.mariaDb(), 1);
       deployment.adopt();
+      // Applies the settings that had to wait for the adoption.
+      deployment.run("mpp mysql prepare --all" + ADMIN, 0);
       deployment.lab.separateSubnets(ROUND_TRIP);
       deployment.lab.setDelayEnabled(false);
       if (options.includes(Size.small)) {

@@ -24,10 +24,7 @@ record IdleRows(TableCommand options) {
     try {
       for (Size size : List.of(Size.large, Size.small)) {
         if (options.includes(size)) {
-          deployments.add(options.createHosts("idle-" + size, build));
-          deployments.getLast().createStartupCache();
-          deployments.getLast().startServers(options.mariaDb(), size == Size.small ? 1 : 10);
-          deployments.getLast().adopt();
+          options.reportFailure("Idle node, " + size, () -> deployments.add(deploy(build, size)));
         }
       }
       Duration window = age.dividedBy(5);
@@ -39,6 +36,18 @@ record IdleRows(TableCommand options) {
       }
     } finally {
       deployments.forEach(BenchDeployment::close);
+    }
+  }
+
+  private BenchDeployment deploy(Build build, Size size) {
+    BenchDeployment deployment = options.createHosts("idle-" + size, build);
+    try {
+      deployment.startServers(options.mariaDb(), size == Size.small ? 1 : 10);
+      deployment.adopt();
+      return deployment;
+    } catch (RuntimeException e) {
+      deployment.close();
+      throw e;
     }
   }
 

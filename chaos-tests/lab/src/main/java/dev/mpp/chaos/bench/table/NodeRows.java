@@ -29,8 +29,8 @@ import java.util.Optional;
  * queries. Each build has one MariaDB deployment, and the older build runs first.
  */
 final class NodeRows {
-  /** About 95% of the default {@code journal.size}. */
-  private static final int JOURNAL_ENTRIES = 1_400_000;
+  /** About 90% of the default {@code journal.size}. */
+  private static final int JOURNAL_ENTRIES = 1_250_000;
 
   private final TableCommand options;
   private final Map<String, Double> olderResults = new HashMap<>();
@@ -51,7 +51,7 @@ final class NodeRows {
   private void measure(String name, Build build) {
     active = SITE1;
     try (BenchDeployment deployment = options.createHosts(name, build)) {
-      deployment.createStartupCache();
+
       deployment.startServers(options.mariaDb(), 1);
       deployment.adopt();
       if (options.includes(Group.status) && options.includes(Size.small)) {
@@ -68,30 +68,30 @@ final class NodeRows {
       }
       if (options.includes(Group.status) && options.includes(Size.large)) {
         Program simulated = deployment.simulateServices(100);
-        deployment.node(SITE1).stop(OperationsLab.TIMEOUT);
-        fillJournal(deployment.lab.file(SITE1, "data/site1/mpp.db"));
-        deployment.startNode(SITE1, simulated, "");
-        deployment.awaitServing(100);
+        // The standby site can restart without 100 failovers.
+        deployment.node(SITE2).stop(OperationsLab.TIMEOUT);
+        fillJournal(deployment.lab.file(SITE2, "data/site2/mpp.db"));
+        deployment.startNode(SITE2, simulated, "");
+        deployment.awaitServing(SITE2, 100);
         measureQueries(deployment, "100 simulated services, full journal");
       }
     }
   }
 
   private void measureQueries(BenchDeployment deployment, String input) {
-    // The filter matches only a few entries. A status other than OK has an exit status of 1 to 3.
-    for (String command : List.of("status", "journal", "journal --kind fence")) {
-      double seconds =
-          Table.median(
-              options.runs + 2,
-              () -> deployment.run("mpp " + command, command.equals("status") ? 1 : 0));
-      printHalved("`" + command + "`", input, seconds, "s");
-    }
     for (String path : List.of("/api/v1/status", "/api/v1/journal")) {
-      String curl = "curl -fsS -o /dev/null -w '%{time_total}' http://10.1.0.1:7480" + path;
+      String curl = "curl -fsS -o /dev/null -w '%{time_total}' http://10.2.0.1:7480" + path;
       double seconds =
           Table.median(
-              7 * options.runs, () -> Double.parseDouble(deployment.runScript(SITE1, curl)));
+              7 * options.runs, () -> Double.parseDouble(deployment.runScript(SITE2, curl)));
       printHalved("`GET " + path + "`", input, 1000 * seconds, "ms");
+    }
+    // The filter matches nothing, so the node searches the whole journal.
+    for (String command : List.of("status", "journal", "journal --kind fence")) {
+      int maxExitCode = command.equals("status") ? 1 : 0; // Simulated servers cannot be inspected.
+      double seconds =
+          Table.median(options.runs, () -> deployment.run(SITE2, "mpp " + command, maxExitCode));
+      printHalved("`" + command + "`", input, seconds, "s");
     }
   }
 

@@ -56,6 +56,7 @@ import dev.mpp.core.service.server.DataAtRisk;
 import dev.mpp.core.service.server.LocalServerState;
 import dev.mpp.core.service.server.PersistentServerStates;
 import dev.mpp.core.service.server.ServerObservation;
+import dev.mpp.core.settings.Regions;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -820,6 +821,7 @@ public final class ObservedService implements RunningService {
         // The writer's site keeps its lease, so its maintenance does not matter.
         Optional<String> blocker =
             findRpoViolation(candidate, context)
+                .or(() -> explainAsynchronousRegion(site, context).filter(_ -> service.rpoZero()))
                 .or(() -> findBlockingRisks(candidate))
                 .or(
                     () ->
@@ -961,11 +963,38 @@ public final class ObservedService implements RunningService {
                 service,
                 inPairMode,
                 service.pools().getOrDefault(candidate.site(), List.of()).size())
-            && candidate.requireFacts().integrity().risks().isEmpty();
+            && candidate.requireFacts().integrity().risks().isEmpty()
+            && explainAsynchronousRegion(candidate.site(), context).isEmpty();
     return service
         .rpoBound()
         .filter(_ -> !inSync)
         .flatMap(b -> dataAtRisk(candidate, context).findBoundViolation(b, staleAfterNanos));
+  }
+
+  /**
+   * Explains why the site would not have been in sync: a neighbour in the last writer's region
+   * would have sent the ACKs. Empty if the site is in that region, or no neighbour was fit.
+   */
+  private Optional<String> explainAsynchronousRegion(SiteId site, ObserverContext context) {
+    Regions regions = siteSettings.regions();
+    SiteId writerSite = lastWriter == null ? site : lastWriter.site();
+    if (site.equals(writerSite) || regions.areInSameRegion(site, writerSite)) {
+      return Optional.empty();
+    }
+    long lostWithWriterNanos = writerSeenAtNanos - siteSettings.timing().claimWaitNanos();
+    return service.pools().keySet().stream()
+        .filter(other -> !other.equals(writerSite) && regions.areInSameRegion(other, writerSite))
+        .filter(
+            neighbour ->
+                poolView(neighbour, context)
+                    .map(pool -> pool.servers().stream().anyMatch(ObservedService::isCandidate))
+                    .orElseGet(() -> context.lastContactAtNanos(neighbour) > lostWithWriterNanos))
+        .sorted()
+        .findFirst()
+        .map(
+            neighbour ->
+                "%s would have sent the ACKs, so this region takes over only on command"
+                    .formatted(neighbour));
   }
 
   /**

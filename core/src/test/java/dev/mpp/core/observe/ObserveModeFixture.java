@@ -165,6 +165,10 @@ final class ObserveModeFixture {
         members.put(C, new SiteSettings.Member(false, 150));
         pools.put(C, List.of(REPLICA_AT_C));
       }
+      members.replaceAll(
+          (site, member) ->
+              new SiteSettings.Member(
+                  false, member.priority(), Optional.ofNullable(regions.get(site))));
       SiteSettings config =
           new SiteSettings(
               id,
@@ -323,6 +327,7 @@ final class ObserveModeFixture {
   private final Optional<RpoBound> bound;
   private final boolean semiSync;
   private final boolean hasThirdSite;
+  private final Map<SiteId, String> regions;
   private final Optional<SiteId> chainedReplicaSite;
 
   ObserveModeFixture(boolean observe) {
@@ -343,15 +348,26 @@ final class ObserveModeFixture {
       Optional<RpoBound> bound,
       boolean semiSync,
       Optional<SiteId> chainedReplicaSite) {
-    this(observe, bound, semiSync, chainedReplicaSite, false);
+    this(observe, bound, semiSync, chainedReplicaSite, false, Map.of());
   }
 
   /** Adds site C with a replica and a lower priority than B, and a second server at B. */
   static ObserveModeFixture withThreeSites(boolean observe) {
     ObserveModeFixture fixture =
-        new ObserveModeFixture(observe, Optional.empty(), false, Optional.of(B), true);
+        new ObserveModeFixture(observe, Optional.empty(), false, Optional.of(B), true, Map.of());
     fixture.chainedReplica.source = Optional.of(PRIMARY);
     return fixture;
+  }
+
+  /** Observes three sites with semi-sync, of which A and C share a region. */
+  static ObserveModeFixture withRegions() {
+    return new ObserveModeFixture(
+        true,
+        Optional.empty(),
+        true,
+        Optional.empty(),
+        true,
+        Map.of(A, "near", C, "near", B, "far"));
   }
 
   private ObserveModeFixture(
@@ -359,7 +375,9 @@ final class ObserveModeFixture {
       Optional<RpoBound> bound,
       boolean semiSync,
       Optional<SiteId> chainedReplicaSite,
-      boolean hasThirdSite) {
+      boolean hasThirdSite,
+      Map<SiteId, String> regions) {
+    this.regions = regions;
     this.hasThirdSite = hasThirdSite;
     this.chainedReplicaSite = chainedReplicaSite;
     this.semiSync = semiSync;

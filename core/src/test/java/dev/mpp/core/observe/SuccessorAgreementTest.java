@@ -29,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -123,6 +124,26 @@ final class SuccessorAgreementTest {
               && prediction.contains(situation.server.toString()),
           prediction);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, false, a->c MPP would have failed over",
+    "false, true, takes over only on command",
+    "true, true, a->b MPP would have failed over"
+  })
+  void observeModeLeavesTheRegionOnlyIfNoNeighbourWouldHaveSentTheAcks(
+      boolean neighbourWasDown, boolean neighbourIsDown, String expected) {
+    ObserveModeFixture fixture = ObserveModeFixture.withRegions();
+    fixture.reconfigure(options -> options.rpoZero = true);
+    ObserveModeFixture.Site neighbour = fixture.sites.getLast();
+    fixture.run(8_000);
+    neighbour.up = !neighbourWasDown;
+    fixture.run(20_000);
+    neighbour.up = !neighbourIsDown;
+    loseSiteA(fixture);
+    String prediction = fixture.b.predictedActions().getLast();
+    assertTrue(prediction.contains(expected), prediction);
   }
 
   private static ObserveModeFixture start(boolean observe, Situation situation) {

@@ -32,6 +32,7 @@ import dev.mpp.core.service.network.PairPeerTracker;
 import dev.mpp.core.service.network.SiteIsolation;
 import dev.mpp.core.service.promotion.Promotion;
 import dev.mpp.core.service.promotion.PromotionState;
+import dev.mpp.core.service.replication.SemiSyncReplicaSelector;
 import dev.mpp.core.service.role.RoleDecision.ClaimTiming;
 import dev.mpp.core.service.role.RoleDecision.LeaseRequest;
 import dev.mpp.core.service.server.LocalServerState;
@@ -83,7 +84,7 @@ public final class RoleDecider {
 
   private static final long STARTUP_GRACE_NANOS = 3_000_000_000L;
 
-  /** How long other sites leave a handed-over lease to the switchover's target. */
+  /** How long other sites leave a handed-over lease to a nearby switchover target. */
   private static final long HANDOVER_RESERVATION_NANOS = 1_500_000_000L;
 
   private static final long PROPOSAL_RETRY_NANOS = 700_000_000L;
@@ -618,7 +619,9 @@ public final class RoleDecider {
       return ClaimTiming.dueNow(sinceNanos, "the role was handed over to this site");
     }
     if (handoverTarget.isPresent()
-        && step.nowNanos() - lease.claimableSinceNanos() < HANDOVER_RESERVATION_NANOS) {
+        && step.nowNanos() - lease.claimableSinceNanos()
+            < HANDOVER_RESERVATION_NANOS
+                + SemiSyncReplicaSelector.connectLatencyNanos(handoverTarget.get(), step)) {
       String reason = "the role was handed over to " + handoverTarget.get();
       return deferredClaim(
           sinceNanos,

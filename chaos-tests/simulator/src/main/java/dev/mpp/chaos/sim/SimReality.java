@@ -120,7 +120,11 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
     SimSite node =
         world.nodes.stream().filter(each -> each.name().equals(name)).findFirst().orElseThrow();
     SimSite poller = world.sites[world.server(writer).site];
-    return hasQuorum(node)
+    // Before the adoption, no poll shows whether clients use a replica that lacks read_only.
+    boolean isUnadoptedReplica =
+        committedLease().lastActiveSite().isEmpty() && world.server(writer).ioThreadStarted;
+    return !isUnadoptedReplica
+        && hasQuorum(node)
         && poller.isAlive()
         && hasGoodLink(node, poller)
         && poller.poller(writer).filter(p -> p.hasSucceededWithin(FRESH_POLL_NANOS)).isPresent();

@@ -147,6 +147,9 @@ final class ForecastBlockers {
         PromotionBlocker.Kind.NOT_IN_SYNC,
         "the site may be missing acknowledged commits of epoch %d; only %s has them all"
             .formatted(known.entry().epoch(), known.entry().inSyncSites()),
-        "wait for the site to catch up (mpp status)");
+        known.entry().inSyncSites().size() > 1
+            ? ("this site replicates asynchronously; restore one of those sites, or accept the loss of what has not reached this one: mpp takeover %s --force")
+                .formatted(settings.service())
+            : "wait for the site to catch up (mpp status)");
   }
 }

@@ -108,7 +108,7 @@ public record LossReport(
           "acknowledged commits may be lost: %s accepted writes after an error had disabled its binary log, so only its tables hold those rows"
               .formatted(server);
       case UNPROTECTED ->
-          "acknowledged commits may be lost: %s has transactions that semi-sync did not protect and the ACTIVE server lacks: %s"
+          "acknowledged commits may be lost: %s has transactions that clients may have seen succeed and the ACTIVE server lacks: %s"
               .formatted(server, errant);
     };
   }

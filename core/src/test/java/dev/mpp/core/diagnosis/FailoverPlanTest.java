@@ -259,6 +259,8 @@ final class FailoverPlanTest {
     assertEquals(List.of(), plan(B).notes());
     assertEquals(Outcome.NO_ELIGIBLE_SITE, plan(A, B).outcome());
     assertEquals(FailoverRole.INELIGIBLE, roleOf(plan(A, B), C));
+    String forecast = plan(A, B).sites().toString();
+    assertTrue(forecast.contains("mpp takeover mysql.example.com --force"), forecast);
   }
 
   @Test

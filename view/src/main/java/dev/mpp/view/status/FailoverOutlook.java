@@ -2,6 +2,7 @@ package dev.mpp.view.status;
 
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.NetworkAlert;
+import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
@@ -97,7 +98,17 @@ record FailoverOutlook(Kind kind, List<String> targets, List<String> obstacles) 
             .readyStandbys(active)
             .map(server -> server.address().toString())
             .collect(Collectors.joining(", "));
+    // An eligible site still takes over from a failed server, because the node there can vote.
+    boolean lacksOnlyQuorum =
+        evidence.snapshot().kindOf(evidence.service()) == ServiceKind.FAILOVER
+            && !StandbySites.findEligible(
+                    evidence.snapshot(),
+                    evidence.service(),
+                    Optional.of(active),
+                    evidence.nowNanos())
+                .isEmpty();
     return "no site to fail over to"
+        + (lacksOnlyQuorum ? " if all of " + active + " is lost" : "")
         + (localStandbys.isEmpty() ? "" : " (local standby: " + localStandbys + ")");
   }
 }

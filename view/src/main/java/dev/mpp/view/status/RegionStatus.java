@@ -56,7 +56,10 @@ public record RegionStatus(
     String subject = "region " + name + lag.map(l -> " is " + l.describe() + ", and").orElse("");
     return switch (role) {
       case ACTIVE -> subject + " is ACTIVE";
-      case AUTOMATIC -> subject + " is eligible for automatic failover";
+      // Different poll times show a lag even for a replica that acknowledges every commit.
+      case AUTOMATIC ->
+          (sendsAcks ? "region " + name + " sends the ACKs, and" : subject)
+              + " is eligible for automatic failover";
       case ON_COMMAND -> subject + " takes over only on command";
       case UNKNOWN -> "the state of region " + name + " is unknown";
     };

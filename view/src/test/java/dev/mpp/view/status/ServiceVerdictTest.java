@@ -401,7 +401,8 @@ public class ServiceVerdictTest {
     Peer gone = new Peer(SITE3, true, false, Long.MIN_VALUE, -1, Optional.empty());
     assertVerdict(
         "DEGRADED mysql.eraser.com witness site3 is unreachable; writable at site1 "
-            + "(10.1.0.1); no site to fail over to (local standby: 10.1.0.2:3306) -> start MPP at"
+            + "(10.1.0.1); no site to fail over to if all of site1 is lost"
+            + " (local standby: 10.1.0.2:3306) -> start MPP at"
             + " site3, or restore the network connection to that site [site-unreachable]",
         withWitnessLink(withWitness(snapshot, gone), false));
     assertVerdict(
@@ -410,7 +411,8 @@ public class ServiceVerdictTest {
             + " connection to that site [site-unreachable]",
         withWitness(snapshot, gone));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
+        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
+            + " (local standby: 10.1.0.2:3306); "
             + "without site1 only 1 of 3 sites could vote: site3 cannot reach site2; writable at "
             + "site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
         withWitnessLink(snapshot, false));
@@ -418,7 +420,8 @@ public class ServiceVerdictTest {
     var empty = Optional.of(new SiteView.LeaseStoreReplicaView("", -1, -1, ""));
     SiteView witnessWithoutStore = with(witnessPeer.view().orElseThrow(), "leaseStore", empty);
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
+        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
+            + " (local standby: 10.1.0.2:3306); "
             + "without site1 only 1 of 3 sites could vote: site3 has no lease store yet; writable"
             + " at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
         withWitness(snapshot, with(witnessPeer, "view", Optional.of(witnessWithoutStore))));
@@ -429,7 +432,8 @@ public class ServiceVerdictTest {
             "leaseStore",
             Optional.of(new SiteView.LeaseStoreReplicaView("", 9, 100, "")));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
+        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
+            + " (local standby: 10.1.0.2:3306); "
             + "without site1 only 1 of 3 sites could vote: site3 is not participating in the "
             + "lease store; writable at site1 (10.1.0.1) -> mpp ready mysql.eraser.com "
             + "[no-failover-target]",
@@ -453,7 +457,8 @@ public class ServiceVerdictTest {
     var full =
         Optional.of(new SiteView.LeaseStoreReplicaView("site1", 7, 0, "has a disk that hangs"));
     assertVerdict(
-        "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
+        "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
+            + " (local standby: 10.1.0.2:3306); "
             + "without site1 only 1 of 3 sites could vote: site3 has a disk that hangs; writable "
             + "at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
         withWitness(

@@ -10,6 +10,7 @@ import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.WriteLoss;
 import dev.mpp.core.service.consistency.AcknowledgedWriteEvidence;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
@@ -264,7 +265,7 @@ public final class ForcedTakeoverHandler {
     String risk =
         candidate == null
             ? "unknown"
-            : lossEstimator.dataAtRisk(candidate, step.nowNanos()).describe();
+            : describeRisk(lossEstimator.dataAtRisk(candidate, step.nowNanos()));
     String missingWrites =
         candidate == null
             ? ""
@@ -295,6 +296,13 @@ public final class ForcedTakeoverHandler {
     return OperatorResult.started(
         "%s claims %s%s; at risk: %s"
             .formatted(topology.localSite(), topology.name(), qualifier, risk));
+  }
+
+  /** A takeover is forced because commits may be missing, so "none known" would mislead. */
+  private static String describeRisk(DataAtRisk risk) {
+    return risk.writeLoss() instanceof WriteLoss.Unknown(String reason)
+        ? "unknown: " + reason
+        : risk.describe();
   }
 
   /** Returns why forcing a takeover would have no effect, or null if it may. */

@@ -50,6 +50,24 @@ public final class OperatorRequests {
   }
 
   /**
+   * Executes a request whose preview the operator has read. Prints the first result, and the others
+   * only if the preview lacked them.
+   *
+   * @throws CliFailure if any part was refused
+   */
+  public static void executeConfirmed(
+      Terminal terminal, OperatorClient nodes, OperatorRequest request, OperatorReply preview) {
+    OperatorReply reply = send(nodes, request, false);
+    OperatorReply.Builder news = reply.toBuilder().clearResults();
+    for (OperatorResult result : reply.getResultsList()) {
+      if (news.getResultsCount() == 0 || !preview.getResultsList().contains(result)) {
+        news.addResults(result);
+      }
+    }
+    printReply(terminal, news.build(), false);
+  }
+
+  /**
    * Executes a request without printing.
    *
    * @throws CliFailure if any part was refused

@@ -319,7 +319,8 @@ public final class CustomOperatorCommands {
       }
       OperatorRequest.Builder request = target.request().toBuilder();
       request.getTakeoverBuilder().setConfirm(service).setRefuseAssumptions(assumption.isEmpty());
-      OperatorRequests.executeAndPrint(terminal(), target.client(), request.build(), false);
+      OperatorRequests.executeConfirmed(terminal(), target.client(), request.build(), preview);
+      printLine("The takeover has started; mpp status shows when writes resume.");
       return 0;
     }
 
@@ -382,6 +383,7 @@ public final class CustomOperatorCommands {
           localSite);
       blockers.stream()
           .filter(g -> TAKEOVER_RELEVANT_BLOCKERS.contains(g.getKind()))
+          .filter(g -> !s.getLastDecision().contains(g.getDescription()))
           .forEach(g -> printLine("  %s", g.getDescription()));
       if (!s.getActiveSite().isEmpty()) {
         printLine(

@@ -315,8 +315,12 @@ public final class ReadinessCommands {
             case FAILOVER_ROLE_ACTIVE -> "is ACTIVE, on " + s.getActiveServer();
             case FAILOVER_ROLE_NEXT -> "would take over" + formatFindingCount(site);
             case FAILOVER_ROLE_STANDBY ->
-                "could take over, "
-                    + (s.getFailoverPossible() ? "too" : "but see above")
+                "could take over"
+                    + (!s.getFailoverPossible()
+                        ? ", but see above"
+                        : site.getBlockersCount() == 0
+                            ? ", too"
+                            : " only after it has become the semi-sync replica")
                     + formatFindingCount(site);
             case FAILOVER_ROLE_INELIGIBLE -> "could not take over" + formatFindingCount(site);
             case FAILOVER_ROLE_UNREACHABLE ->

@@ -93,7 +93,8 @@ public final class StatusSummary {
       lines.addAll(labelled("Detail", verdict.getDetailsList(), width));
       List<String> regions =
           verdict.getRegionsList().stream().map(Verdict.Region::getText).toList();
-      lines.addAll(labelled("Region", regions, width));
+      // Regions have no roles in observe mode.
+      lines.addAll(labelled("Region", service.getObserved() ? List.of() : regions, width));
       lines.addAll(labelled("Data", verdict.getDataRisksList(), width));
       lines.addAll(labelled("Action", verdict.getRemedyStepsList(), width));
       if (!verdict.getFaultCode().isEmpty()) {

@@ -67,7 +67,9 @@ final class TakeoverCommandTest extends CliTestBase {
                 new OperatorResult.Assumption("a or b is powered off")));
     takeover(SERVICE + "\n")
         .assertExit(0)
-        .assertOutContains("Type the service name to confirm that a or b is powered off:");
+        .assertOutContains(
+            "Type the service name to confirm that a or b is powered off:",
+            "OK: site1 claims it\nThe takeover has started");
     assertEquals(
         new SiteEvent.OperatorTakeover(
             SnapshotFixtures.SERVICE, "alice", "site2 burnt down", false),

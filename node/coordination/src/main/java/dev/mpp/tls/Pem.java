@@ -15,18 +15,22 @@ import java.security.cert.X509Certificate;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
-import org.bouncycastle.util.encoders.DecoderException;
 import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
 
 /** Parses PEM (RFC 7468). Error messages never quote the content, which may be secret. */
 public final class Pem {
-  private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) [A-Z0-9 ]+-----");
+  private static final Pattern BLOCK =
+      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
+
+  private static final String PKCS8_TYPE = "PRIVATE KEY";
 
   private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
@@ -40,9 +44,9 @@ public final class Pem {
   public static List<X509Certificate> parseCertificates(Path file, byte[] bytes)
       throws TlsConfigException {
     List<X509Certificate> found = new ArrayList<>();
-    for (PemObject block : readBlocks(file, bytes)) {
-      if (block.getType().equals(PEMParser.TYPE_CERTIFICATE)) {
-        found.add(parseDerCertificate(file, block.getContent()));
+    for (Block block : readBlocks(file, bytes)) {
+      if (block.type().equals("CERTIFICATE")) {
+        found.add(parseDerCertificate(file, block.content()));
       }
     }
     if (found.isEmpty()) {
@@ -63,20 +67,22 @@ public final class Pem {
 
   /** Parses the file's first private key, which is unencrypted PKCS #8, PKCS #1 or SEC 1. */
   public static PrivateKey parsePrivateKey(Path file, byte[] bytes) throws TlsConfigException {
-    PemObject block =
+    Block block =
         readBlocks(file, bytes).stream()
-            .filter(candidate -> candidate.getType().endsWith(PEMParser.TYPE_PRIVATE_KEY))
+            .filter(candidate -> candidate.type().endsWith(PKCS8_TYPE))
             .findFirst()
             .orElseThrow(
                 () ->
                     new TlsConfigException(
                         file + " holds no complete private key; it has to be PEM"));
-    if (block.getType().startsWith("ENCRYPTED") || !block.getHeaders().isEmpty()) {
+    if (block.type().startsWith("ENCRYPTED") || block.hasHeaders()) {
       throw new TlsConfigException(
           file + " holds an encrypted key; decrypt it: openssl pkey -in OLD -out NEW");
     }
     try {
-      PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(toPkcs8(block));
+      PKCS8EncodedKeySpec spec =
+          new PKCS8EncodedKeySpec(
+              block.type().equals(PKCS8_TYPE) ? block.content() : TraditionalKeys.toPkcs8(block));
       for (String algorithm : ALGORITHMS) {
         try {
           return KeyFactory.getInstance(algorithm).generatePrivate(spec);
@@ -89,38 +95,45 @@ public final class Pem {
     }
     throw new TlsConfigException(
         "%s holds a damaged \"%s\", or a key that is not %s; try openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW"
-            .formatted(file, block.getType(), ALGORITHMS));
-  }
-
-  private static byte[] toPkcs8(PemObject key) throws IOException {
-    if (key.getType().equals(PEMParser.TYPE_PRIVATE_KEY)) {
-      return key.getContent();
-    }
-    // PEMParser takes only text, and would fail on unrelated blocks of the original file.
-    StringWriter text = new StringWriter();
-    try (PemWriter writer = new PemWriter(text)) {
-      writer.writeObject(key);
-    }
-    try (PEMParser parser = new PEMParser(new StringReader(text.toString()))) {
-      return ((PEMKeyPair) parser.readObject()).getPrivateKeyInfo().getEncoded();
-    }
+            .formatted(file, block.type(), ALGORITHMS));
   }
 
   /** Returns the complete blocks. PEM is ASCII, and any bytes may stand between the blocks. */
-  private static List<PemObject> readBlocks(Path file, byte[] bytes) throws TlsConfigException {
-    // Indented text, and files that were joined without a line break, have boundaries within lines.
-    String text =
-        BOUNDARY.matcher(new String(bytes, StandardCharsets.ISO_8859_1)).replaceAll("\n$0\n");
-    List<PemObject> blocks = new ArrayList<>();
-    try (PemReader reader = new PemReader(new StringReader(text))) {
-      for (var block = reader.readPemObject(); block != null; block = reader.readPemObject()) {
-        blocks.add(block);
+  private static List<Block> readBlocks(Path file, byte[] bytes) throws TlsConfigException {
+    List<Block> blocks = new ArrayList<>();
+    Matcher block = BLOCK.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
+    while (block.find()) {
+      String body = block.group(2);
+      String base64 =
+          body.lines().filter(line -> !line.contains(":")).collect(Collectors.joining());
+      try {
+        byte[] content = Base64.getDecoder().decode(base64.replaceAll("\\s", ""));
+        blocks.add(new Block(block.group(1), body.contains(":"), content));
+      } catch (IllegalArgumentException _) {
+        throw new TlsConfigException(file + " is damaged: not Base64");
       }
-    } catch (DecoderException _) {
-      throw new TlsConfigException(file + " is damaged: not Base64");
-    } catch (IOException _) {
-      // The last block is incomplete. The callers report a block that they need.
     }
     return blocks;
+  }
+
+  /** A PEM block. Only an encrypted key in OpenSSL's traditional format has headers. */
+  @SuppressWarnings("ArrayRecordComponent") // Blocks are neither shared nor compared.
+  private record Block(String type, boolean hasHeaders, byte[] content) {}
+
+  /**
+   * Converts PKCS #1 and SEC 1 keys. No other format loads Bouncy Castle, whose signed jars the JVM
+   * must verify at every start and cannot put into a start-up cache.
+   */
+  private static final class TraditionalKeys {
+    static byte[] toPkcs8(Block key) throws IOException {
+      // PEMParser takes only text, and would fail on unrelated blocks of the original file.
+      StringWriter text = new StringWriter();
+      try (PemWriter writer = new PemWriter(text)) {
+        writer.writeObject(new PemObject(key.type(), key.content()));
+      }
+      try (PEMParser parser = new PEMParser(new StringReader(text.toString()))) {
+        return ((PEMKeyPair) parser.readObject()).getPrivateKeyInfo().getEncoded();
+      }
+    }
   }
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Creates lib/commands.aot, the JDK's ahead-of-time (AOT) cache (JEP 514) with which commands such as `mpp status` start
 # faster. The cache contains code that every user runs, so only the owner of the installation can create it.
-# The packages and ./mpp run this script themselves. The training run contacts no database and no node.
+# The packages and ./mpp run this script themselves. The training run contacts only a temporary node of its own.
 set -euo pipefail
 
 lib=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
@@ -18,15 +18,18 @@ fail() {
 }
 
 work=$(mktemp -d "$lib/training.XXXXXX" 2>/dev/null) || fail "run this script as the owner of that directory"
-trap 'rm -rf "$work"' EXIT
+# The path of the training node's socket must be short.
+data=$(mktemp -d)
+trap 'rm -rf "$work" "$data"' EXIT
 cd "$work"
 # If memory is short, the kernel must kill the training run and not a database server.
 echo 1000 2>/dev/null >/proc/self/oom_score_adj || true
-unset "${!MPP_TLS@}"
+unset "${!MPP_TLS@}" MPP_NODE MPP_CONTEXT NOTIFY_SOCKET
+export MPP_CONFIG=$data/mpp.yml
 
 # The cache holds no machine code, so that it remains valid in an image that runs on another processor.
 if ! "$JAVA_HOME/bin/java" "${flags[@]}" -Xmx256m -XX:TieredStopAtLevel=1 -XX:AOTCacheOutput=commands.aot \
-  -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching dev.mpp.cli.CacheTraining . >log 2>&1 ||
+  -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching dev.mpp.cli.training.CommandCacheTraining "$data" >log 2>&1 ||
   [[ ! -s commands.aot ]]; then
   tail log >&2
   fail "the training run failed"

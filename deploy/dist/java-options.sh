@@ -4,6 +4,14 @@
 flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
   -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-CreateCoredumpOnCrash)
 
+# Added for `mpp node`, and for the training run of its AOT cache.
+node_flags=(-Xms32m -XX:+UseCompactObjectHeaders)
+# New classes and compiled code would otherwise trigger full collections, most likely during the first failover.
+node_flags+=(-XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m)
+# Keeps the optimizing compiler from competing with start-up, which must fit into lease.restart-grace.
+node_flags+=(-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000
+  -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000)
+
 # Only the C library's error text distinguishes a refused connection from a timeout, and Java encodes the arguments of
 # child processes according to the locale. LANGUAGE takes precedence over LC_ALL (gettext(3)).
 export LC_ALL=C.UTF-8 LANGUAGE=C
@@ -53,6 +61,11 @@ cache_prefix() {
   [[ -n $cache && $cache != *:* ]] && (umask 077 && mkdir -p "$cache") 2>/dev/null || return 1
   # The cache contains code, so other users must not be able to replace it.
   [[ -O $cache && -z $(find "$cache" -maxdepth 0 -perm /022) ]] || return 1
-  build=$(stat -Lc '%n %s %Z' "$JAVA_HOME/lib/modules" "$1"/*.jar 2>/dev/null | cksum) || return 1
+  # The JVM accepts a cache in any directory if the jars have kept their sizes and modification times. A reproducible
+  # build can change MPP's code without changing either.
+  build=$({
+    stat -Lc %s "$JAVA_HOME/lib/modules" && cat "$JAVA_HOME/release" &&
+      cd "$1" && stat -Lc '%n %s %Y' -- *.jar && cksum mpp-*.jar
+  } 2>/dev/null | cksum) || return 1
   echo "$cache/build-${build%% *}"
 }

@@ -238,7 +238,8 @@ class ArchitectureTest {
               "dev.mpp.cli.install..",
               "dev.mpp.cli.mysql..",
               "dev.mpp.cli.plan..",
-              "dev.mpp.cli.token..")
+              "dev.mpp.cli.token..",
+              "dev.mpp.cli.training..")
           .or(nameMatching("dev[.]mpp[.]cli[.](Main|NodeCommand)"));
 
   @Test

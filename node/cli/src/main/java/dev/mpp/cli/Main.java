@@ -34,7 +34,7 @@ public final class Main {
    * carrier. On two cores, two such logins waited forever for a lock whose next owner had no
    * carrier. Must run before the first virtual thread is created.
    */
-  static void ensureMinimumCarrierThreads() {
+  public static void ensureMinimumCarrierThreads() {
     if (System.getProperty(CARRIER_COUNT_PROPERTY) == null) {
       int cores = Runtime.getRuntime().availableProcessors();
       System.setProperty(CARRIER_COUNT_PROPERTY, Integer.toString(Math.max(MIN_CARRIERS, cores)));

@@ -134,17 +134,46 @@ final class LauncherIT {
     assertFalse(launchStatus(0, home, Map.of("MPP_CACHE", "")).contains(option));
   }
 
-  @Test
-  void nodeIgnoresACacheThatIsOutdatedOrThatOtherUsersCanWrite() throws Exception {
-    Path home = installDistribution("mpp");
-    Path cache = folder.resolve("cache");
-    var environment = Map.of("MPP_CACHE", cache.toString());
+  private void createNodeCache(Path home, Map<String, String> environment) throws Exception {
     var createCache =
         new ProcessBuilder(
             "bash", "-c", "source $0/java-options.sh; touch $(cache_prefix $0).aot", home + "/lib");
     createCache.environment().putAll(environment);
     createCache.environment().put("JAVA_HOME", folder.resolve("java").toString());
     TestProcesses.runForOutput(0, createCache);
+  }
+
+  @Test
+  void nodeKeepsItsCacheInACopyOfTheInstallation() throws Exception {
+    Path home = installDistribution("mpp");
+    var environment = Map.of("MPP_CACHE", folder.resolve("cache").toString());
+    createNodeCache(home, environment);
+    Path copy = folder.resolve("copy");
+    TestProcesses.runForOutput(0, new ProcessBuilder("cp", "-a", home.toString(), copy.toString()));
+    assertTrue(launch(0, copy, environment, "node").contains("AOTCache"));
+  }
+
+  @Test
+  void nodeReportsACacheOfOtherCodeWithTheSameSizeAndTime() throws Exception {
+    Path home = installDistribution("mpp");
+    Path jar = Files.writeString(home.resolve("lib/mpp-cli-1.jar"), "old");
+    var modified = Files.getLastModifiedTime(jar);
+    var environment = Map.of("MPP_CACHE", folder.resolve("cache").toString());
+    assertFalse(launch(0, home, environment, "node").contains("create-aot-cache.sh"));
+    createNodeCache(home, environment);
+
+    Files.setLastModifiedTime(Files.writeString(jar, "new"), modified);
+    String out = launch(0, home, environment, "node");
+    assertFalse(out.contains("AOTCache"), out);
+    assertTrue(out.contains("Run " + home + "/lib/create-aot-cache.sh"), out);
+  }
+
+  @Test
+  void nodeIgnoresACacheThatIsOutdatedOrThatOtherUsersCanWrite() throws Exception {
+    Path home = installDistribution("mpp");
+    Path cache = folder.resolve("cache");
+    var environment = Map.of("MPP_CACHE", cache.toString());
+    createNodeCache(home, environment);
     assertTrue(launch(0, home, environment, "node").contains("AOTCache"));
 
     Files.setPosixFilePermissions(cache, PosixFilePermissions.fromString("rwxrwxrwx"));

@@ -40,6 +40,7 @@ import dev.mpp.cli.token.TokenCommands;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -277,7 +278,7 @@ public final class CommandTree {
         .setColorScheme(CommandLine.Help.defaultColorScheme(terminal.colour() ? Ansi.ON : Ansi.OFF))
         .setUsageHelpAutoWidth(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExecutionStrategy(CommandTree::execute)
+        .setExecutionStrategy(parsed -> execute(parsed, terminal))
         .setParameterExceptionHandler(CommandTree::reportUsageError)
         .setExecutionExceptionHandler((e, command, parsed) -> CliFailure.report(e, terminal.err()));
   }
@@ -360,7 +361,7 @@ public final class CommandTree {
    * Runs the selected subcommand and returns its exit status. Rejects an unknown subcommand even
    * with {@code --help}.
    */
-  private static int execute(ParseResult parsed) {
+  private static int execute(ParseResult parsed, Terminal terminal) {
     ParseResult last = parsed;
     while (last.hasSubcommand()) {
       last = last.subcommand();
@@ -369,7 +370,10 @@ public final class CommandTree {
     if (isUnknownSubcommand(spec, last.unmatched())) { // picocli ignores this error with --help.
       throw new UnmatchedArgumentException(spec.commandLine(), last.unmatched());
     }
-    return new CommandLine.RunLast().execute(parsed);
+    Optional<String> hint = CommandHints.find(spec.qualifiedName());
+    try (var _ = hint.map(terminal.progress()::startHint).orElse(() -> {})) {
+      return new CommandLine.RunLast().execute(parsed);
+    }
   }
 
   /** Returns whether the first unmatched argument is in the position of a subcommand. */

@@ -3,6 +3,7 @@ package dev.mpp.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Sets;
 import dev.mpp.cli.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 /** Tests that a node's start is distinguished from the subcommands of {@code mpp node}. */
 final class CommandTreeTest {
@@ -31,5 +33,17 @@ final class CommandTreeTest {
   void launcherKnowsEveryNodeSubcommand() throws IOException {
     String pattern = "^(" + String.join("|", CommandTree.NODE_SUBCOMMANDS) + ")$";
     assertTrue(Files.readString(Path.of("../../deploy/dist/mpp")).contains(pattern), pattern);
+  }
+
+  @Test
+  void hintsNameExistingCommands() {
+    for (String name : Sets.union(CommandHints.HINTS.keySet(), CommandHints.UNREPORTED)) {
+      String[] words = name.substring("mpp ".length()).split(" ", -1);
+      CommandLine command = Main.commandLine(Terminal.system(), words);
+      for (String word : words) {
+        command = command.getSubcommands().getOrDefault(word, command);
+      }
+      assertEquals(name, command.getCommandSpec().qualifiedName());
+    }
   }
 }

@@ -4,8 +4,6 @@ import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.text.DurationSyntax;
 import dev.mpp.proto.v1.OperatorRequest;
 import dev.mpp.proto.v1.StatusReply;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -75,12 +73,12 @@ public final class Cli implements Runnable {
 
   /** Creates an operator API client from the connection options. */
   public OperatorClient client() {
-    return connection.createClient(configFile(), terminal.err());
+    return connection.createClient(configFile(), terminal);
   }
 
   /** Returns a client that prints no diagnostics, which would scroll a full-screen display. */
   public OperatorClient quietClient() {
-    return connection.createClient(configFile(), new PrintWriter(Writer.nullWriter()));
+    return connection.createClient(configFile(), terminal.withoutDiagnostics());
   }
 
   /**
@@ -90,7 +88,7 @@ public final class Cli implements Runnable {
   public Optional<StatusReply> findLocalStatus() {
     try {
       return LocalInstallation.read(configFile())
-          .map(local -> connection.createLocalClient(local, new PrintWriter(Writer.nullWriter())))
+          .map(local -> connection.createLocalClient(local, terminal.withoutDiagnostics()))
           .map(OperatorClient::status);
     } catch (CliFailure e) {
       return Optional.empty();

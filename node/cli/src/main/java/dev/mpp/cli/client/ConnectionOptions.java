@@ -3,6 +3,7 @@ package dev.mpp.cli.client;
 import com.google.common.base.Suppliers;
 import dev.mpp.cli.client.CliContexts.Context;
 import dev.mpp.cli.client.OperatorClient.Address;
+import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.KeyMaterial;
 import dev.mpp.tls.PeerAuthorizer;
@@ -13,7 +14,6 @@ import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -135,12 +135,12 @@ final class ConnectionOptions {
    *
    * @param configFile this host's {@code mpp.yml}, which need not exist
    */
-  OperatorClient createClient(Path configFile, PrintWriter err) {
-    OperatorClient client = createUnpinnedClient(configFile, err);
+  OperatorClient createClient(Path configFile, Terminal terminal) {
+    OperatorClient client = createUnpinnedClient(configFile, terminal);
     return selectedSite.isEmpty() ? client : client.pinToSite(selectedSite);
   }
 
-  private OperatorClient createUnpinnedClient(Path configFile, PrintWriter err) {
+  private OperatorClient createUnpinnedClient(Path configFile, Terminal terminal) {
     Cli.requirePositive("--timeout", timeoutSeconds);
     String environmentNodes = System.getenv().getOrDefault("MPP_NODE", "");
     Optional<Context> selectedContext =
@@ -148,7 +148,7 @@ final class ConnectionOptions {
     if (nodes.isEmpty() && environmentNodes.isEmpty() && selectedContext.isEmpty()) {
       Optional<LocalInstallation> local = LocalInstallation.read(configFile);
       if (local.isPresent()) {
-        return createLocalClient(local.get(), err);
+        return createLocalClient(local.get(), terminal);
       }
     }
     List<String> defaultNodes =
@@ -164,14 +164,14 @@ final class ConnectionOptions {
     }
     ChannelCredentials credentials = credentials(folder);
     return new OperatorClient(
-        addresses, List.of(), false, timeoutSeconds * 1_000L, () -> credentials, err);
+        addresses, List.of(), false, timeoutSeconds * 1_000L, () -> credentials, terminal);
   }
 
   /**
    * Prefers the local socket unless the operator selected a certificate. The default certificate is
    * loaded on first use, so that its expiry does not prevent local commands.
    */
-  OperatorClient createLocalClient(LocalInstallation local, PrintWriter err) {
+  OperatorClient createLocalClient(LocalInstallation local, Terminal terminal) {
     Address address = Address.ofSocket(local.socket());
     boolean canUsePort = !local.usesTls() || findDefaultTlsDirectory().isPresent();
     if (hasTlsOptions() || (canUsePort && !Files.isWritable(local.socket()))) {
@@ -190,7 +190,7 @@ final class ConnectionOptions {
       var _ = credentials.get(); // Reports invalid options as a usage error.
     }
     return new OperatorClient(
-        List.of(address), fallbacks, false, timeoutSeconds * 1_000L, credentials, err);
+        List.of(address), fallbacks, false, timeoutSeconds * 1_000L, credentials, terminal);
   }
 
   private boolean hasTlsOptions() {

@@ -2,6 +2,8 @@ package dev.mpp.cli.client;
 
 import com.google.protobuf.Message;
 import dev.mpp.cli.terminal.CliText;
+import dev.mpp.cli.terminal.ProgressPrinter;
+import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.proto.v1.OperatorGrpc;
 import dev.mpp.proto.v1.OperatorGrpc.OperatorBlockingStub;
@@ -32,8 +34,8 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import java.io.PrintWriter;
-import java.io.Writer;
+import io.netty.util.internal.logging.InternalLoggerFactory;
+import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.UnixDomainSocketAddress;
@@ -173,7 +175,7 @@ public final class OperatorClient {
   private final Supplier<ChannelCredentials> credentials;
   private final List<Address> fallbacks;
   private final boolean pinned;
-  private final PrintWriter err;
+  private final Terminal terminal;
   // These two collections are also written by the probe threads.
   private final Map<Address, String> failures = new ConcurrentHashMap<>();
   private final Set<Address> withoutQuorum = ConcurrentHashMap.newKeySet();
@@ -195,13 +197,13 @@ public final class OperatorClient {
       boolean pinned,
       long timeoutMillis,
       Supplier<ChannelCredentials> credentials,
-      PrintWriter err) {
+      Terminal terminal) {
     this.fallbacks = List.copyOf(fallbacks);
     this.pinned = pinned;
     this.credentials = credentials;
     this.addresses = List.copyOf(addresses);
     this.timeoutMillis = timeoutMillis;
-    this.err = err;
+    this.terminal = terminal;
   }
 
   /** Returns a client for only the node that answered last, or this client if none has answered. */
@@ -216,7 +218,8 @@ public final class OperatorClient {
 
   /** Returns a client for only the given node, with the same credentials. */
   public OperatorClient pinTo(Address address) {
-    return new OperatorClient(List.of(address), List.of(), true, timeoutMillis, credentials, err);
+    return new OperatorClient(
+        List.of(address), List.of(), true, timeoutMillis, credentials, terminal);
   }
 
   /** Throws {@link CliFailure} if other nodes require a certificate that is missing or invalid. */
@@ -252,18 +255,32 @@ public final class OperatorClient {
    * @throws CliFailure if the other nodes are unreachable too
    */
   public OperatorClient anyNode() {
-    if (fallbacks.isEmpty()) {
-      return this;
-    }
+    return fallbacks.isEmpty() ? this : findAnyNode().client();
+  }
+
+  /** Returns the status of {@link #anyNode}, with a single request. */
+  public StatusReply statusOfAnyNode() {
+    return findAnyNode().status();
+  }
+
+  private record Responder(OperatorClient client, StatusReply status) {}
+
+  private Responder findAnyNode() {
     try {
-      var _ = status();
-      return this;
+      return new Responder(this, status());
     } catch (CliFailure localFailure) {
-      var others = new OperatorClient(fallbacks, List.of(), false, timeoutMillis, credentials, err);
+      if (fallbacks.isEmpty()) {
+        throw localFailure;
+      }
+      var others =
+          new OperatorClient(fallbacks, List.of(), false, timeoutMillis, credentials, terminal);
       try {
-        String site = others.status().getLocal().getSite();
-        err.println("mpp: the node on this host is unreachable; using " + site + " instead");
-        return others.pinToLastResponder();
+        StatusReply status = others.status();
+        String site = status.getLocal().getSite();
+        terminal
+            .err()
+            .println("mpp: the node on this host is unreachable; using " + site + " instead");
+        return new Responder(others.pinToLastResponder(), status);
       } catch (CliFailure e) {
         throw CliFailure.unreachable(localFailure.getMessage() + "; " + e.getMessage());
       }
@@ -314,7 +331,7 @@ public final class OperatorClient {
 
   /** Asks any reachable node for the deployment's nodes. Prints nothing. */
   Directory fetchDirectory() {
-    var silent = new PrintWriter(Writer.nullWriter());
+    Terminal silent = terminal.withoutDiagnostics();
     OperatorClient source =
         new OperatorClient(addresses, fallbacks, pinned, timeoutMillis, credentials, silent)
             .anyNode();
@@ -462,6 +479,14 @@ public final class OperatorClient {
     return tryNodesInOrder(rpc, true);
   }
 
+  /**
+   * Makes several calls over one connection to the node that answered last. Each stub that the
+   * supplier returns has its own timeout.
+   */
+  public <T> T queryRepeatedly(Function<Supplier<OperatorBlockingStub>, T> calls) {
+    return pinToLastResponder().stream(stub -> calls.apply(() -> withTimeout(stub, timeoutMillis)));
+  }
+
   /** Like {@link #query}, but with an explicit timeout. */
   public <T> T queryWithTimeout(Duration timeout, Function<OperatorBlockingStub, T> rpc) {
     return stream(stub -> rpc.apply(withTimeout(stub, timeout.toMillis())));
@@ -486,7 +511,12 @@ public final class OperatorClient {
             reportSkippedNodes(address);
             return rpc.apply(stream ? stub : withTimeout(stub, timeoutMillis));
           };
-      Optional<T> answer = tryCall(address, timeoutMillis, attempt);
+      Optional<T> answer;
+      // A stream can be silent for a long time although the node responds.
+      try (ProgressPrinter.Scope _ =
+          stream ? () -> {} : terminal.progress().startHint("waiting for the node at " + address)) {
+        answer = tryCall(address, timeoutMillis, attempt);
+      }
       if (answer.isPresent()) {
         lastResponder = address;
         return answer.get();
@@ -605,8 +635,10 @@ public final class OperatorClient {
       skipped.add(withoutQuorum.contains(a) ? a + " (quorum lost)" : failure);
     }
     if (!skipped.isEmpty() && refusals.isEmpty()) {
-      err.println(
-          "mpp: skipped " + String.join(", ", skipped) + "; using " + answering + " instead");
+      terminal
+          .err()
+          .println(
+              "mpp: skipped " + String.join(", ", skipped) + "; using " + answering + " instead");
     }
   }
 
@@ -649,6 +681,8 @@ public final class OperatorClient {
 
   private NettyChannelBuilder channelBuilder(Address address) {
     LIBRARY_LOGGER.setLevel(Level.OFF);
+    // Netty would otherwise start Logback, which most commands do not need.
+    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     if (address.isSocket()) {
       return NettyChannelBuilder.forAddress(
               UnixDomainSocketAddress.of(address.host()), InsecureChannelCredentials.create())

@@ -34,8 +34,10 @@ public final class InitAnswers {
   public String askPassword(String question, String option) {
     Console console = System.console();
     if (terminal.interactive() && console != null && console.isTerminal()) {
-      char[] typed = console.readPassword("%s: ", CliText.sanitize(question));
-      return require(typed == null ? "" : new String(typed), question, option);
+      try (var _ = terminal.progress().pause()) {
+        char[] typed = console.readPassword("%s: ", CliText.sanitize(question));
+        return require(typed == null ? "" : new String(typed), question, option);
+      }
     }
     return require(readLine(question), question, option);
   }

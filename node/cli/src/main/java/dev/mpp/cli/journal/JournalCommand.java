@@ -6,9 +6,11 @@ import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.Json;
+import dev.mpp.json.JsonText;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
+import dev.mpp.proto.v1.OperatorGrpc.OperatorBlockingStub;
 import io.grpc.StatusRuntimeException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -20,6 +22,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Iterator;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -185,29 +188,38 @@ public final class JournalCommand extends Subcommand.WithOutput {
   // ---- Printing existing entries ----
 
   private void printEntries(JournalRequest.Builder request) {
-    long remaining = lines != null ? lines : since != null ? Long.MAX_VALUE : DEFAULT_LINES;
-
+    long limit = lines != null ? lines : since != null ? Long.MAX_VALUE : DEFAULT_LINES;
     OperatorClient client = client();
-    boolean foundEntries = false;
-    while (remaining > 0) {
-      JournalRequest next = request.setMax((int) Math.min(remaining, PAGE_SIZE)).build();
-      JournalPage page = client.query(stub -> stub.readJournal(next));
-      page.getEntriesList().forEach(this::printEntry);
-      remaining -= page.getEntriesCount();
-      foundEntries |= page.getEntriesCount() > 0;
-      if (next.getNewest() || page.getEntriesCount() < next.getMax()) {
-        if (!foundEntries && !kind.isEmpty()) {
-          suggestKinds(client.pinToLastResponder());
-        } else if (remaining > 0 && page.getEntriesCount() == PAGE_SIZE) {
-          err()
-              .printf("mpp: showing only the newest %d entries; use --since for more%n", PAGE_SIZE);
-        }
-        return;
+    JournalRequest first = request.setMax((int) Math.min(limit, PAGE_SIZE)).build();
+    JournalPage page = client.query(stub -> stub.readJournal(first));
+    printEntriesOf(page);
+    long remaining = limit - page.getEntriesCount();
+    if (page.getEntriesCount() == 0 && !kind.isEmpty()) {
+      suggestKinds(client.pinToLastResponder());
+    } else if (remaining > 0 && page.getEntriesCount() == PAGE_SIZE) {
+      if (first.getNewest()) {
+        err().printf("mpp: showing only the newest %d entries; use --since for more%n", PAGE_SIZE);
+      } else {
+        // Sequence numbers are per node, so continue with the same node.
+        request.setAfter(page.getScannedThrough());
+        var _ = client.queryRepeatedly(stubs -> printFurtherPages(stubs, request, remaining));
       }
-      // Sequence numbers are per node, so continue with the same node.
-      client = client.pinToLastResponder();
-      request.setAfter(page.getScannedThrough());
     }
+  }
+
+  /** Prints up to {@code limit} entries, and returns their number. */
+  private long printFurtherPages(
+      Supplier<OperatorBlockingStub> stubs, JournalRequest.Builder request, long limit) {
+    long printed = 0;
+    JournalPage page;
+    do {
+      request.setMax((int) Math.min(limit - printed, PAGE_SIZE));
+      page = stubs.get().readJournal(request.build());
+      printEntriesOf(page);
+      printed += page.getEntriesCount();
+      request.setAfter(page.getScannedThrough());
+    } while (printed < limit && page.getEntriesCount() == PAGE_SIZE);
+    return printed;
   }
 
   /**
@@ -227,13 +239,20 @@ public final class JournalCommand extends Subcommand.WithOutput {
             CliText.sanitize(kind), PAGE_SIZE, knownKinds);
   }
 
-  private void printEntry(JournalEntry e) {
-    switch (output.format()) {
+  /** Prints the page with one write. */
+  private void printEntriesOf(JournalPage page) {
+    terminal()
+        .print(page.getEntriesList().stream().map(this::render).collect(Collectors.joining()));
+  }
+
+  private String render(JournalEntry e) {
+    return switch (output.format()) {
       case TABLE ->
-          out().println(terminal().formatDateTime(e.getWallMillis()) + "  " + formatEntry(e));
-      case JSON -> out().println(Json.of(e));
-      case YAML -> terminal().print(Json.toYaml(Json.array().add(Json.of(e))));
-    }
+          CliText.sanitize(terminal().formatDateTime(e.getWallMillis()) + "  " + formatEntry(e))
+              + "\n";
+      case JSON -> JsonText.of(e) + "\n";
+      case YAML -> Json.toYaml(Json.array().add(Json.of(e)));
+    };
   }
 
   /** Formats an entry as one line without its timestamp. */
@@ -297,7 +316,7 @@ public final class JournalCommand extends Subcommand.WithOutput {
                   + " directory was replaced or the journal was truncated")
               .formatted(page.getSite(), page.getLastSequence(), scannedThrough));
     }
-    page.getEntriesList().forEach(this::printEntry);
+    printEntriesOf(page);
 
     scannedThrough = page.getScannedThrough();
   }

@@ -81,8 +81,10 @@ final class AdminAccountOptions {
     }
     Console console = System.console();
     if (console != null && console.isTerminal()) {
-      char[] typed = console.readPassword("Password of %s: ", user.orElse("root"));
-      return typed == null ? "" : new String(typed);
+      try (var _ = terminal.progress().pause()) {
+        char[] typed = console.readPassword("Password of %s: ", user.orElse("root"));
+        return typed == null ? "" : new String(typed);
+      }
     }
     terminal.err().append("Password: ").flush();
     String line = terminal.in().readLine();

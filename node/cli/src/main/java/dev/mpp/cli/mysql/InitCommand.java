@@ -431,7 +431,7 @@ public final class InitCommand extends Subcommand {
   /** Returns a terminal that prints to stderr, since stdout may carry JSON. */
   private Terminal stderrTerminal() {
     Terminal t = terminal();
-    return new Terminal(t.in(), t.err(), t.err(), t.colour(), t.zone());
+    return new Terminal(t.in(), t.err(), t.err(), t.colour(), t.zone(), false, t.progress());
   }
 
   /** Replaces the usual remedy for unknown certificates, which requires an existing mpp.yml. */

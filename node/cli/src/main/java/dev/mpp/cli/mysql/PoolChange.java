@@ -220,8 +220,9 @@ final class PoolChange {
   /** Waits until the node that the CLI uses reports the server as held. */
   void requireHeld() {
     String problem = address + " is not shown as SEEDING in mpp status";
-    if (ProgressPrinter.await(
-            cli.terminal().out(),
+    if (cli.terminal()
+        .progress()
+        .await(
             SETTLE_TIMEOUT,
             () ->
                 StatusLookup.findServerView(cli.quietClient().status(), address)
@@ -303,8 +304,9 @@ final class PoolChange {
   void awaitFailoverTarget() {
     if (listServers().stream().anyMatch(ServerView::isReadyStandby)) {
       PrintWriter out = cli.terminal().out();
-      ProgressPrinter.await(
-              out,
+      cli.terminal()
+          .progress()
+          .await(
               SETTLE_TIMEOUT,
               () ->
                   Optional.of(checkReadiness())
@@ -314,8 +316,9 @@ final class PoolChange {
       if (wasFailsafeReady && service.servers().contains(address)) {
         String problem = "failsafe mode is not ready again";
         out.println(
-            ProgressPrinter.await(
-                    out, SETTLE_TIMEOUT, () -> Optional.of(problem).filter(_ -> !isFailsafeReady()))
+            cli.terminal()
+                .progress()
+                .await(SETTLE_TIMEOUT, () -> Optional.of(problem).filter(_ -> !isFailsafeReady()))
                 .map(
                     _ ->
                         "WARNING: " + problem + "; see " + FaultCode.FAILSAFE_UNAVAILABLE.runbook())

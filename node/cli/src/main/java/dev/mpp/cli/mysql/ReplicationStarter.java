@@ -123,7 +123,7 @@ final class ReplicationStarter {
   Optional<String> start(
       Cli cli, Server server, ServerSession session, ServerSession active, boolean reseeded)
       throws IOException {
-    var progress = new TerminalProgress(cli.terminal().out());
+    var progress = new TerminalProgress(cli.terminal());
     if (ReplicaSetup.initializeBinlogState(session, active, ReplicaSetup.SET_STATE_AS_MANAGER)) {
       progress.report("initialized the GTID state of the restored server");
     }
@@ -211,7 +211,7 @@ final class ReplicationStarter {
   private Optional<String> awaitReplication(
       Cli cli, Server server, ServerSession session, ServerAddress active, boolean reseeded)
       throws IOException {
-    var progress = new TerminalProgress(cli.terminal().out());
+    var progress = new TerminalProgress(cli.terminal());
     long deadlineNanos = System.nanoTime() + Duration.ofSeconds(waitSeconds).toNanos();
     ReplicaSetup.ChannelStatus replicaStatus = ReplicaSetup.readStatus(session);
     if (!replicaStatus.running()) {

@@ -435,10 +435,10 @@ public final class ServerAddCommand extends ReplicaCommand {
         "waiting up to %d s until %s is ready"
             .formatted(replication.waitSeconds(), server.address()));
     Optional<String> obstacle =
-        ProgressPrinter.await(
-            out(),
-            Duration.ofSeconds(replication.waitSeconds()),
-            () -> findReadinessObstacle(change));
+        terminal()
+            .progress()
+            .await(
+                Duration.ofSeconds(replication.waitSeconds()), () -> findReadinessObstacle(change));
     if (obstacle.isPresent()) {
       return refuse(
           "%s is in the pool but not ready: %s. See mpp status; running this command again continues to wait"

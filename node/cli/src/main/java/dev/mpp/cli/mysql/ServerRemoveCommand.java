@@ -224,7 +224,9 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
       }
     } else if (!unreachable && findSemiSyncObstacle(change).isPresent()) {
       printAndFlush("selecting another semi-sync replica");
-      if (ProgressPrinter.await(out(), REASSIGNMENT_TIMEOUT, () -> findSemiSyncObstacle(change))
+      if (terminal()
+          .progress()
+          .await(REASSIGNMENT_TIMEOUT, () -> findSemiSyncObstacle(change))
           .isPresent()) {
         change.requireManagedService();
         try (ServerSession session = openAsAdmin(server)) {
@@ -233,14 +235,15 @@ public final class ServerRemoveCommand extends DirectSqlCommand {
       }
     }
     Optional<String> obstacle =
-        ProgressPrinter.await(
-            out(),
-            Duration.ofSeconds(waitSeconds),
-            () ->
-                findSemiSyncObstacle(change)
-                    .filter(_ -> server.service().rpo() == ServiceConfig.Rpo.ZERO)
-                    .or(() -> findDependentReplica(server, change))
-                    .or(change::findReloadObstacle));
+        terminal()
+            .progress()
+            .await(
+                Duration.ofSeconds(waitSeconds),
+                () ->
+                    findSemiSyncObstacle(change)
+                        .filter(_ -> server.service().rpo() == ServiceConfig.Rpo.ZERO)
+                        .or(() -> findDependentReplica(server, change))
+                        .or(change::findReloadObstacle));
     if (obstacle.isPresent()) {
       throw new IOException(
           "%s is out of service but still in the pool: %s. Run the command again, or undo it with mpp server unset %1$s"

@@ -59,7 +59,7 @@ final class TerminalRejoinSupervisor extends TerminalProgress implements RejoinS
       ServerSession active,
       RejoinOptions options,
       Consent consent) {
-    super(cli.terminal().out());
+    super(cli.terminal());
     this.cli = cli;
     this.config = config;
     this.server = server;

@@ -37,7 +37,7 @@ final class TerminalReseedSupervisor extends TerminalProgress implements ReseedS
       ReplicationStarter replication,
       boolean hasSeedCommand,
       CopyAdaptation adaptation) {
-    super(cli.terminal().out());
+    super(cli.terminal());
     this.cli = cli;
     this.server = server;
     this.servers = servers;
@@ -65,7 +65,7 @@ final class TerminalReseedSupervisor extends TerminalProgress implements ReseedS
 
   @Override
   public Optional<String> await(Duration timeout, Supplier<Optional<String>> findObstacle) {
-    return ProgressPrinter.await(output(), timeout, findObstacle);
+    return cli.terminal().progress().await(timeout, findObstacle);
   }
 
   @Override

@@ -63,7 +63,7 @@ public final class StatusCommand extends Subcommand.WithOutput {
 
   @Override
   public Integer call() {
-    StatusReply reply = client().anyNode().status();
+    StatusReply reply = client().statusOfAnyNode();
     if (output.isMachineReadable()) {
       show(reply, page -> {});
       return 0;

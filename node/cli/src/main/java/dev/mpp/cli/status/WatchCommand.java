@@ -216,7 +216,8 @@ public final class WatchCommand extends Subcommand {
 
     /** Blocks until the user quits. */
     void run() throws IOException {
-      try (LiveScreen live = LiveScreen.open(cli.terminal().colour())) {
+      try (var _ = cli.terminal().progress().pause();
+          LiveScreen live = LiveScreen.open(cli.terminal().colour())) {
         // Restore the terminal on Ctrl-C. Closing twice is harmless.
         Runtime.getRuntime().addShutdownHook(new Thread(live::close, "restore"));
         Signal.handle(new Signal("WINCH"), signal -> runOnUiThread(this::resize));

@@ -3,8 +3,12 @@ package dev.mpp.cli.terminal;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -19,6 +23,7 @@ import java.util.Objects;
  * @param colour whether color escape sequences are allowed
  * @param zone the time zone for displayed times
  * @param interactive whether prompts and full-screen displays are possible
+ * @param progress reports slow work on stderr
  */
 public record Terminal(
     BufferedReader in,
@@ -26,7 +31,8 @@ public record Terminal(
     PrintWriter err,
     boolean colour,
     ZoneId zone,
-    boolean interactive) {
+    boolean interactive,
+    ProgressPrinter progress) {
   private static final DateTimeFormatter DATE_TIME_FORMAT =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
   private static final DateTimeFormatter ZONED_FORMAT =
@@ -37,6 +43,18 @@ public record Terminal(
   public Terminal {
     out = out instanceof SanitizingWriter ? out : new SanitizingWriter(out, colour);
     err = err instanceof SanitizingWriter ? err : new SanitizingWriter(err, colour);
+  }
+
+  /** Creates a terminal that reports only long steps as progress. */
+  public Terminal(
+      BufferedReader in,
+      PrintWriter out,
+      PrintWriter err,
+      boolean colour,
+      ZoneId zone,
+      boolean interactive) {
+    this(
+        in, out, err, colour, zone, interactive, new ProgressPrinter(err, false, System::nanoTime));
   }
 
   /** Creates a non-interactive terminal for a file, pipe or test. */
@@ -51,13 +69,36 @@ public record Terminal(
     boolean tty = System.console() != null && System.console().isTerminal();
     boolean interactive = tty && !env.getOrDefault("TERM", "dumb").equals("dumb");
     boolean colour = interactive && env.getOrDefault("NO_COLOR", "").isEmpty();
+    var progress = new ProgressPrinter(toWriter(System.err), isStderrTerminal(), System::nanoTime);
+    var in = new InputStreamReader(System.in, StandardCharsets.UTF_8);
     return new Terminal(
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
-        new PrintWriter(System.out, true, StandardCharsets.UTF_8),
-        new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+        new BufferedReader(PausingStreams.wrap(in, progress)),
+        toWriter(PausingStreams.wrap(System.out, progress)),
+        toWriter(PausingStreams.wrap(System.err, progress)),
         colour,
         ZoneId.systemDefault(),
-        interactive);
+        interactive,
+        progress);
+  }
+
+  private static PrintWriter toWriter(OutputStream stream) {
+    return new PrintWriter(stream, true, StandardCharsets.UTF_8);
+  }
+
+  /** {@link System#console} describes only stdin and stdout. */
+  private static boolean isStderrTerminal() {
+    try {
+      String device = Files.readSymbolicLink(Path.of("/proc/self/fd/2")).toString();
+      return device.startsWith("/dev/pts/") || device.startsWith("/dev/tty");
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Returns a terminal that discards error output, except for progress reports. */
+  public Terminal withoutDiagnostics() {
+    var discard = new PrintWriter(Writer.nullWriter());
+    return new Terminal(in, out, discard, colour, zone, interactive, progress);
   }
 
   /** Returns a text styler that emits ANSI codes only if color is enabled. */

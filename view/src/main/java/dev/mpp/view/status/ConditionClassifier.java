@@ -145,10 +145,16 @@ final class ConditionClassifier {
             .map(Peer::site);
     if (evidence.entry().serving()
         && evidence.service().leaseEndNanos() == Long.MIN_VALUE
-        && reachableHolder.isPresent()) {
+        && reachableHolder.filter(holder -> mayRenewSoon(holder, evidence)).isPresent()) {
       return new NodeStarting(reachableHolder.get());
     }
     return new NoActiveSite();
+  }
+
+  /** A holder that has restarted without an ACTIVE server never renews the lease that it had. */
+  private static boolean mayRenewSoon(SiteId holder, ServiceEvidence evidence) {
+    return evidence.snapshot().isStarting(evidence.nowNanos())
+        || evidence.servers(holder).anyMatch(server -> server.state() == ServerState.ACTIVE);
   }
 
   private static ServiceCondition classifyActiveSite(ServiceEvidence evidence, SiteId site) {

@@ -866,7 +866,23 @@ public class ServiceVerdictTest {
     assertVerdict(
         "DOWN mysql.eraser.com status unknown: site1 has just started; the last ACTIVE site"
             + " was site2 -> run mpp status at another site [node-starting]",
-        withLease(snapshot, "holder", Optional.of(SITE2)));
+        withLease(
+            with(snapshot, "startedAtNanos", OptionalLong.of(SnapshotFixtures.NOW_NANOS)),
+            "holder",
+            Optional.of(SITE2)));
+  }
+
+  @Test
+  void stopsWaitingForHolderWithoutActiveServerAfterTheStart() {
+    NodeSnapshot snapshot =
+        withLease(
+            SnapshotFixtures.withLeaseEnd(healthySnapshot(), Long.MIN_VALUE),
+            "holder",
+            Optional.of(SITE2));
+    var evidence =
+        new ServiceEvidence(
+            snapshot, snapshot.service(SnapshotFixtures.SERVICE), SnapshotFixtures.NOW_NANOS);
+    assertEquals(new ServiceCondition.NoActiveSite(), ConditionClassifier.classify(evidence));
   }
 
   @Test

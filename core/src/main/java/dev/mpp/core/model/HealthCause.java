@@ -31,7 +31,9 @@ public record HealthCause(Kind kind, String detail) {
     COMMITS_STALLED,
     /** A failed server is healthy again and returns by itself. The detail says when. */
     HOLD_DOWN,
-    /** A failed server is healthy again, but {@code recovery: manual} requires an operator. */
+    /**
+     * A failed server is healthy again, but needs an operator, as with {@code recovery: manual}.
+     */
     MANUAL_RECOVERY,
     /** The server is not replicating, but shows no error, and MPP is going to start it. */
     REPLICATION_PENDING;

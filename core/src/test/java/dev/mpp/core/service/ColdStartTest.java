@@ -107,6 +107,18 @@ final class ColdStartTest extends ControllerFixture {
     assertFalse(state().isFailed(), this::describeServers);
   }
 
+  /** MPP fences no server before the adoption, and recovers only a read-only one. */
+  @Test
+  void doesNotAdviseWaitingForWritableServerBeforeAdoption() {
+    dispatch(new LeaseStoreRestored(leaseState));
+    poll(writable());
+    advanceWithPollTimeouts(4);
+    repeat(10, () -> pollAfter(1000, writable()));
+    assertTrue(state().isFailed(), this::describeServers);
+    assertEquals(
+        "mpp recover " + FIRST_SERVER, ServerDiagnosis.findRemedy(A, view().servers().getFirst()));
+  }
+
   /** On a busy machine the preferred site may be ready some seconds later than the other one. */
   @Test
   void delaysFirstClaimForPreferredSite() {

@@ -249,6 +249,10 @@ public final class ServiceViewBuilder {
     }
     long remainingNanos =
         local.health.healthySinceNanos() + topology.service().holdDownNanos() - nowNanos;
+    if (remainingNanos <= 0 && local.polls.isWritable()) {
+      return HealthCause.Kind.MANUAL_RECOVERY.withDetail(
+          "it is healthy again, but only a read-only server returns by itself");
+    }
     long admissionInNanos =
         local.health.healthySinceNanos() + local.admission.delayNanos() - nowNanos;
     String backoff =

@@ -1,6 +1,5 @@
 package dev.mpp.cli.install;
 
-import dev.mpp.cli.mysql.ListeningSockets;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.LocalHost;
 import java.io.IOException;

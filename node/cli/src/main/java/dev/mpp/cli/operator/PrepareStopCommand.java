@@ -3,7 +3,7 @@ package dev.mpp.cli.operator;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.Subcommand;
-import dev.mpp.cli.mysql.ListeningSockets;
+import dev.mpp.cli.install.ListeningSockets;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.proto.v1.OperatorRequest;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.mpp.cli.mysql;
+package dev.mpp.cli.install;
 
 import dev.mpp.node.mysql.check.LocalHost;
 import java.io.IOException;

@@ -235,8 +235,10 @@ public final class ServerProfileComparator {
         new CheckId(name),
         describeValues(name, settingValue(active, name), settingValue(standby, name))
             + (rule.consequence().isEmpty() ? "" : ": " + rule.consequence()),
-        "set the same value on both servers, in my.cnf and, if the variable is"
-            + " dynamic, with SET GLOBAL");
+        (isImprovement(name)
+                ? "keep this value, and set it on the ACTIVE server too"
+                : "set the same value on both servers")
+            + ", in my.cnf and, if the variable is dynamic, with SET GLOBAL");
   }
 
   /**

@@ -312,6 +312,8 @@ final class ServerProfileComparatorTest {
     var unsafe = Map.of("log_slave_updates", "OFF", "sync_binlog", "0");
     var safe = Map.of("log_slave_updates", "ON", "sync_binlog", "1");
     assertTrue(compare(Kind.SETTING, unsafe, safe).stream().noneMatch(Finding::isError));
+    assertTrue(
+        compare(Kind.SETTING, unsafe, safe).getFirst().remedy().startsWith("keep this value"));
     assertEquals(2, compare(Kind.SETTING, safe, unsafe).stream().filter(Finding::isError).count());
   }
 }

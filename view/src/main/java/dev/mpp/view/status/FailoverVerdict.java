@@ -123,10 +123,10 @@ record FailoverVerdict(
         && localReplica.isPresent()
         && !evidence.isActiveServerFailing(active)
         && !paused) {
-      return outage.down(
+      return outage.describePromotion(
+          active,
           code,
-          problem.withDetail(active + " is promoting " + localReplica.get().address()),
-          List.of());
+          problem.withDetail(active + " is promoting " + localReplica.get().address()));
     }
     Optional<OperatorHold> hold = OperatorHold.find(evidence);
     if (hold.isPresent()) {

@@ -106,11 +106,22 @@ record OutageVerdict(
   }
 
   ServiceVerdict describeTakeover(SiteId site) {
-    return down(
+    return describePromotion(
+        site,
         promotionCode(),
         VerdictText.of(headlinePrefix() + site + " is taking over")
-            .withDetails(problems.describeWorstFault()),
-        List.of());
+            .withDetails(problems.describeWorstFault()));
+  }
+
+  /** At a single site, a promotion can wait without end for a server that may still be writable. */
+  ServiceVerdict describePromotion(SiteId site, FaultCode code, VerdictText text) {
+    return evidence
+        .findBlocker(site, PromotionBlocker.Kind.NOT_FENCED)
+        .filter(_ -> evidence.isSingleSite())
+        .map(
+            blocker ->
+                down(code, text.withDetail(blocker.description()), Clauses.split(blocker.remedy())))
+        .orElseGet(() -> down(code, text, List.of()));
   }
 
   ServiceVerdict describeSuspendedWrites(PromotionBlocker strict) {

@@ -151,7 +151,35 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
       return WriteStatus.unknown(
           FailsafeVerdict.describeUnfencedWriter(evidence), evidence.reportAgeMillis(site));
     }
-    Optional<ServerView> unfenced = evidence.findUnfencedServer();
+    Optional<ServerAddress> unlisted =
+        evidence
+            .entry()
+            .writer()
+            .filter(
+                writer ->
+                    evidence.pool(site).isPresent()
+                        && evidence
+                            .servers(site)
+                            .map(ServerView::address)
+                            .noneMatch(writer::equals));
+    if (unlisted.isPresent()) {
+      return WriteStatus.unknown(
+          unlisted.get() + " is not in mpp.yml, and may still be writable", OptionalLong.empty());
+    }
+    // At a single site, a server can stay writable without a lease.
+    Optional<ServerView> unfenced =
+        evidence
+            .findUnfencedServer()
+            .or(
+                () ->
+                    evidence
+                        .servers(site)
+                        .filter(
+                            server ->
+                                evidence.isSingleSite()
+                                    && server.pollFailure().isPresent()
+                                    && !isKnownNotWritable(server))
+                        .findFirst());
     if (unfenced.isPresent()) {
       return WriteStatus.unknown(
           unfenced.get().address() + " may still be writable", evidence.reportAgeMillis(site));

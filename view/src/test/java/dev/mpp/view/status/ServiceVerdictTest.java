@@ -57,6 +57,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -1196,6 +1197,38 @@ public class ServiceVerdictTest {
         "DOWN mysql.eraser.com status unknown: the event loop of site1 has been stalled for"
             + " 20 s -> query another node, and restart MPP at site1 [node-stalled]",
         with(healthySnapshot(), "takenAtNanos", SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
+  }
+
+  private static NodeSnapshot singleSiteTakingOver(ServerView... servers) {
+    var singleSite = healthySnapshot().services().getFirst().addresses().subList(0, 1);
+    return withLease(
+        withService(healthySnapshot(servers), "addresses", singleSite),
+        "serving",
+        false,
+        "writer",
+        Optional.of(SnapshotFixtures.SITE1_PRIMARY));
+  }
+
+  @Test
+  void singleSiteDoesNotDenyWritesOfSilentOrUnlistedServer() {
+    ServerAddress writer = SnapshotFixtures.SITE1_PRIMARY;
+    assertEquals(
+        List.of(
+            WriteStatus.State.NOT_WRITABLE, WriteStatus.State.UNKNOWN, WriteStatus.State.UNKNOWN),
+        Stream.of(
+                singleSiteTakingOver(failed(writer, PollFailure.REFUSED), STANDBY),
+                singleSiteTakingOver(failed(writer, PollFailure.NO_ANSWER), STANDBY),
+                singleSiteTakingOver(STANDBY))
+            .map(snapshot -> evaluate(snapshot).writes().state())
+            .toList());
+  }
+
+  @Test
+  void singleSiteNamesTheServerThatBlocksItsPromotion() {
+    var blocker =
+        new PromotionBlocker(PromotionBlocker.Kind.NOT_FENCED, "x may be writable", "shut x down");
+    ServiceVerdict verdict = evaluate(withLocalBlocker(singleSiteTakingOver(STANDBY), blocker));
+    assertContains(verdict.toSingleLine(), "is taking over", "x may be writable", "-> shut x down");
   }
 
   @Test

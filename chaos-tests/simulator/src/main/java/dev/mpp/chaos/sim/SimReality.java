@@ -85,9 +85,15 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
     return server.isResponsive()
         && !server.dropsMpp
         && !server.rejectsMpp
-        && !server.lacksRows()
+        && !(server.lacksRows() && limitsDataLoss(server))
         && !world.isReportingReplica(server.address)
         && world.sites[server.site].pool(service.name).contains(server.address);
+  }
+
+  /** Under {@code rpo: availability}, missing rows do not prevent a promotion. */
+  private boolean limitsDataLoss(SimServer server) {
+    var settings = world.sites[server.site].serviceSettings(service.name);
+    return settings.rpoZero() || settings.rpoBound().isPresent();
   }
 
   private Optional<String> findSiteObstacle(int lostSite, SimSite target) {
@@ -120,11 +126,7 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
     SimSite node =
         world.nodes.stream().filter(each -> each.name().equals(name)).findFirst().orElseThrow();
     SimSite poller = world.sites[world.server(writer).site];
-    // Before the adoption, no poll shows whether clients use a replica that lacks read_only.
-    boolean isUnadoptedReplica =
-        committedLease().lastActiveSite().isEmpty() && world.server(writer).ioThreadStarted;
-    return !isUnadoptedReplica
-        && hasQuorum(node)
+    return hasQuorum(node)
         && poller.isAlive()
         && hasGoodLink(node, poller)
         && poller.poller(writer).filter(p -> p.hasSucceededWithin(FRESH_POLL_NANOS)).isPresent();

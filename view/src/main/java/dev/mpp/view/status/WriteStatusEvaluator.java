@@ -61,10 +61,13 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
               ? unreachable(writer.site())
               : withoutQuorum();
       case PeerNotProvenDown _ ->
-          unreachable(
-              evidence.service().sitesExcept(Optional.of(evidence.localSite())).stream()
-                  .findFirst()
-                  .orElse(evidence.localSite()));
+          evaluateFailedUnadopted()
+              .orElseGet(
+                  () ->
+                      unreachable(
+                          evidence.service().sitesExcept(Optional.of(evidence.localSite())).stream()
+                              .findFirst()
+                              .orElse(evidence.localSite())));
       case QuorumLost _ -> withoutQuorum();
       case NodeStarting(SiteId holder) -> evaluateSite(holder);
       case NoActiveSite _, TakingOver _ -> evaluateWithoutConfirmedWriter();
@@ -131,7 +134,8 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
     }
     Optional<SiteId> lastSite = evidence.entry().lastActiveSite();
     if (lastSite.isEmpty()) {
-      return evaluateObserved(); // MPP has never fenced a server.
+      // MPP has never fenced a server.
+      return evaluateFailedUnadopted().orElseGet(this::evaluateObserved);
     }
     SiteId site = lastSite.get();
     Optional<ServerView> lastWriter =
@@ -248,6 +252,23 @@ record WriteStatusEvaluator(ServiceEvidence evidence) {
                     .map(server -> evaluateServer(site, server)))
         .findFirst()
         .orElseThrow();
+  }
+
+  /**
+   * Before the adoption, MPP does not fence a FAILED server, which may be the only writable one.
+   */
+  private Optional<WriteStatus> evaluateFailedUnadopted() {
+    List<ServerView> writable =
+        evidence
+            .sites()
+            .flatMap(evidence::servers)
+            .filter(WriteStatusEvaluator::isPolledWritable)
+            .toList();
+    return evidence.entry().lastActiveSite().isEmpty()
+            && writable.size() == 1
+            && writable.getFirst().state().isFailed()
+        ? Optional.of(evaluateUnadopted(writable.getFirst().address()))
+        : Optional.empty();
   }
 
   /** Without a lease, only the polls of all servers can show that none is writable. */

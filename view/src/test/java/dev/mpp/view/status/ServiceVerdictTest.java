@@ -1199,6 +1199,27 @@ public class ServiceVerdictTest {
         with(healthySnapshot(), "takenAtNanos", SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
   }
 
+  @Test
+  void namesFailedServerThatTakesWritesBeforeTheAdoption() {
+    ServerView failedReplica =
+        with(
+            STANDBY,
+            "state",
+            ServerState.FAILED_OFFLINE,
+            "facts",
+            STANDBY.facts().map(facts -> facts.withAccess(ServerFacts.WriteAccess.ALL)));
+    NodeSnapshot snapshot =
+        withLease(
+            SnapshotFixtures.withLeaseEnd(healthySnapshot(failedReplica), Long.MIN_VALUE),
+            "serving",
+            false,
+            "holder",
+            Optional.empty(),
+            "lastActiveSite",
+            Optional.empty());
+    assertEquals(List.of(STANDBY.address()), evaluate(snapshot).writes().servers());
+  }
+
   private static NodeSnapshot singleSiteTakingOver(ServerView... servers) {
     var singleSite = healthySnapshot().services().getFirst().addresses().subList(0, 1);
     return withLease(

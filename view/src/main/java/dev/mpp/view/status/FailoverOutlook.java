@@ -37,8 +37,22 @@ record FailoverOutlook(Kind kind, List<String> targets, List<String> obstacles) 
                 evidence.snapshot(), evidence.service(), evidence.nowNanos());
     return new FailoverOutlook(
         obstacles.isEmpty() ? assessTargets(evidence, readiness, active) : Kind.NO_TARGET,
-        targets,
+        obstacles.isEmpty() && !evidence.isSingleSite()
+            ? retainWithQuorum(targets, evidence, active)
+            : targets,
         obstacles);
+  }
+
+  /** Omits the sites that reach a quorum only through the ACTIVE site. */
+  private static List<String> retainWithQuorum(
+      List<String> sites, ServiceEvidence evidence, SiteId active) {
+    return sites.stream()
+        .filter(
+            site ->
+                QuorumWarnings.explainQuorumLossWithout(
+                        evidence.snapshot(), active, List.of(new SiteId(site)), evidence.nowNanos())
+                    .isEmpty())
+        .toList();
   }
 
   private static Kind assessTargets(ServiceEvidence evidence, Readiness readiness, SiteId active) {

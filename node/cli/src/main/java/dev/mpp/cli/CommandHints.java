@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** What each command is doing, for a progress report that has nothing more specific to say. */
+/** The default progress message of each command, shown while no step has set its own. */
 @NullMarked
 final class CommandHints {
   /** Silence is normal for these commands, because they wait for events or read standard input. */

@@ -57,7 +57,7 @@ public final class ReadOnlyBypassCheck implements Check {
     }
   }
 
-  /** What became of a session while the check waited for it to identify itself. */
+  /** The classification of a new session after the check has waited for its command lock. */
   private enum Identification {
     CLIENT,
     EXEMPT,

@@ -521,7 +521,7 @@ public enum FaultCode {
       WARNING,
       NODE,
       "node-warnings",
-      "open ports.lease-store between all sites"),
+      "check that ports.lease-store is open between all sites"),
   NODE_NOT_VOTING(
       "node-not-voting",
       WARNING,

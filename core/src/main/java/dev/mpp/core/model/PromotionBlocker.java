@@ -17,7 +17,7 @@ public record PromotionBlocker(
    * store.
    */
   public static final String LEASE_STORE_PORT_REMEDY =
-      "open ports.lease-store (7401) between all sites";
+      "check that ports.lease-store (7401) is open between all sites";
 
   /** Texts are truncated because messages from other sites can be long. */
   private static final int MAX_TEXT_LENGTH = 800;

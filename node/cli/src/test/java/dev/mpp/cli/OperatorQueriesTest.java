@@ -139,7 +139,7 @@ public final class OperatorQueriesTest extends CliTestBase {
     mpp("status")
         .unwrapped()
         .assertOutContains(
-            "! site2 is reachable, but its lease store is not replicating: open ports.lease-store");
+            "! site2 is reachable, but its lease store is not replicating: check that ports.lease-store");
   }
 
   /**

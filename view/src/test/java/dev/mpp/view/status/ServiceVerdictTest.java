@@ -707,13 +707,13 @@ public class ServiceVerdictTest {
             healthySnapshot(STANDBY), SnapshotFixtures.NOW_NANOS - SECOND_NANOS);
     assertVerdict(
         "DOWN mysql.eraser.com site1 has lost quorum; no site is ACTIVE as far as site1 "
-            + "knows -> run mpp status at another site; if this persists, open ports.lease-store "
-            + "(7401) between all sites [quorum-lost]",
+            + "knows -> run mpp status at another site; if this persists, check that ports.lease-store "
+            + "(7401) is open between all sites [quorum-lost]",
         with(snapshot, "leaseStoreFreshAtNanos", SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
     assertVerdict(
         "DOWN mysql.eraser.com site1 has lost quorum; no site is ACTIVE as far as site1 "
             + "knows; 10.1.0.1:3306 is not read-only yet -> run mpp status at another site; if "
-            + "this persists, open ports.lease-store (7401) between all sites [quorum-lost]",
+            + "this persists, check that ports.lease-store (7401) is open between all sites [quorum-lost]",
         with(
             SnapshotFixtures.withLeaseEnd(
                 healthySnapshot(), SnapshotFixtures.NOW_NANOS - SECOND_NANOS),

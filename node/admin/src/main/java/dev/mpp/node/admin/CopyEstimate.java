@@ -2,7 +2,9 @@ package dev.mpp.node.admin;
 
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -12,7 +14,7 @@ import java.util.Locale;
  *
  * @param bytes 0 if the account sees no table
  */
-record CopyEstimate(long bytes, CopyMethod method) {
+public record CopyEstimate(long bytes, CopyMethod method) {
   private static final long MIB = 1 << 20;
   private static final long GIB = 1 << 30;
 
@@ -28,10 +30,24 @@ record CopyEstimate(long bytes, CopyMethod method) {
       "SELECT IFNULL(SUM(DATA_LENGTH + INDEX_LENGTH), 0) AS bytes FROM information_schema.TABLES"
           + " WHERE TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema')";
 
-  static CopyEstimate of(ServerSession donor, CopyMethod method) throws IOException {
-    return new CopyEstimate(
-        Rows.number(donor.query(connection -> Rows.queryRow(connection, SIZE_QUERY)), "bytes"),
-        method);
+  /**
+   * Table statistics can lag far behind the data, and MySQL caches them for a day. The size of
+   * InnoDB's files is current, but covers only tables with a file of their own.
+   */
+  public static CopyEstimate of(ServerSession donor, CopyMethod method) throws IOException {
+    long statistics =
+        Rows.number(donor.query(connection -> Rows.queryRow(connection, SIZE_QUERY)), "bytes");
+    long files =
+        donor.query(_ -> ServerError.DENIED.defaultOnError(0L, () -> readFileBytes(donor)));
+    return new CopyEstimate(Math.max(statistics, files), method);
+  }
+
+  /** Returns the size of the files of all InnoDB tables that have their own. Needs PROCESS. */
+  static long readFileBytes(ServerSession server) throws SQLException {
+    String sql =
+        "SELECT SUM(FILE_SIZE) AS bytes FROM information_schema.%s WHERE NAME LIKE '%%/%%'"
+            .formatted(server.dialect().choose("INNODB_SYS_TABLESPACES", "INNODB_TABLESPACES"));
+    return Rows.number(Rows.queryRow(server.connection(), sql), "bytes");
   }
 
   /** Returns lines for the list of a copy's consequences. */

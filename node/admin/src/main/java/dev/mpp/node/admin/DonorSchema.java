@@ -1,5 +1,7 @@
 package dev.mpp.node.admin;
 
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +35,8 @@ final class DonorSchema {
   private static final int ER_BAD_FIELD_ERROR = 1054;
   private static final Pattern SEQUENCE_CALL =
       Pattern.compile("(nextval|lastval)\\((`(?:[^`]|``)++`\\.?)+\\)");
+  private static final Pattern COUNTER_OPTION =
+      Pattern.compile("(\\n\\) ENGINE=\\w+) AUTO_INCREMENT=\\d+");
   private static final String TABLES_QUERY =
       "SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE TABLE_SCHEMA = ?";
   private static final String TRIGGERS_QUERY =
@@ -132,7 +137,8 @@ final class DonorSchema {
 
   /**
    * Creates and drops each object in a scratch schema. This finds missing engines, plugins,
-   * collations and encryption keys without touching the recipient's data.
+   * collations and encryption keys without touching the recipient's data. Of several tables with
+   * the same definition, as in a schema per customer, one is enough.
    *
    * @throws IOException naming the first object that the recipient rejects
    */
@@ -140,6 +146,7 @@ final class DonorSchema {
     String scratch = SqlQuoting.identifier(SCRATCH_SCHEMA);
     Connection connection = recipient.connection();
     String object = "schema " + scratch;
+    Set<HashCode> tested = new HashSet<>();
     try {
       for (String schema : applicationSchemas()) {
         String name = SqlQuoting.identifier(schema);
@@ -166,7 +173,9 @@ final class DonorSchema {
         for (int i = 0; i < part.size(); i++) {
           object = "table " + part.get(i).quoted();
           String sql = Rows.text(Rows.firstRow(definitions.get(i)), "Create Table");
-          testTable(connection, part.get(i), sql, triggers.get(i));
+          if (!triggers.get(i).isEmpty() || tested.add(digestDefinition(part.get(i), sql))) {
+            testTable(connection, part.get(i), sql, triggers.get(i));
+          }
         }
       }
       for (InvalidView view : invalidViews.values()) {
@@ -182,6 +191,12 @@ final class DonorSchema {
     } finally {
       recipient.execute(_ -> run(connection, "DROP DATABASE IF EXISTS " + scratch));
     }
+  }
+
+  /** Tables that differ only in their names and counters have the same digest. */
+  private static HashCode digestDefinition(Table table, String sql) {
+    String unnamed = sql.replaceFirst(Pattern.quote(SqlQuoting.identifier(table.name())), "");
+    return Hashing.sha256().hashUnencodedChars(COUNTER_OPTION.matcher(unnamed).replaceFirst("$1"));
   }
 
   private void testTable(

@@ -49,7 +49,7 @@ final class RowCopy {
   private static final String TABLES_QUERY =
       """
       SELECT TABLE_NAME, TABLE_TYPE = 'SYSTEM VERSIONED' AS versioned, AUTO_INCREMENT,
-        ENGINE IN ('InnoDB', 'ROCKSDB') AS transactional, ENGINE = 'InnoDB' AND DATA_LENGTH > 1 << 20 AS large
+        ENGINE IN ('InnoDB', 'ROCKSDB') AS transactional, ENGINE = 'InnoDB' AS innodb
       FROM information_schema.TABLES
       WHERE TABLE_SCHEMA = ? AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')
         AND IFNULL(ENGINE, '') NOT IN ('MRG_MyISAM', 'CONNECT', 'FEDERATED', 'OQGRAPH', 'S3', 'SPHINX', 'SPIDER', 'VP')
@@ -77,6 +77,9 @@ final class RowCopy {
       BINLOG_GTID_POS(
         (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = 'BINLOG_SNAPSHOT_FILE'),
         (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = 'BINLOG_SNAPSHOT_POSITION'))""";
+
+  /** The definitions of a very large schema would not fit into the heap at once. */
+  private static final int TABLES_PER_BATCH = 500;
 
   /** Keys whose checks lock other rows, so that concurrent inserts could deadlock. */
   private static final Pattern LOCKING_KEY =
@@ -183,7 +186,10 @@ final class RowCopy {
   private final Map<Table, List<String>> defaultCorrections = new HashMap<>();
   private final Map<Table, String> digests = new HashMap<>();
 
-  /** The large tables that several loaders may fill at the same time. */
+  /**
+   * The tables that several loaders may fill at the same time. Their size is no criterion, because
+   * a server's statistics can lag far behind the data.
+   */
   private final Set<Table> divisible = new HashSet<>();
 
   private final Map<Table, Long> rowCounts = new HashMap<>();
@@ -204,23 +210,27 @@ final class RowCopy {
     for (int i = 0; i < tables.size(); i++) {
       planDefaultCorrections(tables.get(i), defaults.get(i));
     }
-    List<Table> large = List.copyOf(divisible);
-    var definitions = queryEach(donor, large, table -> "SHOW CREATE TABLE " + table.quoted());
-    for (int i = 0; i < large.size(); i++) {
+    for (var part : divisible.stream().gather(Gatherers.windowFixed(TABLES_PER_BATCH)).toList()) {
+      removeIndivisible(part);
+    }
+  }
+
+  private void removeIndivisible(List<Table> part) throws IOException {
+    var definitions = queryEach(donor, part, table -> "SHOW CREATE TABLE " + table.quoted());
+    for (int i = 0; i < part.size(); i++) {
       String definition = Rows.text(Rows.firstRow(definitions.get(i)), "Create Table");
       // Without a primary key, the order of the inserts becomes the order of the rows.
       if (!definition.contains("PRIMARY KEY")
           || LOCKING_KEY.matcher(definition).find()
-          || defaultCorrections.containsKey(large.get(i))) {
-        divisible.remove(large.get(i));
+          || defaultCorrections.containsKey(part.get(i))) {
+        divisible.remove(part.get(i));
       }
     }
   }
 
   private void addTablesOf(String schema) throws IOException {
     var rows = donor.query(connection -> Rows.queryRows(connection, TABLES_QUERY, schema));
-    // The columns of a very large schema would not fit into the heap at once.
-    for (var part : rows.stream().gather(Gatherers.windowFixed(500)).toList()) {
+    for (var part : rows.stream().gather(Gatherers.windowFixed(TABLES_PER_BATCH)).toList()) {
       var columns =
           queryEach(
               donor, part, row -> forTable(COLUMNS_QUERY, schema, Rows.text(row, "TABLE_NAME")));
@@ -235,7 +245,7 @@ final class RowCopy {
                 versioned,
                 Rows.isOn(row, "transactional"),
                 Rows.text(row, "AUTO_INCREMENT")));
-        if (Rows.isOn(row, "large")) {
+        if (Rows.isOn(row, "innodb")) {
           divisible.add(tables.getLast());
         }
       }

@@ -317,12 +317,10 @@ public record ServerReseeder(
   /** Returns how many bytes have arrived, if that is known. Thread-safe. */
   OptionalLong readCopiedBytes() {
     try (ServerSession session = openAdminSession(server)) {
-      String sql =
-          session
-              .dialect()
-              .choose(
-                  "SELECT SUM(FILE_SIZE) FROM information_schema.INNODB_SYS_TABLESPACES WHERE NAME LIKE '%/%'",
-                  "SELECT SUM(DATA) FROM performance_schema.clone_progress");
+      if (session.isMariaDb()) {
+        return OptionalLong.of(session.query(_ -> CopyEstimate.readFileBytes(session)));
+      }
+      String sql = "SELECT SUM(DATA) FROM performance_schema.clone_progress";
       String bytes = session.query(connection -> Rows.queryValue(connection, sql));
       return bytes.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(bytes));
     } catch (IOException e) {

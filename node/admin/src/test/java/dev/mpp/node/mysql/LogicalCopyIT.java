@@ -93,9 +93,9 @@ class LogicalCopyIT extends CopyTestBase {
         """
         USE app;
         CREATE TABLE big (id INT AUTO_INCREMENT PRIMARY KEY, u CHAR(32) UNIQUE, v TEXT)
-          SELECT seq AS id, MD5(seq) AS u, REPEAT('v', 1000) AS v FROM seq_1_to_6000;
-        CREATE TABLE hashed (id INT PRIMARY KEY, v TEXT UNIQUE) SELECT id, CONCAT(u, v) AS v FROM big;
-        ANALYZE TABLE big, hashed""");
+          STATS_AUTO_RECALC = 0;
+        INSERT INTO big SELECT seq, MD5(seq), REPEAT('v', 1000) FROM seq_1_to_6000;
+        CREATE TABLE hashed (id INT PRIMARY KEY, v TEXT UNIQUE) SELECT id, CONCAT(u, v) AS v FROM big""");
     recipient.execute("SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1");
     copy();
     recipient.execute("SET GLOBAL general_log = 0");
@@ -104,6 +104,25 @@ class LogicalCopyIT extends CopyTestBase {
         "SELECT COUNT(DISTINCT thread_id) FROM mysql.general_log WHERE argument LIKE 'INSERT INTO `app`.`%s`%%'";
     assertEquals("4", recipient.queryValue(loaders.formatted("big")));
     assertEquals("1", recipient.queryValue(loaders.formatted("hashed")));
+  }
+
+  @Test
+  void testsEachDistinctDefinitionOnce() throws Exception {
+    donor.execute(
+        """
+        USE app;
+        CREATE TABLE tenant1 (id INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 5;
+        CREATE TABLE tenant2 (id INT AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 9;
+        CREATE TABLE tenant3 (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE = Aria;
+        CREATE TABLE tenant4 LIKE tenant3;
+        CREATE TRIGGER g BEFORE INSERT ON tenant4 FOR EACH ROW SET NEW.id = 1""");
+    recipient.execute("SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1");
+    copy();
+    recipient.execute("SET GLOBAL general_log = 0");
+    assertEqualAfterReplication();
+    String tested =
+        "SELECT COUNT(*) FROM mysql.general_log WHERE argument LIKE 'DROP TABLE `mpp_copy_test`.`tenant%'";
+    assertEquals("3", recipient.queryValue(tested));
   }
 
   @Test

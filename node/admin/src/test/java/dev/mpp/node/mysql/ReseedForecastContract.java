@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.check.Finding;
+import dev.mpp.node.admin.CopyEstimate;
+import dev.mpp.node.admin.CopyMethod;
 import dev.mpp.node.admin.ReseedForecast;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.util.ArrayList;
@@ -68,6 +70,20 @@ abstract class ReseedForecastContract extends RevertTestBase {
       }
     } finally {
       first.execute("SET GLOBAL binlog_row_image = DEFAULT, GLOBAL " + other + " = DEFAULT");
+    }
+  }
+
+  @Test
+  void estimatesTheSizeOfACopyDespiteOutdatedStatistics() throws Exception {
+    reset(
+        List.of(
+            THOUSAND,
+            "CREATE TABLE big (id INT PRIMARY KEY, v LONGTEXT) STATS_PERSISTENT = 1 STATS_AUTO_RECALC = 0"));
+    try (ServerSession server = open(first)) {
+      long before = CopyEstimate.of(server, CopyMethod.CLONE).bytes();
+      strand("INSERT INTO big SELECT i, REPEAT('v', 40000) FROM thousand");
+      long after = CopyEstimate.of(server, CopyMethod.CLONE).bytes();
+      assertTrue(before < 20_000_000 && after > 40_000_000, before + ", then " + after);
     }
   }
 

@@ -126,7 +126,8 @@ BEGIN
 END */;;
 
 -- Internal: commits the next heartbeat of one of this server's streams. p_kind is the first domain on MariaDB,
--- and the last group of the UUID on MySQL.
+-- and the last group of the UUID on MySQL. MySQL gets only the stream's part of gtid_executed, because the time
+-- that it takes to parse a GTID set grows with the square of the set's length.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.commit_next_heartbeat*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.commit_next_heartbeat(IN p_kind VARCHAR(12))
 MODIFIES SQL DATA
@@ -138,8 +139,10 @@ BEGIN
   CALL mpp.read_last_seq_no(stream, seq_no);
   CALL mpp.commit_heartbeat(CONCAT_WS('-', stream, @@GLOBAL.server_id, seq_no + 1), 1); */
   /*!80000 DECLARE stream VARCHAR(80) DEFAULT CONCAT(LEFT(@@GLOBAL.server_uuid, 24), p_kind);
+  DECLARE executed LONGTEXT DEFAULT @@GLOBAL.gtid_executed;
+  SET executed = SUBSTRING_INDEX(SUBSTRING(executed, LOCATE(LOWER(stream), executed)), ',', 1);
   CALL mpp.commit_heartbeat(CONCAT(stream, ':', REGEXP_SUBSTR(
-    GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), @@GLOBAL.gtid_executed), '[0-9]+', 38)), 1); */
+    GTID_SUBTRACT(CONCAT(stream, ':1-9223372036854775806'), executed), '[0-9]+', 38)), 1); */
 END;;
 
 -- Internal: commits a heartbeat and, if the right replica acknowledged it, renews the permit from the time

@@ -117,6 +117,22 @@ abstract class HeartbeatContract extends RealServerTestBase {
     assertEquals(fencedAt, server.executedGtids());
   }
 
+  @Test
+  void numbersHeartbeatsIndependentlyOfOtherServersGtids() throws Exception {
+    assumeFalse(mariaDb);
+    ServerProcess other = startPrepared(74);
+    other.execute(
+        "SET GLOBAL read_only = 0; SET GLOBAL gtid_purged ="
+            + " '+00000000-0000-0000-0000-000000000001:1-7:9, ffffffff-ffff-ffff-ffff-6d707068626e:1-5'");
+    String stream = other.queryValue("SELECT LEFT(@@server_uuid, 24)") + "6d707068626e";
+
+    for (int i = 0; i < 3; i++) {
+      other.execute("CALL mpp.commit_next_heartbeat('6d707068626e')");
+    }
+
+    assertContains(other.queryValue("SELECT @@gtid_executed"), stream + ":1-3,");
+  }
+
   /** Excludes tripwire sessions, because one from an earlier test may sleep for up to a minute. */
   private void awaitBoundedSessionCount() throws Exception {
     String sessions =

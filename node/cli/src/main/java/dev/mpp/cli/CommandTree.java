@@ -278,7 +278,7 @@ public final class CommandTree {
         .setColorScheme(CommandLine.Help.defaultColorScheme(terminal.colour() ? Ansi.ON : Ansi.OFF))
         .setUsageHelpAutoWidth(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExecutionStrategy(parsed -> execute(parsed, terminal))
+        .setExecutionStrategy(parsed -> execute(parsed, cli))
         .setParameterExceptionHandler(CommandTree::reportUsageError)
         .setExecutionExceptionHandler((e, command, parsed) -> CliFailure.report(e, terminal.err()));
   }
@@ -361,7 +361,7 @@ public final class CommandTree {
    * Runs the selected subcommand and returns its exit status. Rejects an unknown subcommand even
    * with {@code --help}.
    */
-  private static int execute(ParseResult parsed, Terminal terminal) {
+  private static int execute(ParseResult parsed, Cli cli) {
     ParseResult last = parsed;
     while (last.hasSubcommand()) {
       last = last.subcommand();
@@ -371,8 +371,10 @@ public final class CommandTree {
       throw new UnmatchedArgumentException(spec.commandLine(), last.unmatched());
     }
     Optional<String> hint = CommandHints.find(spec.qualifiedName());
-    try (var _ = hint.map(terminal.progress()::startHint).orElse(() -> {})) {
+    try (var _ = hint.map(cli.terminal().progress()::startHint).orElse(() -> {})) {
       return new CommandLine.RunLast().execute(parsed);
+    } finally {
+      cli.closeConnections();
     }
   }
 

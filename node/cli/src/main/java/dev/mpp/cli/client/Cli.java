@@ -95,6 +95,11 @@ public final class Cli implements Runnable {
     }
   }
 
+  /** Closes the connections that the clients have kept for further calls. */
+  public void closeConnections() {
+    connection.closeConnections();
+  }
+
   /** Returns the running subcommand's {@code --config} file, or the default file. */
   private Path configFile() {
     var parsed = spec == null ? null : spec.commandLine().getParseResult();

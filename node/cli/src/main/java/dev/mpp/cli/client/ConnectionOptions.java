@@ -121,6 +121,12 @@ final class ConnectionOptions {
       description = "CA certificate in PEM format (default: MPP_TLS_CA).")
   private Optional<Path> authority = Optional.empty();
 
+  private final OperatorChannels channels = new OperatorChannels();
+
+  void closeConnections() {
+    channels.closeIdle();
+  }
+
   /** Reads the contexts file. A missing file yields no contexts. */
   CliContexts contexts() {
     return CliContexts.read(contextsPath());
@@ -164,7 +170,13 @@ final class ConnectionOptions {
     }
     ChannelCredentials credentials = credentials(folder);
     return new OperatorClient(
-        addresses, List.of(), false, timeoutSeconds * 1_000L, () -> credentials, terminal);
+        addresses,
+        List.of(),
+        false,
+        timeoutSeconds * 1_000L,
+        () -> credentials,
+        channels,
+        terminal);
   }
 
   /**
@@ -190,7 +202,13 @@ final class ConnectionOptions {
       var _ = credentials.get(); // Reports invalid options as a usage error.
     }
     return new OperatorClient(
-        List.of(address), fallbacks, false, timeoutSeconds * 1_000L, credentials, terminal);
+        List.of(address),
+        fallbacks,
+        false,
+        timeoutSeconds * 1_000L,
+        credentials,
+        channels,
+        terminal);
   }
 
   private boolean hasTlsOptions() {

@@ -20,25 +20,13 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
-import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioDomainSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.internal.logging.InternalLoggerFactory;
-import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.net.ConnectException;
 import java.net.InetAddress;
-import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,8 +45,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +61,6 @@ public final class OperatorClient {
   static final int DEFAULT_PORT = 7402;
   private static final StatusRequest STATUS_REQUEST = StatusRequest.getDefaultInstance();
   private static final CallOptions.Key<Address> TARGET = CallOptions.Key.create("target");
-  private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final long PROBE_TIMEOUT_MILLIS = 1_000;
 
   /** How long to keep waiting for earlier-listed nodes once a later node has answered. */
@@ -83,12 +68,6 @@ public final class OperatorClient {
 
   /** A node whose lease store replica is staler than this is considered to have lost quorum. */
   private static final long MAX_STALENESS_MILLIS = 3_000;
-
-  /**
-   * Strongly referenced so that its level is retained. This class replaces gRPC and Netty logging
-   * with one-line errors.
-   */
-  private static final Logger LIBRARY_LOGGER = Logger.getLogger("io");
 
   /** The address of a node's operator API. With port 0, the host is the path of a Unix socket. */
   public record Address(String host, int port) {
@@ -173,6 +152,7 @@ public final class OperatorClient {
   private final List<Address> addresses;
   private final long timeoutMillis;
   private final Supplier<ChannelCredentials> credentials;
+  private final OperatorChannels channels;
   private final List<Address> fallbacks;
   private final boolean pinned;
   private final Terminal terminal;
@@ -197,7 +177,9 @@ public final class OperatorClient {
       boolean pinned,
       long timeoutMillis,
       Supplier<ChannelCredentials> credentials,
+      OperatorChannels channels,
       Terminal terminal) {
+    this.channels = channels;
     this.fallbacks = List.copyOf(fallbacks);
     this.pinned = pinned;
     this.credentials = credentials;
@@ -219,7 +201,7 @@ public final class OperatorClient {
   /** Returns a client for only the given node, with the same credentials. */
   public OperatorClient pinTo(Address address) {
     return new OperatorClient(
-        List.of(address), List.of(), true, timeoutMillis, credentials, terminal);
+        List.of(address), List.of(), true, timeoutMillis, credentials, channels, terminal);
   }
 
   /** Throws {@link CliFailure} if other nodes require a certificate that is missing or invalid. */
@@ -273,7 +255,8 @@ public final class OperatorClient {
         throw localFailure;
       }
       var others =
-          new OperatorClient(fallbacks, List.of(), false, timeoutMillis, credentials, terminal);
+          new OperatorClient(
+              fallbacks, List.of(), false, timeoutMillis, credentials, channels, terminal);
       try {
         StatusReply status = others.status();
         String site = status.getLocal().getSite();
@@ -333,7 +316,8 @@ public final class OperatorClient {
   Directory fetchDirectory() {
     Terminal silent = terminal.withoutDiagnostics();
     OperatorClient source =
-        new OperatorClient(addresses, fallbacks, pinned, timeoutMillis, credentials, silent)
+        new OperatorClient(
+                addresses, fallbacks, pinned, timeoutMillis, credentials, channels, silent)
             .anyNode();
     StatusReply status = source.status();
     return new Directory(status, Objects.requireNonNull(source.lastResponder));
@@ -642,20 +626,19 @@ public final class OperatorClient {
     }
   }
 
-  /**
-   * Calls one node over a new channel. Records the failure and returns empty if another node should
-   * be tried.
-   */
+  /** Calls one node. Records the failure and returns empty if another node should be tried. */
   private <T> Optional<T> tryCall(
       Address address, long callTimeoutMillis, Function<OperatorBlockingStub, T> rpc) {
-    NettyChannelBuilder builder = channelBuilder(address);
-    var thread = Thread.ofPlatform().daemon().name("ask " + address).factory();
-    EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory());
-    ManagedChannel channel = openChannel(builder, loop);
     try {
-      Channel sanitized = ClientInterceptors.intercept(channel, new SanitizingInterceptor());
       return Optional.of(
-          rpc.apply(OperatorGrpc.newBlockingStub(sanitized).withOption(TARGET, address)));
+          channels.call(
+              address,
+              credentials,
+              channel -> {
+                var sanitized = ClientInterceptors.intercept(channel, new SanitizingInterceptor());
+                return rpc.apply(
+                    OperatorGrpc.newBlockingStub(sanitized).withOption(TARGET, address));
+              }));
     } catch (StatusRuntimeException e) {
       Status.Code code = e.getStatus().getCode();
       if (code == Status.Code.DEADLINE_EXCEEDED) {
@@ -668,43 +651,11 @@ public final class OperatorClient {
         throw CliFailure.refused(describe(e.getStatus()));
       }
       return Optional.empty();
-    } finally {
-      channel.shutdownNow();
-      // The JVM delays its exit by 300 ms if a thread is still blocked on network I/O.
-      var unused = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(1_000);
     }
   }
 
   private static OperatorBlockingStub withTimeout(OperatorBlockingStub stub, long millis) {
     return stub.withDeadlineAfter(millis, TimeUnit.MILLISECONDS);
-  }
-
-  private NettyChannelBuilder channelBuilder(Address address) {
-    LIBRARY_LOGGER.setLevel(Level.OFF);
-    // Netty would otherwise start Logback, which most commands do not need.
-    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
-    if (address.isSocket()) {
-      return NettyChannelBuilder.forAddress(
-              UnixDomainSocketAddress.of(address.host()), InsecureChannelCredentials.create())
-          .channelType(NioDomainSocketChannel.class, UnixDomainSocketAddress.class)
-          .overrideAuthority("localhost")
-          // Removes a gRPC default that Unix sockets do not support.
-          .withOption(ChannelOption.SO_KEEPALIVE, null);
-    }
-    return NettyChannelBuilder.forAddress(address.host(), address.port(), credentials.get())
-        .channelType(NioSocketChannel.class);
-  }
-
-  private static ManagedChannel openChannel(NettyChannelBuilder builder, EventLoopGroup loop) {
-    return builder
-        .eventLoopGroup(loop)
-        .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-        // A frozen node must not block a streaming client forever.
-        .keepAliveTime(10, TimeUnit.SECONDS)
-        .keepAliveTimeout(5, TimeUnit.SECONDS)
-        .disableServiceConfigLookUp()
-        .proxyDetector(target -> null)
-        .build();
   }
 
   /** Returns whether the remote endpoint does not speak the operator protocol. */
@@ -770,13 +721,16 @@ public final class OperatorClient {
       };
     }
 
-    /** Returns a copy of the message with all strings recursively sanitized. */
+    /** Returns the message with all strings recursively sanitized. Clean parts are not copied. */
     static Message sanitize(Message message) {
-      Message.Builder sanitized = message.toBuilder();
-      message
-          .getAllFields()
-          .forEach((field, value) -> sanitized.setField(field, sanitizeValue(value)));
-      return sanitized.build();
+      Message sanitized = message;
+      for (var field : message.getAllFields().entrySet()) {
+        Object value = sanitizeValue(field.getValue());
+        if (!value.equals(field.getValue())) {
+          sanitized = sanitized.toBuilder().setField(field.getKey(), value).build();
+        }
+      }
+      return sanitized;
     }
 
     private static Object sanitizeValue(Object value) {

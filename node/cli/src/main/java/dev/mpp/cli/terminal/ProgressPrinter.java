@@ -23,6 +23,7 @@ public final class ProgressPrinter {
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** Ends a step, a hint or a pause. */
   public interface Scope extends AutoCloseable {
@@ -85,7 +86,7 @@ public final class ProgressPrinter {
     try (var _ = startStep(() -> "waiting: " + latest.get())) {
       while (obstacle.isPresent() && clock.getAsLong() - deadlineNanos < 0) {
         latest.set(obstacle.get());
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
+        LockSupport.parkNanos(POLL_NANOS);
         obstacle = findObstacle.get();
       }
     }

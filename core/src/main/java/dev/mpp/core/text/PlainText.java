@@ -49,7 +49,8 @@ public final class PlainText {
   }
 
   private static String sanitize(String text, boolean keepNewlines) {
-    if (text.codePoints().noneMatch(codePoint -> isUnprintable(codePoint, keepNewlines))) {
+    if (isPrintableAscii(text)
+        || text.codePoints().noneMatch(codePoint -> isUnprintable(codePoint, keepNewlines))) {
       return text;
     }
     StringBuilder result = new StringBuilder(text.length());
@@ -58,6 +59,15 @@ public final class PlainText {
             codePoint ->
                 result.appendCodePoint(isUnprintable(codePoint, keepNewlines) ? ' ' : codePoint));
     return result.toString();
+  }
+
+  private static boolean isPrintableAscii(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static boolean isUnprintable(int codePoint, boolean keepNewlines) {

@@ -3,7 +3,6 @@ package dev.mpp.view.status;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.text.Clauses;
 import dev.mpp.view.snapshot.GaleraClusters;
 import dev.mpp.view.status.FailoverStatus.State;
@@ -24,7 +23,7 @@ import java.util.Optional;
  *   otherwise                                                      see {@link FailoverOutlook}
  * </pre>
  */
-record FailoverStatusEvaluator(ServiceEvidence evidence, Readiness readiness) {
+record FailoverStatusEvaluator(ServiceEvidence evidence, ServiceProblems problems) {
 
   FailoverStatus evaluate(ServiceCondition condition, WriteStatus writes) {
     if (!evidence.isNodeStalled() && evidence.snapshot().isObserveOnly(evidence.service())) {
@@ -82,7 +81,7 @@ record FailoverStatusEvaluator(ServiceEvidence evidence, Readiness readiness) {
       List<String> hosts = writes.servers().stream().map(ServerAddress::host).toList();
       return create(State.READY, hosts, "the other Galera writers would continue");
     }
-    FailoverOutlook outlook = FailoverOutlook.of(evidence, readiness, site);
+    FailoverOutlook outlook = problems.outlook(site);
     String description = outlook.describe(evidence, site);
     return switch (outlook.kind()) {
       case READY -> create(State.READY, outlook.targets(), description);

@@ -7,7 +7,9 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.text.Clauses;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
@@ -15,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * The current faults and failed readiness checks of one service, worded for an operator at the
- * queried node. Immutable.
+ * queried node. Not thread-safe.
  */
 final class ServiceProblems {
   private final ServiceEvidence evidence;
@@ -23,6 +25,7 @@ final class ServiceProblems {
   private final Readiness readiness;
   private final List<Fault> networkFaults;
   private final List<Fault> faults;
+  private final Map<SiteId, FailoverOutlook> outlooks = new HashMap<>();
 
   ServiceProblems(ServiceEvidence evidence, OutageHistory history, Readiness readiness) {
     this.evidence = evidence;
@@ -43,6 +46,11 @@ final class ServiceProblems {
 
   Readiness readiness() {
     return readiness;
+  }
+
+  /** Returns whether the service would survive the failure of this site's ACTIVE server. */
+  FailoverOutlook outlook(SiteId active) {
+    return outlooks.computeIfAbsent(active, _ -> FailoverOutlook.of(evidence, readiness, active));
   }
 
   /** Returns the faults for the network alerts of all sites. */

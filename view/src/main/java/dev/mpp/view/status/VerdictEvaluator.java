@@ -58,7 +58,7 @@ public final class VerdictEvaluator {
                 describe(condition, evidence, problems, outageHistory, writes), condition, evidence)
             .withWrites(writes)
             .withFailover(
-                new FailoverStatusEvaluator(evidence, readiness).evaluate(condition, writes));
+                new FailoverStatusEvaluator(evidence, problems).evaluate(condition, writes));
     if (followsFailovers(condition)) {
       verdict =
           verdict

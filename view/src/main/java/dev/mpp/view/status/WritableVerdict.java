@@ -58,7 +58,7 @@ record WritableVerdict(ServiceEvidence evidence, ServiceProblems problems, Write
   }
 
   private ServiceVerdict describeWorstProblem(SiteId active) {
-    FailoverOutlook outlook = FailoverOutlook.of(evidence, problems.readiness(), active);
+    FailoverOutlook outlook = problems.outlook(active);
     String writable = describeWrites() + LocationText.describe(evidence, active);
     String standby = outlook.describe(evidence, active);
     boolean hasRegularTarget = hasTargetOutsideHoldDown(active);

@@ -8,6 +8,8 @@ flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 node_flags=(-Xms32m -XX:+UseCompactObjectHeaders)
 # New classes and compiled code would otherwise trigger full collections, most likely during the first failover.
 node_flags+=(-XX:MetaspaceSize=128m -XX:ReservedCodeCacheSize=240m)
+# Returns the memory that the compilers have freed to the operating system.
+node_flags+=(-XX:TrimNativeHeapInterval=60000)
 # Keeps the optimizing compiler from competing with start-up, which must fit into lease.restart-grace.
 node_flags+=(-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000
   -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000)

@@ -21,7 +21,18 @@ import java.util.stream.Stream;
  */
 public final class CommandCacheTraining {
   private static final List<String> COMMANDS =
-      List.of("status", "status --all", "status --json", "journal", "journal --json", "ready");
+      List.of(
+          "status",
+          "status --all",
+          "status --json",
+          "journal",
+          "journal --json",
+          "ready",
+          "reload --dry-run");
+
+  /** These commands end at their login, because the deployment has no database server. */
+  private static final List<String> DATABASE_COMMANDS =
+      List.of("config check", "mysql check", "mysql prepare --all --admin-password-file PASSWORD");
 
   private CommandCacheTraining() {}
 
@@ -48,6 +59,14 @@ public final class CommandCacheTraining {
       for (String command : COMMANDS) {
         run(command, "--contexts=" + contexts, "--context=training", "--tls=" + directory);
       }
+      for (String command : DATABASE_COMMANDS) {
+        String[] words =
+            Stream.of(command.split(" "))
+                .map(word -> word.replace("PASSWORD", directory.resolve("password").toString()))
+                .toArray(String[]::new);
+        var _ = Main.commandLine(Terminal.system(), words).execute(words);
+      }
+      DatabaseClasses.load();
       // On a node's host, commands read mpp.yml and use the socket, unless its path is too long.
       if (Files.exists(OperatorSocket.path(directory.resolve("data/a")))) {
         run("status", "--contexts=" + directory.resolve("none"));

@@ -1,6 +1,5 @@
 package dev.mpp.cli.training;
 
-import com.google.common.reflect.ClassPath;
 import dev.mpp.cli.Main;
 import dev.mpp.cli.terminal.Terminal;
 import java.io.IOException;
@@ -11,7 +10,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
@@ -24,10 +22,6 @@ import org.xbill.DNS.Type;
 public final class NodeCacheTraining {
   private static final List<String> HTTP_PATHS = List.of("/health", "/metrics", "/api/v1/status");
   private static final int TIMEOUT_MILLIS = 60_000;
-  private static final Pattern DATABASE_PACKAGES =
-      Pattern.compile(
-          "dev.mpp.node.mysql(.(connection|server|sql|statements))?"
-              + "|com.mysql.cj(.(conf|exceptions|jdbc|jdbc.result|protocol|protocol.a.*|result|util))?");
 
   private NodeCacheTraining() {}
 
@@ -46,26 +40,12 @@ public final class NodeCacheTraining {
             requestPage(deployment.host(), path);
           }
           queryName(deployment.host());
-          loadDatabaseClasses();
+          DatabaseClasses.load();
           for (String command : List.of("status", "journal")) {
             String[] words = {"--node", deployment.operatorAddress(), "--tls", args[0], command};
             var _ = Main.commandLine(Terminal.system(), words).execute(words);
           }
         });
-  }
-
-  /** Loads the classes for database sessions, since a training run has no server to log in to. */
-  private static void loadDatabaseClasses() throws IOException {
-    ClassLoader loader = ClassLoader.getSystemClassLoader();
-    for (ClassPath.ClassInfo type : ClassPath.from(loader).getAllClasses()) {
-      if (DATABASE_PACKAGES.matcher(type.getPackageName()).matches()) {
-        try {
-          var _ = type.load();
-        } catch (LinkageError e) {
-          // The class needs an optional dependency of the driver, so no node uses it.
-        }
-      }
-    }
   }
 
   /** Uses a plain socket, because the classes of an HTTP client would enlarge the cache. */

@@ -38,6 +38,8 @@ final class SurveyedServer {
   final Optional<ServerSession> session;
   final Optional<DiscoveredServer> details;
 
+  final long discoveredAtNanos = System.nanoTime();
+
   /** The error message from the inspection; empty if it succeeded. */
   final String problem;
 

@@ -13,7 +13,8 @@ import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.check.ServerCheck.ServerUsage;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.check.UserAccounts;
+import dev.mpp.node.mysql.check.UserAccounts.Role;
+import dev.mpp.node.mysql.sql.ReadCache;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,7 +35,7 @@ record SurveyedTopologyCheck(
     SiteLayout sites,
     InitFindings changes,
     List<String> allowedUntestedSeries) {
-  private static final int CONCURRENT_SERVERS = 8;
+  static final int CONCURRENT_SERVERS = 8;
 
   private static final CheckId CHAIN = new CheckId("CHAIN");
   private static final CheckId CIRCULAR = new CheckId("CIRCULAR");
@@ -257,7 +258,7 @@ record SurveyedTopologyCheck(
     try {
       return session.inspect(
           _ -> {
-            readAccounts(m);
+            session.inspectTogether(listAccountReads(m));
             ServerCheck.Report report = ServerCheck.run(session, requirementsFor(m));
             m.optionFileLines = OptionFilePlanner.readMissingLines(session, requirementsFor(m));
             return new Inspection(m, Optional.of(report), "");
@@ -267,21 +268,23 @@ record SurveyedTopologyCheck(
     }
   }
 
-  private void readAccounts(SurveyedServer m) throws IOException {
-    m.readAccounts(UserAccounts.Role.MANAGER, "mpp", List.of());
+  private List<ReadCache.Task> listAccountReads(SurveyedServer m) {
+    List<ReadCache.Task> reads = new ArrayList<>();
+    reads.add(() -> m.readAccounts(Role.MANAGER, "mpp", List.of()));
     if (topology.members().contains(m)) {
-      m.readAccounts(UserAccounts.Role.REJOIN, HostBundles.REJOIN_USER, List.of());
-      m.readAccounts(UserAccounts.Role.REMOTE_REJOIN, HostBundles.REMOTE_REJOIN_USER, List.of());
-      if (topology.replicationUser().isPresent()) {
-        m.readAccounts(
-            UserAccounts.Role.REPLICATION,
-            topology.replicationUser().get(),
-            topology.members().stream()
-                .filter(o -> !o.equals(m))
-                .map(SurveyedServer::address)
-                .toList());
-      }
+      reads.add(() -> m.readAccounts(Role.REJOIN, HostBundles.REJOIN_USER, List.of()));
+      reads.add(
+          () -> m.readAccounts(Role.REMOTE_REJOIN, HostBundles.REMOTE_REJOIN_USER, List.of()));
+      List<ServerAddress> peers =
+          topology.members().stream()
+              .filter(other -> !other.equals(m))
+              .map(SurveyedServer::address)
+              .toList();
+      topology
+          .replicationUser()
+          .ifPresent(user -> reads.add(() -> m.readAccounts(Role.REPLICATION, user, peers)));
     }
+    return reads;
   }
 
   private static boolean isCoveredByGtidMigration(Finding finding) {

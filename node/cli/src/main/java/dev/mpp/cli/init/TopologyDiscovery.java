@@ -10,6 +10,7 @@ import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -28,7 +29,7 @@ final class TopologyDiscovery implements AutoCloseable {
   private static final int MAX_SERVERS = 60;
 
   /** The minimum time between the two samples that detect writes. */
-  private static final long WRITE_SAMPLE_MILLIS = 1_500;
+  private static final Duration WRITE_SAMPLE_TIME = Duration.ofMillis(1_500);
 
   private final TopologySurvey.Opener opener;
   private final InitFindings findings;
@@ -293,24 +294,35 @@ final class TopologyDiscovery implements AutoCloseable {
         && member.addresses.stream().noneMatch(a -> AddressSyntax.isLoopback(a.host()));
   }
 
-  /** Marks the writable servers that commit their own transactions during a short wait. */
+  /**
+   * Marks the writable servers that have committed their own transactions since their discovery.
+   */
   private void detectWriters() throws InterruptedException {
-    if (members.stream().noneMatch(m -> m.isWritable() && !m.galera().isEnabled())) {
-      return;
-    }
-    Thread.sleep(WRITE_SAMPLE_MILLIS);
-    for (SurveyedServer m : members.stream().filter(SurveyedServer::isWritable).toList()) {
-      try {
-        m.committedWrites = m.details.orElseThrow().hasNewLocalWrites(m.session.orElseThrow());
-      } catch (IOException e) {
-        findings.report(
-            m,
-            Finding.warning(
-                CheckId.UNREACHABLE,
-                "the server stopped responding during discovery: " + e.getMessage(),
-                ""));
+    for (SurveyedServer m : members) {
+      if (m.isWritable() && !m.galera().isEnabled()) {
+        try {
+          m.committedWrites = hasNewLocalWrites(m);
+        } catch (IOException e) {
+          findings.report(
+              m,
+              Finding.warning(
+                  CheckId.UNREACHABLE,
+                  "the server stopped responding during discovery: " + e.getMessage(),
+                  ""));
+        }
       }
     }
+  }
+
+  /** Waits only if the server has committed nothing so far. */
+  private static boolean hasNewLocalWrites(SurveyedServer m)
+      throws IOException, InterruptedException {
+    DiscoveredServer details = m.details.orElseThrow();
+    if (details.hasNewLocalWrites(m.session.orElseThrow())) {
+      return true;
+    }
+    Thread.sleep(WRITE_SAMPLE_TIME.minusNanos(System.nanoTime() - m.discoveredAtNanos));
+    return details.hasNewLocalWrites(m.session.orElseThrow());
   }
 
   @Override

@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -90,7 +91,13 @@ public record TopologySurvey(
             new SurveyedTopologyCheck(discovery, topology, sites, findings, allowedUntestedSeries)
                 .run();
         if (allowsAutoRejoin && topology.supportsRpoZero(sites)) {
-          topology.members().forEach(member -> reportReseedForecast(member, findings));
+          topology.members().stream()
+              .gather(
+                  Gatherers.mapConcurrent(
+                      SurveyedTopologyCheck.CONCURRENT_SERVERS,
+                      member -> Map.entry(member, forecastReseeds(member))))
+              .forEach(
+                  notes -> notes.getValue().forEach(note -> findings.report(notes.getKey(), note)));
         }
       }
       if (topologies.size() > 1) {
@@ -115,13 +122,11 @@ public record TopologySurvey(
     }
   }
 
-  private static void reportReseedForecast(SurveyedServer member, InitFindings findings) {
-    if (member.session.isPresent()) {
-      try {
-        ReseedForecast.check(member.session.get()).forEach(note -> findings.report(member, note));
-      } catch (IOException e) {
-        findings.report(member, ReseedForecast.describeFailure(e));
-      }
+  private static List<Finding> forecastReseeds(SurveyedServer member) {
+    try {
+      return member.session.isPresent() ? ReseedForecast.check(member.session.get()) : List.of();
+    } catch (IOException e) {
+      return List.of(ReseedForecast.describeFailure(e));
     }
   }
 

@@ -32,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -62,8 +63,6 @@ import picocli.CommandLine.Parameters;
           + " unreachable or login refused.",
     })
 public final class MySqlCheckCommand extends DirectSqlCommand {
-  private static final int CONCURRENT_SERVERS = 8;
-
   private static final CheckId IDENTITY = new CheckId("IDENTITY");
   private static final Duration CERTIFICATE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -109,14 +108,20 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
       String version,
       Identity identity,
       GaleraStatus galera,
+      boolean hasTablesToCompare,
       List<Finding> findings,
       String problem) {}
 
   @Override
   int run() throws InvalidSelectionException {
+    List<Server> selected = servers.select(serverAddresses);
+    MppConfig config = servers.loadConfig();
+    var logins =
+        CompletableFuture.supplyAsync(
+            () -> NodeLogins.test(cli(), config, selected), Thread::startVirtualThread);
     List<ServerResult> results =
-        servers.select(serverAddresses).stream()
-            .gather(Gatherers.mapConcurrent(CONCURRENT_SERVERS, this::checkServer))
+        selected.stream()
+            .gather(Gatherers.mapConcurrent(ServerResults.CONCURRENT_SERVERS, this::checkServer))
             .toList();
     List<ServerResult> checked =
         results.stream().filter(result -> result.problem().isEmpty()).toList();
@@ -130,10 +135,10 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
       }
     }
     checked.forEach(result -> addCrossServerFindings(result, compared));
-    if (administrator.isSpecified()) {
-      checked.forEach(result -> addEmptyTableFindings(result, compared));
-    }
-    addLoginFindings(checked);
+    checked.stream()
+        .filter(ServerResult::hasTablesToCompare)
+        .forEach(result -> addEmptyTableFindings(result, compared));
+    addLoginFindings(checked, config, logins.join());
     if (output.isMachineReadable()) {
       output.print(terminal(), () -> toJson(results), () -> "");
     } else {
@@ -176,6 +181,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
           session.version(),
           report.identity(),
           session.query(GaleraStatusReader::readStatus),
+          administrator.isSpecified() && EmptyTableComparison.hasTablesToCheck(session),
           findings,
           "");
     } catch (IOException | UncheckedIOException e) {
@@ -189,6 +195,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
         "",
         Identity.NONE,
         GaleraStatus.DISABLED,
+        false,
         List.of(),
         String.valueOf(failure.getMessage()));
   }
@@ -202,6 +209,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
           session.version(),
           ServerCheck.readIdentity(session),
           session.query(GaleraStatusReader::readStatus),
+          false,
           List.of(),
           "");
     } catch (IOException | UncheckedIOException e) {
@@ -239,10 +247,7 @@ public final class MySqlCheckCommand extends DirectSqlCommand {
     }
   }
 
-  private void addLoginFindings(List<ServerResult> results) throws InvalidSelectionException {
-    MppConfig config = servers.loadConfig();
-    NodeLogins logins =
-        NodeLogins.test(cli(), config, results.stream().map(ServerResult::server).toList());
+  private void addLoginFindings(List<ServerResult> results, MppConfig config, NodeLogins logins) {
     String localNode = config.site() + config.instance().map(name -> "/" + name).orElse("");
     for (ServerResult result : results) {
       result

@@ -4,6 +4,7 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.install.InstalledOptions;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.account.Credentials;
@@ -17,6 +18,7 @@ import dev.mpp.node.mysql.check.SchemaDowngradeException;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.SchemaVersion;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.wiring.ConfiguredServers.InvalidSelectionException;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
@@ -25,7 +27,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -177,6 +184,12 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
   private final List<String> refusedDowngrades = new ArrayList<>();
   private int changedServers;
 
+  private final ServerResults<ServerSession> sessions = new ServerResults<>();
+  private final ServerResults<Survey> surveys = new ServerResults<>();
+
+  /** The servers that have accepted MPP's login, and have not been changed since. */
+  private final Set<ServerAddress> acceptedLogins = ConcurrentHashMap.newKeySet();
+
   @Override
   int run() throws InvalidSelectionException {
     if (monitoringOnly && (narrow || startEvents || switchEvents || repairLogs)) {
@@ -184,16 +197,18 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
           "--monitoring-only excludes --narrow, --start-events, --switch-events and --repair-logs");
     }
     List.of(managerHosts, replicationHosts).forEach(given -> given.replaceAll(HostName::canonical));
-    List<Server> selected = selection.resolve(servers);
-    List<Server> reachable = new ArrayList<>();
-    int status = 0;
-    for (Server server : selected) {
-      if (runOrReport(CliFailure.UNREACHABLE, () -> readAccounts(server)) == 0) {
-        reachable.add(server);
-      } else {
-        status = CliFailure.UNREACHABLE;
-      }
+    try {
+      return prepareAll(selection.resolve(servers));
+    } finally {
+      sessions.forEachSuccess(ServerSession::close);
     }
+  }
+
+  private int prepareAll(List<Server> selected) throws InvalidSelectionException {
+    List<Server> trusted = retainSuccessful(selected, this::confirmCertificate);
+    sessions.collect(trusted, this::openAdminSession);
+    List<Server> reachable = retainSuccessful(trusted, this::readAccounts);
+    int status = reachable.size() == selected.size() ? 0 : CliFailure.UNREACHABLE;
     if (!refusedDowngrades.isEmpty()) {
       refusedDowngrades.forEach(this::refuse);
       return refuse("no server was changed");
@@ -201,6 +216,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     if (!verifyPasswords(selected)) {
       return fail(CliFailure.USAGE, "no server was changed");
     }
+    surveys.collect(reachable, server -> survey(server, sessions.get(server)));
     for (Server server : selected) {
       if (narrow && !lastServerAcceptsLogin) { // Do not lock MPP out of a second server.
         printAndFlush("Skipped " + server.address() + " and all remaining servers");
@@ -218,6 +234,13 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
     return narrow && !lastServerAcceptsLogin ? Math.max(status, CliFailure.REFUSED) : status;
   }
 
+  /** Runs a step that returns an exit status for one server after another, and prints failures. */
+  private List<Server> retainSuccessful(List<Server> candidates, ServerResults.Step<Integer> step) {
+    return candidates.stream()
+        .filter(server -> runOrReport(CliFailure.UNREACHABLE, () -> step.run(server)) == 0)
+        .toList();
+  }
+
   private ServicePasswords passwordsOf(Server server) {
     return passwords.computeIfAbsent(server.service().name(), _ -> new ServicePasswords(server));
   }
@@ -226,13 +249,18 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
    * Confirms an unknown certificate first, because both the administrator's more powerful password
    * and MPP's password are sent to the server.
    */
-  private int readAccounts(Server server) throws IOException {
+  private int confirmCertificate(Server server) throws IOException {
     administrator.credentials(terminal()); // Asks for the password before any other question.
     if (!dryRun) {
       new CertificateTrustPrompt(terminal(), servers.connectTimeout(), acceptNew)
           .requireTrust(server);
     }
-    try (ServerSession session = openAdminSession(server)) {
+    return 0;
+  }
+
+  private int readAccounts(Server server) throws IOException {
+    ServerSession session = sessions.get(server);
+    try {
       if (!allowDowngrade && !monitoringOnly) {
         SchemaDowngradeException.throwIfNewer(session, server.checkRequirements());
       }
@@ -268,13 +296,20 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
   }
 
   /**
-   * Logs in as administrator and prepares the server for MPP.
+   * Prepares the server for MPP.
    *
    * @return the command's exit status for this server
    */
   private int prepare(Server server) throws IOException {
+    if (changedServers == 0 || dryRun) {
+      return runOrReport(
+          CliFailure.REFUSED, () -> prepare(server, sessions.get(server), surveys.get(server)));
+    }
+    // The survey is outdated: changes take time, and Galera replicates accounts.
+    sessions.get(server).close();
     try (ServerSession session = openAdminSession(server)) {
-      return runOrReport(CliFailure.REFUSED, () -> prepare(server, session));
+      return runOrReport(
+          CliFailure.REFUSED, () -> prepare(server, session, survey(server, session)));
     }
   }
 
@@ -284,9 +319,11 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
    *
    * @return the command's exit status for this server
    */
-  private int prepare(Server server, ServerSession session) throws IOException {
-    PreparationPlan plan = planPreparation(server, session);
+  private int prepare(Server server, ServerSession session, Survey survey) throws IOException {
+    PreparationPlan plan = survey.plan();
     passwordsOf(server).planCorrections(server.address(), plan);
+    Optional<List<String>> knownFindings =
+        survey.findings().filter(_ -> survey.plan().steps().isEmpty());
     printAndFlush(server.address() + " (" + session.version() + ")");
     changedServers += plan.steps().isEmpty() ? 0 : 1;
     if (dryRun) {
@@ -320,11 +357,36 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
       printAndFlush("  " + plan.advice());
     }
     if (!dryRun) {
-      printRemainingFindings(server, session);
+      knownFindings
+          .orElseGet(() -> describeRemainingFindings(server, session))
+          .forEach(this::printAndFlush);
     }
     int status = reportReadiness(server, plan, missingLines);
     lastServerAcceptsLogin = verifyMppLogin(server);
     return status;
+  }
+
+  /**
+   * A server before any change.
+   *
+   * @param findings the result of the final check if the plan turns out to be empty
+   */
+  private record Survey(PreparationPlan plan, Optional<List<String>> findings) {}
+
+  /** The plan and the final check ask mostly the same questions, so they share round trips. */
+  private Survey survey(Server server, ServerSession session) throws IOException {
+    var plan = new AtomicReference<PreparationPlan>();
+    var findings = new AtomicReference<List<String>>();
+    session.inspectTogether(
+        List.of(
+            () -> plan.set(planPreparation(server, session)),
+            () -> {
+              // Without the current schema, a server has changes ahead, or is a Galera member.
+              if (!dryRun && !monitoringOnly && session.query(SchemaVersion::read).isCurrent()) {
+                findings.set(describeRemainingFindings(server, session));
+              }
+            }));
+    return new Survey(Objects.requireNonNull(plan.get()), Optional.ofNullable(findings.get()));
   }
 
   private PreparationPlan planPreparation(Server server, ServerSession session) throws IOException {
@@ -354,9 +416,17 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
       return ServerPreparation.planMonitoringAccount(session, manager, requirements, choices);
     }
     // A refused login says nothing about the accounts for other hosts.
-    boolean keepsPassword =
-        !ServerPreparation.hasAccountForThisHost(session, manager.user()) || canMppLogIn(server);
-    return ServerPreparation.plan(session, manager, requirements, keepsPassword, choices);
+    if (!ServerPreparation.hasAccountForThisHost(session, manager.user())) {
+      return ServerPreparation.plan(session, manager, requirements, true, choices);
+    }
+    var login =
+        CompletableFuture.supplyAsync(() -> canMppLogIn(server), Thread::startVirtualThread);
+    PreparationPlan plan = ServerPreparation.plan(session, manager, requirements, true, choices);
+    if (!login.join()) {
+      return ServerPreparation.plan(session, manager, requirements, false, choices);
+    }
+    acceptedLogins.add(server.address());
+    return plan;
   }
 
   /** Applies and prints the plan. Returns whether it had any steps. */
@@ -364,6 +434,12 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
       throws IOException {
     if (verbose) {
       plan.steps().forEach(step -> printAndFlush("  " + firstLine(step.redactedSql())));
+    }
+    if (!plan.steps().isEmpty()) {
+      acceptedLogins.remove(server.address());
+    } else if (!verbose) {
+      printAndFlush("  nothing to do");
+      return false;
     }
     String binaryLog = new PreparationExecutor(session, plan).apply();
     int steps = plan.steps().size();
@@ -431,7 +507,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
               when == Urgency.ONCE_MANAGED
                   ? "only after mpp service manage"
                   : "before the next restart",
-              String.join(" ", lines.stream().map(OptionFileLine::text).toList()));
+              String.join(" ", lines.stream().map(OptionFileLine::text).distinct().toList()));
         }
         continue;
       }
@@ -453,7 +529,8 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
    * Names the checks that still fail. A prepared server can have problems that this command does
    * not fix, such as accounts that bypass a fence.
    */
-  private void printRemainingFindings(Server server, ServerSession session) {
+  private static List<String> describeRemainingFindings(Server server, ServerSession session) {
+    List<String> lines = new ArrayList<>();
     try {
       List<String> names =
           ServerCheck.run(session, server.checkRequirements()).findings().stream()
@@ -462,29 +539,30 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
               .distinct()
               .toList();
       if (!names.isEmpty()) {
-        printLine(
-            "  Run mpp mysql check --admin USER for the remaining findings: %s",
-            String.join(", ", names));
+        lines.add(
+            "  Run mpp mysql check --admin USER for the remaining findings: "
+                + String.join(", ", names));
       }
-      printUnlistedAdministrators(server, session);
+      lines.addAll(describeUnlistedAdministrators(server, session));
     } catch (IOException e) {
-      printAndFlush("  the final check could not run: " + e.getMessage());
+      lines.add("  the final check could not run: " + e.getMessage());
     }
+    return lines;
   }
 
   /** Announces revocations, which would surprise the owner of an administrative account. */
-  private void printUnlistedAdministrators(Server server, ServerSession session)
+  private static List<String> describeUnlistedAdministrators(Server server, ServerSession session)
       throws IOException {
     List<String> accounts =
         session
             .query(ReadOnlyAdminGrants::read)
             .findUnlistedAccounts(server.checkRequirements().adminAccounts());
-    if (!accounts.isEmpty()) {
-      printLine(
-          "  MPP revokes READ_ONLY ADMIN from these accounts once they connect over TCP: %s",
-          PlainText.sanitizeLine(String.join(", ", accounts), 400));
-      printLine("  List those of administrators and backup tools in readiness.admin-accounts.");
-    }
+    return accounts.isEmpty()
+        ? List.of()
+        : List.of(
+            "  MPP revokes READ_ONLY ADMIN from these accounts once they connect over TCP: "
+                + PlainText.sanitizeLine(String.join(", ", accounts), 400),
+            "  List those of administrators and backup tools in readiness.admin-accounts.");
   }
 
   /**
@@ -531,7 +609,7 @@ public final class MySqlPrepareCommand extends DirectSqlCommand {
    * @return whether the login succeeded; always true in a dry run
    */
   private boolean verifyMppLogin(Server server) {
-    if (dryRun || canMppLogIn(server)) {
+    if (dryRun || acceptedLogins.contains(server.address()) || canMppLogIn(server)) {
       return true;
     }
     printAndFlush(

@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.check.PreparationPlan;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.UserAccounts;
 import dev.mpp.node.mysql.check.UserAccounts.Role;
+import dev.mpp.node.mysql.sql.ReadCache;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -34,25 +36,29 @@ final class ServicePasswords {
 
   /** Reads the accounts that a server needs, with an administrator's session. */
   void read(Server server, ServerSession session) throws IOException {
-    read(Role.MANAGER, server.mppCredentials(), session);
+    logins.put(Role.MANAGER, server.mppCredentials());
+    List<Role> roles = new ArrayList<>(List.of(Role.MANAGER));
     var requirements = server.checkRequirements();
     if (requirements.replication().isPresent()) {
-      read(Role.REPLICATION, requirements.replication().get().account(), session);
+      logins.put(Role.REPLICATION, requirements.replication().get().account());
+      roles.add(Role.REPLICATION);
     }
     if (requirements.rejoinAccount().isPresent()) {
       Credentials rejoin = requirements.rejoinAccount().get().account();
-      read(Role.REJOIN, rejoin, session);
-      read(Role.REMOTE_REJOIN, rejoin.forRemoteRejoin(), session);
+      logins.put(Role.REJOIN, rejoin);
+      logins.put(Role.REMOTE_REJOIN, rejoin.forRemoteRejoin());
+      roles.addAll(List.of(Role.REJOIN, Role.REMOTE_REJOIN));
     }
+    session.inspectTogether(
+        roles.stream().<ReadCache.Task>map(role -> () -> read(role, session)).toList());
     readServers.add(server.address());
     results.clear();
   }
 
-  private void read(Role role, Credentials login, ServerSession session) throws IOException {
-    logins.put(role, login);
-    accounts
-        .computeIfAbsent(role, _ -> new ArrayList<>())
-        .add(UserAccounts.read(session, login.user(), role, anyServer.service().servers()));
+  private void read(Role role, ServerSession session) throws IOException {
+    String user = Objects.requireNonNull(logins.get(role)).user();
+    UserAccounts found = UserAccounts.read(session, user, role, anyServer.service().servers());
+    accounts.computeIfAbsent(role, _ -> new ArrayList<>()).add(found);
   }
 
   private PasswordVerification verify(Role role, Credentials login) {

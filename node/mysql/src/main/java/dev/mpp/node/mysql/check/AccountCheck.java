@@ -78,6 +78,8 @@ final class AccountCheck implements Check {
             "SELECT CONCAT('''', User, '''@''', Host, '''') AS account, %s AS plugin, COALESCE(%s, @@default_password_lifetime) AS days FROM %s WHERE User = ? ORDER BY Host"
                 .formatted(context.isMariaDb() ? "''" : "plugin", lifetime, accounts.accountTable),
             user);
+    Privileges.prefetchGranted(
+        context.connection(), rows.stream().map(row -> Rows.text(row, "account")).toList());
     for (Map<String, String> row : rows) {
       if (Rows.number(row, "days") > 0) {
         context.add(

@@ -7,6 +7,7 @@ import dev.mpp.core.model.GaleraStatus;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.ReadCache;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.GaleraStatusReader;
@@ -110,7 +111,7 @@ public record DiscoveredServer(
    * @throws IOException if the server fails; the message names it
    */
   public static DiscoveredServer discover(ServerSession server) throws IOException {
-    return server.query(connection -> discover(server, new CheckContext(server)));
+    return server.inspect(connection -> discover(server, new CheckContext(server)));
   }
 
   /** Returns a copy without the sources of the given named channels. */
@@ -132,6 +133,8 @@ public record DiscoveredServer(
 
     Connection connection = server.connection();
     boolean mariaDb = server.isMariaDb();
+    ReadCache.prefetch(connection, List.of(BINLOG_READERS_QUERY, semiSyncQuery(mariaDb)));
+    Privileges.prefetchGranted(connection, List.of(""));
     var row =
         Rows.queryRow(
             connection, "SELECT @@global.hostname AS host, @@global.read_only AS read_only");
@@ -274,14 +277,18 @@ public record DiscoveredServer(
         .toString();
   }
 
+  private static String semiSyncQuery(boolean mariaDb) {
+    return "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_" + (mariaDb ? "master_%'" : "%'");
+  }
+
   /**
    * Returns whether the server is an operational semi-sync source with at least one semi-sync
    * replica.
    */
   private static boolean isSemiSyncActive(CheckContext context) throws SQLException {
-    String sql =
-        "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_" + (context.isMariaDb() ? "master_%'" : "%'");
-    Map<String, String> status = Rows.toVariableMap(Rows.queryRows(context.connection(), sql));
+    Map<String, String> status =
+        Rows.toVariableMap(
+            Rows.queryRows(context.connection(), semiSyncQuery(context.isMariaDb())));
     return Stream.of("Rpl_semi_sync_master", "Rpl_semi_sync_source")
         .anyMatch(
             prefix ->

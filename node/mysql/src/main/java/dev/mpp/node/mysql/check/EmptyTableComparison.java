@@ -39,10 +39,19 @@ public final class EmptyTableComparison {
     this.reference = reference;
   }
 
+  /** Returns whether {@link #check} would have anything to compare on this server. */
+  public static boolean hasTablesToCheck(ServerSession server) throws IOException {
+    return ApplicationTable.list(server).stream().anyMatch(EmptyTableComparison::isChecked);
+  }
+
+  private static boolean isChecked(ApplicationTable table) {
+    return table.storage() == ApplicationTable.Storage.DISK && !table.uses("InnoDB");
+  }
+
   /** Returns the findings of {@code mpp mysql check}, which reads no InnoDB tables. */
   public List<Finding> check() throws IOException {
     List<Finding> findings = new ArrayList<>();
-    List<ApplicationTable> empty = findEmptyTables(table -> !table.uses("InnoDB"));
+    List<ApplicationTable> empty = findEmptyTables(EmptyTableComparison::isChecked);
     if (!empty.isEmpty()) {
       findings.add(
           Finding.error(

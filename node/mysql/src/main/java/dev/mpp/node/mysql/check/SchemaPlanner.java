@@ -4,7 +4,6 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
-import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.TableDefinitionCheck;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -106,8 +105,9 @@ final class SchemaPlanner {
     Optional<AccountStatement> statement = AccountStatement.parse(sql);
     if (statement.isPresent()) {
       AccountStatement account = statement.get();
-      String exists = "SELECT 1 FROM " + accounts.accountTable + " WHERE User = ? AND Host = ?";
-      boolean missing = !Rows.exists(connection, exists, account.user(), account.host());
+      boolean missing =
+          accounts.accountHosts(account.user()).stream()
+              .noneMatch(account.host()::equalsIgnoreCase);
       // The working login may belong to an account for another host. Setting a new account's
       // password again would violate password_history.
       return account.isCreation() ? missing : !missing && !managerLoginWorks;

@@ -137,10 +137,16 @@ final class ServerAccounts {
     return Rows.queryValue(connection, "SELECT CURRENT_USER()").startsWith(user + "@");
   }
 
-  /** Returns the host parts of the user's accounts. Requires an administrator's session. */
+  /**
+   * Returns the host parts of the user's accounts, and prefetches their grants. Requires an
+   * administrator's session.
+   */
   List<String> accountHosts(String user) throws SQLException {
     String sql = "SELECT Host AS host FROM " + accountTable + " WHERE User = ? ORDER BY Host";
-    return Rows.queryColumn(connection, sql, user);
+    List<String> hosts = Rows.queryColumn(connection, sql, user);
+    Privileges.prefetchGranted(
+        connection, hosts.stream().map(host -> SqlQuoting.account(user, host)).toList());
+    return hosts;
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.sql.PrepareSql;
+import dev.mpp.node.mysql.sql.ReadCache;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.GaleraStatusReader;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
@@ -20,7 +21,7 @@ import java.util.Set;
 
 /**
  * Checks one server for missing or dangerous configuration, without changing it. Runs the checks of
- * {@link CheckRegistry} on the calling thread.
+ * {@link CheckRegistry} together, so that their queries share round trips.
  */
 public final class ServerCheck {
 
@@ -146,12 +147,11 @@ public final class ServerCheck {
    * @throws IOException if the server fails; the message names it
    */
   public static Report run(ServerSession session, Requirements requirements) throws IOException {
-    CheckContext context = new CheckContext(session);
     try {
       return session.inspect(
           _ -> {
-            runChecks(context, requirements);
-            return new Report(context.readIdentity(), context.findings());
+            Identity identity = new CheckContext(session).readIdentity();
+            return new Report(identity, runChecks(session, requirements));
           });
     } catch (IOException e) {
       String remedy =
@@ -171,22 +171,26 @@ public final class ServerCheck {
     return session.query(_ -> new CheckContext(session).readIdentity());
   }
 
-  private static void runChecks(CheckContext context, Requirements requirements)
+  private static List<Finding> runChecks(ServerSession session, Requirements requirements)
       throws SQLException, IOException {
     CheckRegistry.Scope scope = CheckRegistry.Scope.of(requirements);
     if (scope == CheckRegistry.Scope.POOL_MEMBER
-        && GaleraStatusReader.isMember(context.connection())) {
+        && GaleraStatusReader.isMember(session.connection())) {
       // The advice for a replication pool would harm a cluster member.
-      context.add(Finding.error(CheckId.CLUSTER, GaleraStatusReader.NEEDS_CLUSTER_LOGIC, ""));
-      return;
+      return List.of(Finding.error(CheckId.CLUSTER, GaleraStatusReader.NEEDS_CLUSTER_LOGIC, ""));
     }
+    List<CheckContext> contexts = new ArrayList<>();
+    List<ReadCache.Task> tasks = new ArrayList<>();
     for (Check check : CheckRegistry.createChecks(scope)) {
-      if (check.isEssential()) {
-        check.run(context, requirements);
-      } else {
-        context.runCheck(check.id(), () -> check.run(context, requirements));
-      }
+      CheckContext context = new CheckContext(session);
+      contexts.add(context);
+      tasks.add(
+          check.isEssential()
+              ? () -> check.run(context, requirements)
+              : () -> context.runCheck(check.id(), () -> check.run(context, requirements)));
     }
+    ReadCache.runTogether(session.connection(), tasks);
+    return contexts.stream().flatMap(context -> context.findings().stream()).toList();
   }
 
   /** Returns credentials with a placeholder password that is safe to display. */

@@ -266,6 +266,15 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
     return ReadCache.during(connection(), () -> query(inspection));
   }
 
+  /** Runs independent reads in shared round trips; see {@link ReadCache#runTogether}. */
+  public void inspectTogether(List<ReadCache.Task> tasks) throws IOException {
+    try {
+      ReadCache.runTogether(connection(), tasks);
+    } catch (SQLException e) {
+      throw wrapFailure(e);
+    }
+  }
+
   /** Like {@link #query}, for an action without a result. */
   public void execute(ReconnectingSession.SqlAction action) throws IOException {
     try {

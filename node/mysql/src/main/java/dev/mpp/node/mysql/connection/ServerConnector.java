@@ -10,17 +10,17 @@ import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.account.LoginPasswordSelector;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.sql.ConnectionControl;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.statements.DetectedFlavor;
 import dev.mpp.node.mysql.statements.Dialect;
 import java.io.IOException;
 import java.net.Socket;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
@@ -354,19 +354,19 @@ public final class ServerConnector {
 
   private JdbcSession initializeSession(Connection connection, Attempt attempt)
       throws ServerCallException {
-    try (Statement statement = connection.createStatement()) {
+    try {
       Dialect dialect = flavor.detectOrVerify(connection.getMetaData().getDatabaseProductVersion());
-      statement.execute(dialect.sessionSetupSql() + attempt.setup().apply(dialect));
-      long id;
-      String version;
-      try (ResultSet resultSet = statement.executeQuery("SELECT CONNECTION_ID(), @@version")) {
-        resultSet.next();
-        id = resultSet.getLong(1);
-        version =
-            PlainText.sanitizeLine(String.valueOf(resultSet.getString(2)), MAX_VERSION_LENGTH);
-      }
+      Map<String, String> row =
+          Rows.queryRow(
+              connection,
+              dialect.sessionSetupSql()
+                  + attempt.setup().apply(dialect)
+                  + ";SELECT CONNECTION_ID() AS id, @@version AS version");
       connection.setNetworkTimeout(Runnable::run, attempt.readTimeoutMillis());
-      return new JdbcSession(connection, id, version);
+      return new JdbcSession(
+          connection,
+          Long.parseLong(Rows.text(row, "id")),
+          PlainText.sanitizeLine(Rows.text(row, "version"), MAX_VERSION_LENGTH));
     } catch (ServerCallException | SQLException | RuntimeException e) {
       JdbcSession.abort(connection);
       throw ServerCallException.of(e);

@@ -186,7 +186,8 @@ public final class PrepareSql {
    * the mysql client strips.
    */
   public static boolean isSameBody(String first, String second) {
-    return stripCommentsAndWhitespace(first).equals(stripCommentsAndWhitespace(second));
+    return first.equals(second)
+        || stripCommentsAndWhitespace(first).equals(stripCommentsAndWhitespace(second));
   }
 
   static String stripCommentsAndWhitespace(String body) {
@@ -221,6 +222,9 @@ public final class PrepareSql {
   }
 
   private Stream<String> fillForEachHost(String template) {
+    if (!template.contains("${")) {
+      return Stream.of(template);
+    }
     for (Map.Entry<String, List<String>> entry : hosts.entrySet()) {
       String placeholder = entry.getKey();
       if (template.contains("${" + placeholder + "}")) {

@@ -74,8 +74,16 @@ public record Privileges(Map<String, Set<String>> byObject) {
    * @param account a quoted {@code 'user'@'host'}, or empty for the current user
    */
   public static Privileges readGranted(Connection connection, String account) throws SQLException {
-    String sql = account.isEmpty() ? "SHOW GRANTS" : "SHOW GRANTS FOR " + account;
-    return parse(Rows.queryColumn(connection, sql));
+    return parse(Rows.queryColumn(connection, grantsQuery(account)));
+  }
+
+  /** Announces calls of {@link #readGranted}; see {@link ReadCache#prefetch}. */
+  public static void prefetchGranted(Connection connection, List<String> accounts) {
+    ReadCache.prefetch(connection, accounts.stream().map(Privileges::grantsQuery).toList());
+  }
+
+  private static String grantsQuery(String account) {
+    return account.isEmpty() ? "SHOW GRANTS" : "SHOW GRANTS FOR " + account;
   }
 
   /**

@@ -1,0 +1,5 @@
+package dev.mpp.node.mysql;
+
+/** Runs {@link ReadCacheContract} against MySQL. */
+@WithMySql
+class MySqlReadCacheIT extends ReadCacheContract {}

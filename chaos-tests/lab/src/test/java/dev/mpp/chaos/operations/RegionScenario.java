@@ -246,15 +246,22 @@ final class RegionScenario implements AutoCloseable {
     assertEquals(lost, findRowsOn(former, lost));
     assertEquals(onReplica, findRowsOn(former.neighbour(), lost));
     abandoned.addAll(lost);
-    for (Site site : former.region()) {
-      deployment.runCommand(
-          site,
-          "mpp rejoin %s --discard-errant --out discarded-%d.sql --yes%s"
-              .formatted(site.serverAddress(), abandoned.size(), ADMIN),
-          0);
-    }
+    boolean waitsForNeighbour = deployment.server(former).flavor().pick(false, true);
+    String output = rejoin(former, waitsForNeighbour ? 1 : 0);
+    assertTrue(
+        !waitsForNeighbour || output.contains(former.neighbour().serverAddress() + " also has"),
+        output);
+    rejoin(former.neighbour(), 0);
     assertEquals(active, awaitProtectedWriter());
     assertNothingLost(active);
+  }
+
+  private String rejoin(Site site, int maxExitCode) {
+    return deployment.runCommand(
+        site,
+        "mpp rejoin %s --discard-errant --out discarded-%d.sql --yes%s"
+            .formatted(site.serverAddress(), abandoned.size(), ADMIN),
+        maxExitCode);
   }
 
   /** Waits until all replicas run and the neighbour is in sync, and returns the ACTIVE site. */

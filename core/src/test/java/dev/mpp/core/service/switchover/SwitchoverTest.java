@@ -354,6 +354,27 @@ final class SwitchoverTest extends ControllerFixture {
   }
 
   @Test
+  void leavesDistantTargetMoreTimeToClaim() {
+    rttOfBMicros = 80_000;
+    fenceForSwitchover();
+    pollAfter(1, stopped());
+    commit();
+    assertTrue(leaseEntry().holder().isEmpty());
+    long handedOverAtNanos = nowNanos;
+    complete(takeLast(StartReplication.class), false, "still connecting");
+
+    while (!commitAndCheckFor(LeaseCommand.Claim.class)
+        && nowNanos - handedOverAtNanos < 10_000 * MS) {
+      receiveAllViews();
+      pollAfter(200, stopped());
+    }
+
+    long delayMillis = (nowNanos - handedOverAtNanos) / MS;
+    assertTrue(
+        delayMillis >= 3_900 && delayMillis <= 5_000, delayMillis + " ms: " + lastDecision());
+  }
+
+  @Test
   void connectingToUnreachableTargetDoesNotDelayReclaim() {
     start(options -> options.managedReplication = true, FIRST_SERVER);
     fenceForSwitchover();

@@ -172,8 +172,8 @@ final class BenchDeployment implements AutoCloseable {
             .collect(Collectors.joining("", "mpp init", " --zone example.com"))
         + " --site site1=10.1.0.1 --site site2=10.2.0.1 --witness 10.3.0.1 --out /root/mpp-bundles"
         + " --checkpoint external:icmp:192.0.2.1:default --checkpoint external:icmp:192.0.2.10:default"
-        + " --replication-password-file /root/.mysql-repl --server-ca '%s'"
-            .formatted(lab.serverCa())
+        + " --replication-password-file /root/.mysql-repl".repeat(services)
+        + " --server-ca '%s'".formatted(lab.serverCa())
         + ADMIN;
   }
 

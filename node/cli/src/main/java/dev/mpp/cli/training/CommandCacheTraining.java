@@ -30,10 +30,6 @@ public final class CommandCacheTraining {
           "ready",
           "reload --dry-run");
 
-  /** These commands end at their login, because the deployment has no database server. */
-  private static final List<String> DATABASE_COMMANDS =
-      List.of("config check", "mysql check", "mysql prepare --all --admin-password-file PASSWORD");
-
   private CommandCacheTraining() {}
 
   /**
@@ -59,20 +55,28 @@ public final class CommandCacheTraining {
       for (String command : COMMANDS) {
         run(command, "--contexts=" + contexts, "--context=training", "--tls=" + directory);
       }
-      for (String command : DATABASE_COMMANDS) {
-        String[] words =
-            Stream.of(command.split(" "))
-                .map(word -> word.replace("PASSWORD", directory.resolve("password").toString()))
-                .toArray(String[]::new);
-        var _ = Main.commandLine(Terminal.system(), words).execute(words);
-      }
+      // The owner's own contexts file would lead the commands to a real deployment.
+      String noContexts = "--contexts=" + directory.resolve("none");
+      runDatabaseCommands(noContexts, directory.resolve("password"));
       DatabaseClasses.load();
       // On a node's host, commands read mpp.yml and use the socket, unless its path is too long.
       if (Files.exists(OperatorSocket.path(directory.resolve("data/a")))) {
-        run("status", "--contexts=" + directory.resolve("none"));
+        run("status", noContexts);
       }
     } finally {
       var _ = deployment.destroyForcibly().waitFor();
+    }
+  }
+
+  /** These commands end at their login, because the deployment has no database server. */
+  private static void runDatabaseCommands(String contexts, Path password) {
+    for (String[] words :
+        List.of(
+            new String[] {contexts, "mysql", "check"},
+            new String[] {
+              contexts, "mysql", "prepare", "--all", "--admin-password-file=" + password
+            })) {
+      var _ = Main.commandLine(Terminal.system(), words).execute(words);
     }
   }
 

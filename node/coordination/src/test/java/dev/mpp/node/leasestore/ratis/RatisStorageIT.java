@@ -10,6 +10,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.node.leasestore.LeaseStoreConfig;
 import dev.mpp.node.leasestore.LeaseStoreMember;
 import dev.mpp.node.leasestore.LeaseStoreStartException;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -200,10 +201,18 @@ class RatisStorageIT {
         LeaseStoreStartException.class, () -> cluster.start(SITE, bootstrap), expected);
   }
 
-  private List<Path> files(String prefix) throws IOException {
-    try (Stream<Path> tree = Files.walk(storage())) {
-      return tree.filter(p -> p.getFileName().toString().startsWith(prefix)).toList();
-    }
+  private List<Path> files(String prefix) {
+    return walk(storage().toFile())
+        .filter(file -> file.getName().startsWith(prefix))
+        .map(File::toPath)
+        .toList();
+  }
+
+  /** Unlike {@code Files.walk}, tolerates a file that a running store has just renamed. */
+  private static Stream<File> walk(File file) {
+    return Stream.concat(
+        Stream.of(file),
+        Stream.ofNullable(file.listFiles()).flatMap(Arrays::stream).flatMap(RatisStorageIT::walk));
   }
 
   private void delete(String prefix) throws IOException {

@@ -30,8 +30,9 @@ https:
 sites:
   - name: site1
     priority: 200
+    region: west
     instances: [{name: first, address: 127.0.135.1}, {name: second, address: 127.0.135.11}]
-  - {name: site2, address: 127.0.135.2, paths: [127.0.135.12], ports: {http: 8481}}
+  - {name: site2, address: 127.0.135.2, region: east, paths: [127.0.135.12], ports: {http: 8481}}
   - {name: witness, address: 127.0.135.3, witness: true}
 ports: {exchange: 8400, lease-store: 8401, operator: 8402, instance: 8403, http: 8480, dns: 5353}
 lease:

@@ -24,6 +24,7 @@ import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.history.FrozenChangeHistory;
 import dev.mpp.node.operator.InheritedLeaseStorage;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.store.InheritedLeaseRecord;
@@ -34,6 +35,7 @@ import dev.mpp.node.store.ServerRecord;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.store.StoreListener;
 import dev.mpp.node.store.StoreRecordCodec;
+import dev.mpp.node.upgrade.FeatureGateStorage;
 import dev.mpp.node.wire.PersistentStateCodec;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.InheritedLeasesRecord;
@@ -46,12 +48,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Writes and reads {@code mpp.db} in a frozen data directory. */
 public final class FrozenNodeStore {
   private static final long WALL_MILLIS = Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
+  private static final long RUN = 7;
+  private static final String FEATURE_GATE = "feature-gate";
   private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
   private static final GtidSet POSITION = GtidSet.parse("0-1-100");
   private static final Transactions ERRANT = new Transactions("0-1-100", 2);
@@ -60,7 +65,7 @@ public final class FrozenNodeStore {
   private static final Map<String, String> TEXT_SETTINGS =
       new TreeMap<>(
           Map.of(
-              "incarnation", "7",
+              "incarnation", Long.toString(RUN),
               "managed-services", "orders.example.com",
               "delivered-notifications", "4 pager role/orders.example.com",
               "diverged-external-replicas", "127.0.135.1:19309 has errant transactions"));
@@ -107,6 +112,8 @@ public final class FrozenNodeStore {
       for (var setting : TEXT_SETTINGS.entrySet()) {
         var _ = store.put(setting.getKey(), setting.getValue());
       }
+      var _ = store.put(FEATURE_GATE, RUN + " 0 witness=0");
+      FrozenChangeHistory.write(store, RUN, service, first, WALL_MILLIS);
       for (JournalKind kind : JournalKind.values()) {
         store.append(journalEvent(service, kind, first));
       }
@@ -126,6 +133,13 @@ public final class FrozenNodeStore {
       for (String key : TEXT_SETTINGS.keySet()) {
         store.get(key).ifPresent(value -> lines.add("setting " + key + " " + value));
       }
+      if (store.get(FEATURE_GATE).isPresent()) {
+        // The next run stores the state that it has restored.
+        FeatureGateStorage.open(store, RUN + 1, TreeSet::new, () -> 0);
+        store.flush();
+        lines.add(FEATURE_GATE + " " + store.get(FEATURE_GATE).orElseThrow());
+      }
+      lines.addAll(FrozenChangeHistory.describe(store, RUN + 1));
       store.readJournal(0, 1_000).forEach(entry -> lines.add(describe(entry)));
     }
     return lines;

@@ -308,7 +308,8 @@ abstract class HeartbeatContract extends RealServerTestBase {
   void eventScanGivesUpOnLockedTable() throws Exception {
     String waiting =
         "SELECT ID FROM information_schema.PROCESSLIST WHERE USER LIKE 'mpp%'"
-            + " AND STATE LIKE '%metadata lock' AND INFO LIKE '%event %'";
+            + " AND STATE LIKE '%metadata lock' AND INFO LIKE "
+            + byFlavor("'%WHERE epoch > 0 LIMIT 1'", "'%event %'");
     try (Connection root = db.connectAsRoot()) {
       Rows.query(root, "LOCK TABLES mpp.canary WRITE");
       var first =
@@ -447,7 +448,7 @@ abstract class HeartbeatContract extends RealServerTestBase {
   @Test
   @Tag("nightly")
   void listsSeriesOfNewTablesButNotTemporaryTablesOrTruncate() throws Exception {
-    db.executeUnlogged("CREATE TABLE app.scratch (v INT)");
+    db.execute("CREATE TABLE app.scratch (v INT)");
     try (Connection client = db.connectAsRoot()) {
       for (long end = System.nanoTime() + seconds(5).toNanos(); System.nanoTime() < end; ) {
         Rows.query(

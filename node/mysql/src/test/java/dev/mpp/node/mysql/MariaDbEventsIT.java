@@ -49,8 +49,8 @@ class MariaDbEventsIT extends EventsContract {
               .formatted(collation, CREATE_EVENT.replace("tick", "in_" + collation)));
     }
     ManagedServerFixture mpp = manage(db).awaitReachable();
+    mpp.fence(); // Opens the fence's own sessions.
     mpp.promote(1);
-    mpp.awaitSessions(db);
     // MPP's background thread would need a new login.
     db.executeUnlogged("ALTER USER mpp@'%' ACCOUNT LOCK");
     mpp.fence();

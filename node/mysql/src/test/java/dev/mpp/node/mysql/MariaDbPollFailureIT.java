@@ -6,6 +6,7 @@ import dev.mpp.core.model.CommitProbe;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.Connection;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,9 +47,12 @@ class MariaDbPollFailureIT extends PollFailureContract {
     server.promote(1);
     closeLater(new DeadManLockRenewer(server));
     server.awaitCommits(CommitProbe.Outcome.DONE);
-    Rows.query(closeLater(db.connectAsRoot()), "FLUSH TABLES WITH READ LOCK");
+    // The read lock would also block the change of the procedure.
+    slowDownPolls(db, "IF(IS_FREE_LOCK('slow'), 0, 30)");
+    Connection root = closeLater(db.connectAsRoot());
+    Rows.query(root, "FLUSH TABLES WITH READ LOCK");
     server.awaitCommits(CommitProbe.Outcome.STALLED);
-    slowDownPolls(db, "30");
+    Rows.query(root, "DO GET_LOCK('slow', 0)");
     server.awaitPollFailure(PollFailure.OVERLOADED);
     server.awaitPollFailure(PollFailure.NO_ANSWER);
     assertContains(server.assertPollFails().error(), "commits have been stalled");

@@ -118,8 +118,8 @@ class ListenersIT extends LoopbackSitesTestBase {
                   - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:127.0.0.1:%d"}
                   - {site: b, addresses: [127.0.2.1], pool: "name:pb;primary:127.0.0.2:%d"}
             checkpoints:
-              - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
-              - {site: b, probes: ["external:simple:127.0.0.1:quick"]}
+              - {site: a, probes: ["external:http:127.0.0.1:quick"]}
+              - {site: b, probes: ["external:http:127.0.0.1:quick"]}
             dns:
               zone: eraser.test
               name-servers: [{name: ns1.eraser.test, address: 127.0.1.1}]

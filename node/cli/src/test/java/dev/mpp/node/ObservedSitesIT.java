@@ -120,7 +120,10 @@ class ObservedSitesIT extends LoopbackSitesTestBase {
     Path siteAConfig =
         Files.writeString(dir.resolve("a.yml"), "site: a\n" + Files.readString(file));
     String release = "service release --config %s --admin-password-file /dev/null --reason x";
-    mpp(release + " --keep-accounts", siteAConfig).assertExit(0);
+    awaitCondition(
+        TIMEOUT,
+        "the release is accepted, once the lease store has confirmed the adoption",
+        () -> mpp(release + " --keep-accounts", siteAConfig).exitCode() == 0);
     // A primary whose node is down stays armed, and stays writable in failsafe mode.
     primary.execute(
         "SET GLOBAL event_scheduler = OFF; SET SESSION sql_log_bin = 0;"

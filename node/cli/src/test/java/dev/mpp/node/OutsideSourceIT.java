@@ -93,10 +93,10 @@ final class OutsideSourceIT extends LoopbackSitesTestBase {
   private void crashWithRowOnlyOnActiveServer() throws Exception {
     ServerProcess old = active();
     ServerProcess successor = otherThan(old);
-    source.executeUnlogged("ALTER USER repl@'%' ACCOUNT LOCK");
     // A commit from before the cut could be in the replica's socket buffer.
     writerPermit.acquire();
     await("the standby catches up", () -> sum(successor) == sum(source));
+    source.executeUnlogged("ALTER USER repl@'%' ACCOUNT LOCK");
     // A poll that found the replica disconnected would remove it from the in-sync set.
     polls.suspend();
     try {

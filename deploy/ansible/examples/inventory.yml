@@ -16,7 +16,7 @@ all:
   vars:
     # The SSH account. Any other account needs sudo.
     ansible_user: root
-    mpp_package: /root/mpp_0.1.0_amd64.deb
+    mpp_package: /root/mpp_0.2.0_amd64.deb
     mpp_service: db.example.com
     # For MySQL, usually mysql and /etc/mysql/mysql.conf.d.
     mpp_server_unit: mariadb

@@ -12,9 +12,8 @@ import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabNode;
 import dev.mpp.chaos.process.SystemCommands;
 import dev.mpp.chaos.process.UncheckedIo;
-import java.lang.module.ModuleDescriptor;
+import dev.mpp.node.mysql.sql.SchemaVersion;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Two sites and a witness that the last release has installed with the defaults of {@code mpp
+ * Two sites and a witness that an earlier release has installed with the defaults of {@code mpp
  * init}. Each host can run that release or the code under test. Used by one thread.
  */
 final class TwoReleaseDeployment {
@@ -37,57 +36,33 @@ final class TwoReleaseDeployment {
   static final int DEGRADED = 1;
   private static final int OBSERVING = 3;
 
-  private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();
   private static final String ADMIN = " --admin root --admin-password-file /root/.mysql-root";
   private static final Map<Host, String> SITE_NAMES =
       new EnumMap<>(Map.of(SITE1, "site1", SITE2, "site2", WITNESS, "witness"));
 
   /** The two programs. */
   enum Release {
-    LAST,
+    OLD,
     NEW
   }
 
   private final OperationsLab lab;
-  private final LabNode.Program lastRelease;
+  private final EarlierRelease oldRelease;
+  private final LabNode.Program oldProgram;
   private final Map<Host, Invocation> nodes = new EnumMap<>(Host.class);
 
-  /**
-   * @param lastRelease the result of {@link #buildLastRelease}
-   */
-  TwoReleaseDeployment(OperationsLab lab, LabNode.Program lastRelease) {
+  /** Builds the old release, unless its build is cached. */
+  TwoReleaseDeployment(OperationsLab lab, EarlierRelease oldRelease) {
     this.lab = lab;
-    this.lastRelease = lastRelease;
+    this.oldRelease = oldRelease;
+    this.oldProgram = oldRelease.build();
   }
 
-  /** Builds the newest release in the folder {@code releases}, unless its build is cached. */
-  static LabNode.Program buildLastRelease() {
-    Path commitFile =
-        LabDirectory.files(REPOSITORY.resolve("releases")).stream()
-            .filter(file -> file.endsWith("commit"))
-            .max(
-                Comparator.comparing(
-                    file ->
-                        ModuleDescriptor.Version.parse(file.toFile().getParentFile().getName())))
-            .orElseThrow();
-    String javaHome = System.getProperty("java.home");
-    List<String> build =
-        List.of(
-            REPOSITORY.resolve("scripts/build-release-commit.sh").toString(),
-            UncheckedIo.read(commitFile).strip());
-    String output =
-        SystemCommands.execute(build, Map.of("JAVA_HOME", javaHome), REPOSITORY, "")
-            .orFail("building the last release");
-    return new LabNode.Program(
-        List.of(output.lines().toList().getLast() + "/bin/mpp"),
-        Map.of("JAVA_HOME", javaHome, "MPP_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
-  }
-
-  /** Follows the last release's installation guide, until site1 is ACTIVE and the status is OK. */
-  void installLastRelease() {
+  /** Follows the old release's installation guide, until site1 is ACTIVE and the status is OK. */
+  void installOldRelease() {
     // Exit status 1 means that the servers still need changes.
     run(
-        Release.LAST,
+        Release.OLD,
         SITE1,
         "mpp init --from 10.1.0.1:3306 --site site1=10.1.0.1 --site site2=10.2.0.1"
             + " --witness 10.3.0.1 --out /root/mpp-bundles --service "
@@ -108,28 +83,36 @@ final class TwoReleaseDeployment {
               bundles.resolve("operator").toString(),
               lab.file(host, ".mpp").toString());
         });
-    prepare(Release.LAST);
-    SITE_NAMES.keySet().forEach(host -> startNode(Release.LAST, host, " --bootstrap"));
+    prepare(Release.OLD);
+    SITE_NAMES.keySet().forEach(host -> startNode(Release.OLD, host, " --bootstrap"));
     awaitStatus(OBSERVING);
-    run(Release.LAST, SITE1, "mpp service manage --reason adopted", 0);
+    run(Release.OLD, SITE1, "mpp service manage --reason adopted", 0);
     List.of(SITE1, SITE2).forEach(host -> installConfig(host, ""));
     awaitStatus(OK);
   }
 
   private void installConfig(Host host, String arguments) {
-    run(Release.LAST, host, "mpp config install --user root" + arguments, 0);
+    run(Release.OLD, host, "mpp config install --user root" + arguments, 0);
   }
 
   /** Installs the release's {@code mpp} schema on both servers. */
   void prepare(Release release) {
-    run(release, SITE1, "mpp mysql prepare --all" + ADMIN, 0);
+    String option = release == Release.OLD ? oldRelease.downgradeOption() : "";
+    run(release, SITE1, "mpp mysql prepare --all" + option + ADMIN, 0);
+  }
+
+  /** Returns whether the installed schema is older than that of the code under test. */
+  boolean hasOlderSchema() {
+    String installed =
+        lab.server(SITE1).queryValue("SELECT version FROM mpp.version").orElseThrow();
+    return Integer.parseInt(installed) < SchemaVersion.PACKAGED.number();
   }
 
   /** Validates the host's files with the release, and restarts the node with it as planned. */
   void replaceNode(Host host, Release release) {
     run(release, host, "mpp config check", 0);
     ChildProcess previous = Objects.requireNonNull(nodes.get(host)).process();
-    Invocation restart = start(Release.LAST, host, "mpp node restart --reason upgrade");
+    Invocation restart = start(Release.OLD, host, "mpp node restart --reason upgrade");
     OperationsLab.await(
         "the node has exited", () -> !previous.isAlive() || !restart.process().isAlive());
     if (!previous.isAlive()) {
@@ -157,7 +140,7 @@ final class TwoReleaseDeployment {
                 .allMatch(
                     thread -> lab.server(host).replicaStatus(thread).orElse("").equals("Yes")));
     // If the command is refused, the period ends by itself.
-    run(Release.LAST, host, "mpp recover --reason rejoined " + host.address + ":3306", 1);
+    run(Release.OLD, host, "mpp recover --reason rejoined " + host.address + ":3306", 1);
   }
 
   /** Waits until the new release's features are active, which ends the upgrade. */
@@ -230,8 +213,6 @@ final class TwoReleaseDeployment {
   }
 
   private Invocation start(Release release, Host host, String command) {
-    return release == Release.LAST
-        ? lab.start(host, command, lastRelease)
-        : lab.start(host, command);
+    return release == Release.OLD ? lab.start(host, command, oldProgram) : lab.start(host, command);
   }
 }

@@ -6,6 +6,7 @@ import static dev.mpp.chaos.operations.TwoReleaseDeployment.SITE1;
 import static dev.mpp.chaos.operations.TwoReleaseDeployment.SITE2;
 import static dev.mpp.chaos.operations.TwoReleaseDeployment.WITNESS;
 import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.CloseableStack;
 import dev.mpp.chaos.client.RowWriter;
@@ -13,7 +14,6 @@ import dev.mpp.chaos.operations.OperationsLab.Host;
 import dev.mpp.chaos.operations.TwoReleaseDeployment.Release;
 import dev.mpp.chaos.process.LabConsole;
 import dev.mpp.chaos.process.LabDirectory;
-import dev.mpp.chaos.process.LabNode;
 import dev.mpp.chaos.process.Waits;
 import dev.mpp.servers.InstalledServer;
 import dev.mpp.servers.InstalledServer.Vendor;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Upgrades a running deployment from the last release, as docs/how-to/upgrade.md describes. Needs
+ * Upgrades a running deployment from an earlier release, as docs/how-to/upgrade.md describes. Needs
  * root, both flavors and the release's commit, and fails if one is missing.
  */
 @Tag("safety-deadline")
@@ -45,6 +45,7 @@ class UpgradeIT {
   private UpgradeApplication application;
   private TwoReleaseDeployment deployment;
   private Host active = SITE1;
+  private boolean schemaChanges;
 
   /** Runs before the directory is deleted, which records the processes to stop. */
   @AfterEach
@@ -55,21 +56,36 @@ class UpgradeIT {
   @ParameterizedTest
   @EnumSource
   void rollingUpgradeFailsNoWriteAndLosesNoRow(Vendor vendor) throws IOException {
-    installLastRelease(vendor);
+    installOldRelease(EarlierRelease.findLast(), vendor);
+    upgradeWithMixedVersions(vendor);
+  }
+
+  @Tag("nightly")
+  @ParameterizedTest
+  @EnumSource
+  void rollingUpgradeFromPreviousMinorVersionFailsNoWriteAndLosesNoRow(Vendor vendor)
+      throws IOException {
+    installOldRelease(EarlierRelease.findPreviousMinor(), vendor);
+    upgradeWithMixedVersions(vendor);
+  }
+
+  private void upgradeWithMixedVersions(Vendor vendor) {
     runWithoutFailedWrites("new prepare", this::installNewSchema);
     replaceNode(SITE2, Release.NEW);
     if (vendor == Vendor.MARIADB) { // One flavor suffices, because only the node's files matter.
-      replaceNode(SITE2, Release.LAST);
+      replaceNode(SITE2, Release.OLD);
       replaceNode(SITE2, Release.NEW);
     }
-    switchOver(Release.LAST, SITE2);
+    switchOver(Release.OLD, SITE2);
     failOverAndRejoin(SITE1);
     // The next two steps use the minute in which site2 is in hold-down.
     runWithoutFailedWrites(
         "old prepare by mistake, and its repair",
         () -> {
-          deployment.prepare(Release.LAST);
-          deployment.awaitReadinessReport(Release.NEW, SITE2, OLDER_SCHEMA, PREPARE_COMMAND);
+          deployment.prepare(Release.OLD);
+          if (schemaChanges) {
+            deployment.awaitReadinessReport(Release.NEW, SITE2, OLDER_SCHEMA, PREPARE_COMMAND);
+          }
           deployment.prepare(Release.NEW);
         });
     replaceNode(WITNESS, Release.NEW);
@@ -83,8 +99,9 @@ class UpgradeIT {
   @Tag("nightly")
   @ParameterizedTest
   @EnumSource
-  void newNodesFailOverOnLastReleasesSchema(Vendor vendor) throws IOException {
-    installLastRelease(vendor);
+  void newNodesFailOverOnOlderSchema(Vendor vendor) throws IOException {
+    installOldRelease(EarlierRelease.findPreviousMinor(), vendor);
+    assumeTrue(schemaChanges, "the previous minor version has the same schema");
     runWithoutFailedWrites(
         "upgrade without prepare",
         () -> {
@@ -110,32 +127,32 @@ class UpgradeIT {
   @ParameterizedTest
   @EnumSource
   void oldNodesSwitchOverAfterRepeatedPrepare(Vendor vendor) throws IOException {
-    installLastRelease(vendor);
+    installOldRelease(EarlierRelease.findPreviousMinor(), vendor);
     runWithoutFailedWrites(
         "alternate the schemas",
         () -> {
           for (int round = 0; round < 4; round++) {
             deployment.prepare(Release.NEW);
-            deployment.prepare(Release.LAST);
+            deployment.prepare(Release.OLD);
           }
           installNewSchema();
         });
-    switchOver(Release.LAST, SITE2);
+    switchOver(Release.OLD, SITE2);
     replaceNode(SITE2, Release.NEW);
     switchOver(Release.NEW, SITE1);
     application.stopAndVerify(active);
   }
 
-  private void installLastRelease(Vendor vendor) throws IOException {
-    LabNode.Program lastRelease = TwoReleaseDeployment.buildLastRelease();
+  private void installOldRelease(EarlierRelease release, Vendor vendor) throws IOException {
     InstalledServer server = findServer(vendor);
     lab =
         resources.add(
             new OperationsLab(new LabDirectory(directory), server, new LabConsole(System.out)));
+    deployment = new TwoReleaseDeployment(lab, release);
     lab.startUnmanagedServers();
     application = resources.add(new UpgradeApplication(lab));
-    deployment = new TwoReleaseDeployment(lab, lastRelease);
-    runStep("install the last release", deployment::installLastRelease);
+    runStep("install " + release.version(), deployment::installOldRelease);
+    schemaChanges = deployment.hasOlderSchema();
   }
 
   private static InstalledServer findServer(Vendor vendor) throws IOException {
@@ -147,10 +164,12 @@ class UpgradeIT {
         : InstalledServer.fromDirectory(Path.of(base));
   }
 
-  /** Requires the last release's nodes to see the new schema, and to stay OK. */
+  /** Requires the old release's nodes to see a new schema, and to stay OK. */
   private void installNewSchema() {
     deployment.prepare(Release.NEW);
-    deployment.awaitReadinessReport(Release.LAST, SITE1, "a newer version of MPP installed");
+    if (schemaChanges) {
+      deployment.awaitReadinessReport(Release.OLD, SITE1, "a newer version of MPP installed");
+    }
     deployment.awaitStatus(OK);
   }
 

@@ -55,8 +55,30 @@ class MySqlEventsIT extends EventsContract {
         });
   }
 
+  /** A rejoin repeats its transaction after a fence or the death of its process. */
   @Test
   @Order(7)
+  void repeatedTransactionRestartsSchedulerThatInterruptedAttemptStopped() throws Exception {
+    try (var session = second.openAdminSession()) {
+      assertThrows(
+          SQLException.class,
+          () -> session.runMaintenance("DO 0", c -> Rows.query(c, "KILL CONNECTION_ID()")));
+    }
+    second.execute("SET GLOBAL super_read_only = 1");
+    assertEquals("OFF", second.queryValue("SELECT @@event_scheduler"));
+
+    assertNoEventWritesDuring(
+        "mpp.version",
+        () -> {
+          try (var session = second.openAdminSession()) {
+            session.runMaintenance("DO 0", c -> Rows.query(c, "UPDATE mpp.version SET id = 1"));
+          }
+          return null;
+        });
+  }
+
+  @Test
+  @Order(8)
   void maintainsServerWithoutSchedulerOrPreparedStatements() throws Exception {
     second.restartWith("--event-scheduler=DISABLED");
     second.execute("SET GLOBAL max_prepared_stmt_count = 0");

@@ -56,6 +56,9 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
   /** Making the server read-only again may have to wait for the SQL thread. */
   private static final String RESTORE_LOCK_WAIT_SQL = ";\nSET SESSION lock_wait_timeout = DEFAULT";
 
+  /** Makes the epilogue start the event scheduler even if the prologue did not stop it. */
+  private static final String ALWAYS_START_SCHEDULER_SQL = "SET @mpp_events = 1;\n";
+
   private static final String LEFT_WRITABLE_WARNING =
       "; administrators may be able to write to the server until MPP's next poll:"
           + " run SET GLOBAL super_read_only = 1, check that event_scheduler is ON, then"
@@ -310,6 +313,9 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
   /**
    * Like {@link #runMaintenance(List)}, for a transaction that is too large to build in advance.
    *
+   * <p>Only for pool members, because a fenced MySQL server ends with its event scheduler on. An
+   * attempt whose session was lost leaves the scheduler off, and the next attempt cannot know why.
+   *
    * @param setup SQL that runs before the transaction begins
    * @param transaction is committed unless it throws; may be called again after a rollback
    */
@@ -317,7 +323,8 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
       throws SQLException {
     runWrapped(
         (prologue, epilogue) -> {
-          Rows.executeVerbatim(connection(), List.of(prologue + setup, "BEGIN"));
+          Rows.executeVerbatim(
+              connection(), List.of(prologue + ALWAYS_START_SCHEDULER_SQL + setup, "BEGIN"));
           transaction.run(connection());
           Rows.executeVerbatim(connection(), List.of("COMMIT" + epilogue));
         });

@@ -134,6 +134,18 @@ final class LauncherIT {
     assertFalse(launchStatus(0, home, Map.of("MPP_CACHE", "")).contains(option));
   }
 
+  @Test
+  void onlyCommandsThatMoveDataUseTheOptimizingCompiler() throws Exception {
+    Path home = installDistribution("mpp");
+    var environment = Map.of("MPP_CACHE", "");
+    String option = "-XX:TieredStopAtLevel=1";
+    assertTrue(launchStatus(0, home, environment).contains(option));
+    assertTrue(launch(0, home, environment, "server", "is-active").contains(option));
+    assertFalse(launch(0, home, environment, "rejoin", "db1:3306").contains(option));
+    assertFalse(launch(0, home, environment, "server", "add", "db1:3306").contains(option));
+    assertFalse(launch(0, home, environment, "server", "errant", "db1:3306").contains(option));
+  }
+
   private void createNodeCache(Path home, Map<String, String> environment) throws Exception {
     var createCache =
         new ProcessBuilder(

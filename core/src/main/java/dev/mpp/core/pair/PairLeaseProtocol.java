@@ -762,9 +762,14 @@ public final class PairLeaseProtocol {
    * @param unilateral whether the command is a claim without the peer
    */
   private LeaseCommandResult applyAsOwner(LeaseCommand command, long nowNanos, boolean unilateral) {
+    boolean replacesStranded = unilateral && hasStrandedCommands(serviceOf(command), nowNanos);
+    LeaseStoreState base = replacesStranded ? committedState : tentativeState;
     LeaseStoreState.Applied applied =
-        (unilateral ? stateForUnilateralClaim(command, nowNanos) : tentativeState).apply(command);
+        (unilateral ? stateForUnilateralClaim(base, command, nowNanos) : base).apply(command);
     if (applied.outcome() instanceof LeaseCommandResult.Accepted accepted) {
+      if (replacesStranded) {
+        discardUncommitted(serviceOf(command));
+      }
       List<LeaseRegister> changed = new ArrayList<>(accepted.services().size());
       for (ServiceName service : accepted.services()) {
         changed.add(nextRegister(applied.state().entry(service), command, nowNanos, unilateral));
@@ -788,18 +793,29 @@ public final class PairLeaseProtocol {
   }
 
   /**
+   * Returns whether the service has commands that cannot commit without the peer, because this site
+   * has lost its authority. The controller has not seen them, so its claim must replace them.
+   */
+  private boolean hasStrandedCommands(ServiceName service, long nowNanos) {
+    return !canSequence(service, nowNanos)
+        && uncommitted.stream()
+            .anyMatch(pending -> pending.changedRegisters().containsKey(service));
+  }
+
+  /**
    * Returns the state to which a unilateral claim applies. A forced takeover ends a pause first.
    */
-  private LeaseStoreState stateForUnilateralClaim(LeaseCommand claim, long nowNanos) {
+  private LeaseStoreState stateForUnilateralClaim(
+      LeaseStoreState base, LeaseCommand claim, long nowNanos) {
     ServiceName service = serviceOf(claim);
     return validForcedTakeover(service, nowNanos)
-        .filter(takeover -> tentativeState.entry(service).paused().isPresent())
+        .filter(takeover -> base.entry(service).paused().isPresent())
         .map(
             takeover ->
                 new LeaseCommand.Pause(
                     claim.origin(), service, false, takeover.requestedBy(), takeover.reason()))
-        .map(resume -> tentativeState.apply(resume).state())
-        .orElse(tentativeState);
+        .map(resume -> base.apply(resume).state())
+        .orElse(base);
   }
 
   /**
@@ -838,6 +854,8 @@ public final class PairLeaseProtocol {
     long minEpoch = claimed.epoch();
     if (unilateral) {
       ServiceName service = claimed.service();
+      // The claim may replace an uncommitted claim, which the peer may have received.
+      minEpoch = Math.max(minEpoch, version(service).epoch() + 1);
       long seconds = (nowNanos - lastAckedSendAtNanos) / SECOND_NANOS + 1;
       long lastCommonEpoch = epochsAtLastSync.getOrDefault(service, version(service).epoch());
       long forcedSkip =

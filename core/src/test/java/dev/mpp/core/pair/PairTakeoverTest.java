@@ -136,6 +136,25 @@ class PairTakeoverTest {
     assertTrue(world.overlaps.isEmpty());
   }
 
+  /** The holder has sequenced renewals that neither the peer nor its own reach could commit. */
+  @Test
+  void formerHolderClaimsAloneAfterOutageThatStrandedItsRenewals() {
+    proposeInSyncSet(holder);
+    advanceSeconds(2);
+    holder.claimsEnabled = true;
+    holder.uplinkUp = false;
+    advanceSeconds(PairWorld.DETECTION_NANOS / SECOND);
+    world.linked = false;
+    other.crash(false);
+    other.uplinkUp = false;
+    assertNoSiteActsAfter(30);
+
+    holder.uplinkUp = true;
+    advanceSeconds(3 * TAKEOVER_SECONDS);
+    assertEquals("", holder.claimBlocker(service));
+    assertActsAfter(0, holder);
+  }
+
   /** A message that waited in a suspended process's socket is out of date. */
   @Test
   void staleMessageDoesNotReviveSuspendedHolder() {

@@ -2,6 +2,7 @@ package dev.mpp.view.snapshot;
 
 import dev.mpp.core.lease.FailsafeGrant;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.PromotionBlocker;
 import dev.mpp.core.model.ServerAddress;
@@ -11,6 +12,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The last confirmed writer of a service, while failsafe heartbeats show that it accepts writes
@@ -20,6 +22,9 @@ import java.util.Optional;
  * @param replica the in-sync replica whose ACKs keep the writer writable
  */
 public record FailsafeWriter(SiteId site, ServerAddress server, ServerAddress replica) {
+  /** Another site reaches these phases only after it has taken the lease from the writer. */
+  private static final Set<FailoverPhase> REPLACEMENT_PHASES =
+      Set.of(FailoverPhase.CATCH_UP, FailoverPhase.PROMOTION, FailoverPhase.PUBLICATION);
 
   /**
    * Returns the writer if this site's own servers show fresh heartbeats, as of the snapshot. Only
@@ -101,9 +106,11 @@ public record FailsafeWriter(SiteId site, ServerAddress server, ServerAddress re
         .anyMatch(view -> view.state() == ServerState.ACTIVE && !view.address().equals(server))) {
       return true;
     }
-    if (!reporter.equals(site)
-        || pool.servers().stream()
-            .anyMatch(view -> view.address().equals(server) && view.isAwaitingFirstAnswer())) {
+    if (!reporter.equals(site)) {
+      return pool.failoverPhase().filter(REPLACEMENT_PHASES::contains).isPresent();
+    }
+    if (pool.servers().stream()
+        .anyMatch(view -> view.address().equals(server) && view.isAwaitingFirstAnswer())) {
       return false;
     }
     boolean stopping =

@@ -39,6 +39,22 @@ class FailsafeConditionTest {
         findWriter(SnapshotFixtures.withServiceChanges(snapshot, "entry", entry)));
   }
 
+  @Test
+  void recentHeartbeatsDoNotHideATakeoverByAnotherSite() {
+    assertTrue(findWriterWhileStandbySiteIsIn(FailoverPhase.LEASE_TRANSFER).isPresent());
+    assertEquals(Optional.empty(), findWriterWhileStandbySiteIsIn(FailoverPhase.CATCH_UP));
+    assertEquals(Optional.empty(), findWriterWhileStandbySiteIsIn(FailoverPhase.PROMOTION));
+  }
+
+  private static Optional<FailsafeWriter> findWriterWhileStandbySiteIsIn(FailoverPhase phase) {
+    SiteView standby =
+        SnapshotFixtures.withPoolChanges(
+            FailsafeSnapshots.standbySite(FailsafeState.READY),
+            "failoverPhase",
+            Optional.of(phase));
+    return findWriter(FailsafeSnapshots.expired(FailsafeSnapshots.witness(), standby));
+  }
+
   private static Optional<FailsafeWriter> findWriter(NodeSnapshot snapshot) {
     return FailsafeWriter.findAtAnySite(
         snapshot, snapshot.service(SnapshotFixtures.SERVICE), SnapshotFixtures.NOW_NANOS);

@@ -82,12 +82,14 @@ record SimReality(SimWorld world, SimService service) implements VerdictChecker.
   }
 
   private boolean isPromotable(SimServer server) {
+    List<ServerAddress> pool = world.sites[server.site].pool(service.name);
     return server.isResponsive()
         && !server.dropsMpp
         && !server.rejectsMpp
         && !(server.lacksRows() && limitsDataLoss(server))
-        && !world.isReportingReplica(server.address)
-        && world.sites[server.site].pool(service.name).contains(server.address);
+        && pool.contains(server.address)
+        // A reload can make a reporting replica the first member, which is always the PRIMARY.
+        && (!world.isReportingReplica(server.address) || pool.getFirst().equals(server.address));
   }
 
   /** Under {@code rpo: availability}, missing rows do not prevent a promotion. */

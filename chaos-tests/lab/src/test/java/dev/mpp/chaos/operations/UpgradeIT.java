@@ -100,7 +100,11 @@ class UpgradeIT {
   @ParameterizedTest
   @EnumSource
   void newNodesFailOverOnOlderSchema(Vendor vendor) throws IOException {
-    installOldRelease(EarlierRelease.findPreviousMinor(), vendor);
+    startServers(vendor);
+    // The writers' sessions last until the failover. With MariaDB's default format, they would log
+    // statements, which no revert accepts.
+    lab.server(SITE1).run("SET GLOBAL binlog_format = ROW;\n");
+    installOldRelease(EarlierRelease.findPreviousMinor());
     assumeTrue(schemaChanges, "the previous minor version has the same schema");
     runWithoutFailedWrites(
         "upgrade without prepare",
@@ -144,12 +148,20 @@ class UpgradeIT {
   }
 
   private void installOldRelease(EarlierRelease release, Vendor vendor) throws IOException {
+    startServers(vendor);
+    installOldRelease(release);
+  }
+
+  private void startServers(Vendor vendor) throws IOException {
     InstalledServer server = findServer(vendor);
     lab =
         resources.add(
             new OperationsLab(new LabDirectory(directory), server, new LabConsole(System.out)));
-    deployment = new TwoReleaseDeployment(lab, release);
     lab.startUnmanagedServers();
+  }
+
+  private void installOldRelease(EarlierRelease release) {
+    deployment = new TwoReleaseDeployment(lab, release);
     application = resources.add(new UpgradeApplication(lab));
     runStep("install " + release.version(), deployment::installOldRelease);
     schemaChanges = deployment.hasOlderSchema();

@@ -118,6 +118,7 @@ public final class ServiceController implements RunningService {
     context.localPool().reload();
     if (!before.equals(context.localPool().addresses())) {
       components.singleSite.onPoolChanged(before, nowNanos);
+      components.riskTracker.onPoolChanged(before);
     }
     components.viewBuilder.invalidate();
   }

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Tracks why a server may lack rows despite a complete GTID position, and notifies other sites of
@@ -37,6 +38,9 @@ public final class ConsistencyRiskTracker {
   private static final String UNSENT_WRITES_CAUSE =
       "the ACTIVE site reports that some writes were not sent to it";
 
+  private static final String JOINED_CAUSE =
+      "it joined the pool while other servers lacked writes that replication does not deliver";
+
   private final ServiceTopology topology;
   private final PersistentServerStates persistentStates;
   private final ServiceOwnership ownership;
@@ -48,6 +52,9 @@ public final class ConsistencyRiskTracker {
 
   /** Servers that lack writes, which their own sites may not know yet. */
   private final Set<ServerAddress> unnotifiedServers = new LinkedHashSet<>();
+
+  /** Servers that a reload has added since the last evaluation. */
+  private final Set<ServerAddress> joinedServers = new LinkedHashSet<>();
 
   /** For each remote server reported to lack rows, the incarnation that reported it. */
   private final Map<ServerAddress, String> riskReporters = new HashMap<>();
@@ -166,6 +173,38 @@ public final class ConsistencyRiskTracker {
         markGtidsReused(address, UNSENT_WRITES_CAUSE, step);
       }
     }
+    markJoinedServers(step);
+  }
+
+  /** Remembers the servers that a reload has added to the local pool. */
+  public void onPoolChanged(List<ServerAddress> previousServers) {
+    joinedServers.addAll(localPool.addresses());
+    previousServers.forEach(joinedServers::remove);
+  }
+
+  /**
+   * Extends the risk of reused GTIDs to new pool members, which may have replicated from the ACTIVE
+   * server when it omitted the writes. The copy of {@code mpp server add} clears the risk.
+   */
+  private void markJoinedServers(StepContext step) {
+    if (!joinedServers.isEmpty() && isAnyServerAffectedByReusedGtids(step)) {
+      joinedServers.stream()
+          .filter(localPool.addresses()::contains)
+          .filter(address -> !localPool.isActive(address))
+          .forEach(address -> markGtidsReused(address, JOINED_CAUSE, step));
+    }
+    joinedServers.clear();
+  }
+
+  private boolean isAnyServerAffectedByReusedGtids(StepContext step) {
+    return !unnotifiedServers.isEmpty()
+        || Stream.concat(
+                localPool.addresses().stream()
+                    .map(address -> persistentStates.get(address).risks()),
+                directory.allObservations(step).stream()
+                    .flatMap(observation -> observation.facts().stream())
+                    .map(facts -> facts.integrity().risks()))
+            .anyMatch(risks -> risks.containsKey(ConsistencyRisk.GTID_REUSE));
   }
 
   /**

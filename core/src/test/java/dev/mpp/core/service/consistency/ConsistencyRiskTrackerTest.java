@@ -3,6 +3,7 @@ package dev.mpp.core.service.consistency;
 import static dev.mpp.core.fixture.ControllerFixture.FIRST_SERVER;
 import static dev.mpp.core.fixture.ControllerFixture.REMOTE_SERVER;
 import static dev.mpp.core.fixture.ControllerFixture.SECOND_SERVER;
+import static dev.mpp.core.fixture.ControllerFixture.THIRD_SERVER;
 import static dev.mpp.core.fixture.FactsBuilder.replica;
 import static dev.mpp.core.fixture.FactsBuilder.stopped;
 import static dev.mpp.core.fixture.FactsBuilder.writable;
@@ -53,6 +54,35 @@ final class ConsistencyRiskTrackerTest extends ServiceContextFixture {
         List.of(REMOTE_SERVER), context.persistentStates().get(FIRST_SERVER).unnotifiedServers());
     risksAfterView(1, replica().withRisk(ConsistencyRisk.GTID_REUSE));
     assertEquals(List.of(), context.persistentStates().get(FIRST_SERVER).unnotifiedServers());
+  }
+
+  private Set<ConsistencyRisk> risksAfterThirdServerJoins() {
+    riskTracker.onPoolChanged(List.of(FIRST_SERVER, SECOND_SERVER));
+    riskTracker.exchangeRiskNotifications(step());
+    return storedRisks(THIRD_SERVER);
+  }
+
+  @Test
+  void newMemberSharesRiskOfUnsentWritesUntilItIsRepaired() {
+    context.persistentStates().addRisk(SECOND_SERVER, ConsistencyRisk.GTID_REUSE, "reset");
+    assertEquals(Set.of(ConsistencyRisk.GTID_REUSE), risksAfterThirdServerJoins());
+    assertEquals(Set.of(), storedRisks(FIRST_SERVER));
+
+    context.persistentStates().clearRisks(THIRD_SERVER);
+    riskTracker.exchangeRiskNotifications(step());
+    assertEquals(Set.of(), storedRisks(THIRD_SERVER));
+  }
+
+  @Test
+  void newMemberSharesRiskOfUnsentWritesAtOtherSite() {
+    risksAfterView(1, replica().withRisk(ConsistencyRisk.GTID_REUSE));
+    assertEquals(Set.of(ConsistencyRisk.GTID_REUSE), risksAfterThirdServerJoins());
+  }
+
+  @Test
+  void newMemberDoesNotShareRiskOfOneReplica() {
+    context.persistentStates().addRisk(SECOND_SERVER, ConsistencyRisk.SKIPPED_CHANGES, "skipped");
+    assertEquals(Set.of(), risksAfterThirdServerJoins());
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.GtidStateGuard;
 import dev.mpp.node.mysql.statements.RejoinStateReader;
+import dev.mpp.node.mysql.statements.ReusedGtidCheck;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -125,7 +126,9 @@ public final class Rejoin {
    */
   public boolean healIfHarmless(ServerSession active) throws IOException {
     Divergence divergence = runAsObserver(server -> Divergence.of(server, active));
-    if (divergence.errant().isEmpty() || !divergence.comparison().readOnly()) {
+    if (divergence.errant().isEmpty()
+        || !divergence.comparison().readOnly()
+        || findReusedGtids(active).isPresent()) {
       return false;
     }
     supervisor.admit(divergence);
@@ -273,10 +276,14 @@ public final class Rejoin {
     }
     Optional<GtidSet> activeGtids = Optional.of(active.query(active.dialect()::readExecutedGtids));
     return runAsObserver(
-            server ->
-                GtidStateGuard.restoreState(server.connection(), server.dialect(), activeGtids))
-        ? Optional.empty()
-        : Optional.of(GtidStateGuard.STATE_LOST);
+        server ->
+            GtidStateGuard.findReseedReason(server.connection(), server.dialect(), activeGtids));
+  }
+
+  /** The errant GTIDs of such a server omit transactions that a repair would have to undo. */
+  private Optional<String> findReusedGtids(ServerSession active) throws IOException {
+    GtidSet activeGtids = active.query(active.dialect()::readExecutedGtids);
+    return runAsObserver(server -> ReusedGtidCheck.findReason(server.connection(), activeGtids));
   }
 
   private void requireOptionsToDiscard(Divergence divergence) throws IOException {
@@ -382,6 +389,11 @@ public final class Rejoin {
   }
 
   private Outcome revertOrRefuse(Divergence divergence, ServerSession active) throws IOException {
+    Optional<String> reused = findReusedGtids(active);
+    if (reused.isPresent()) {
+      throw new RepairRefusedException(
+          Reason.NEEDS_RESEED, "it has to be reseeded, because " + reused.get());
+    }
     try {
       ErrantTransactionReverter plan = plan(divergence);
       return !plan.changesRows() && !plan.isAlreadyReverted() && healIfHarmless(active)

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the GTID sequence jump at promotion. A crashed source truncates its unacknowledged commits
@@ -153,6 +154,34 @@ class MariaDbGtidJumpIT extends RealServerPairTestBase {
     assertEquals(second.queryValue(rows), first.queryValue(rows));
     assertContains(first.queryValue(rows), "2");
     assertEquals(ackMode == SemiSyncAckMode.ALWAYS, firstManaged.semiSync().replicaEnabled());
+  }
+
+  /** With more writes than were truncated, the last ones are also errant. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, UNACKNOWLEDGED + 1})
+  void refusesServerThatReusedTruncatedGtidsAfterItsRestart(int writes, @TempDir Path dir)
+      throws Exception {
+    crashWithUnacknowledgedTail();
+    long firstTruncated = highestSequenceNumber(first.binlogGtids()) + 1;
+    fence(firstManaged);
+    secondManaged.preparePromotion();
+    secondManaged.promote(2);
+    for (int i = 0; i < writes; i++) {
+      first.execute("INSERT INTO app.t (v) VALUES (77)");
+    }
+
+    String reason = "reseeded, because it wrote 0-1-" + firstTruncated + " after its restart";
+    firstManaged.assertFails(
+        new ServerCommand.StartReplication(
+            SemiSyncAckMode.UNCHANGED, Optional.of(secondManaged.executedGtids())),
+        reason);
+    assertFalse(firstManaged.replication().ioThreadStarted());
+    var mpp = new MppCliFixture(dir, first, second);
+    String export = mpp.file("discarded.sql").toString();
+    mpp.runAsRoot("rejoin", first.name(), "--discard-errant", "--out", export, "--yes")
+        .assertExit(1)
+        .assertOutContains(reason);
+    assertEquals(writes, first.countRows("app.t WHERE v = 77"));
   }
 
   @Test

@@ -73,8 +73,8 @@ final class ServerReplication {
 
   private final ManagedServerContext context;
 
-  /** Whether the last attempt to start replication found that the GTID state is lost. */
-  private volatile boolean isGtidStateLost;
+  /** Why the last attempt to start replication found a reseed necessary; empty if it did not. */
+  private volatile String reseedReason = "";
 
   ServerReplication(ManagedServerContext context) {
     this.context = context;
@@ -191,10 +191,11 @@ final class ServerReplication {
       return REFUSED_PROMOTED;
     }
     OutsideChannelSwitcher.stopChannels(connection, context);
-    isGtidStateLost = !GtidStateGuard.restoreState(connection, context.dialect(), activeGtids);
-    if (isGtidStateLost) {
-      return CommandResult.of(
-          false, "the server must be reseeded, because " + GtidStateGuard.STATE_LOST);
+    String reason =
+        GtidStateGuard.findReseedReason(connection, context.dialect(), activeGtids).orElse("");
+    reseedReason = reason;
+    if (!reason.isEmpty()) {
+      return CommandResult.of(false, "the server must be reseeded, because " + reason);
     }
     updateCertificates(connection);
     if (ackMode != SemiSyncAckMode.ALWAYS
@@ -230,16 +231,17 @@ final class ServerReplication {
   }
 
   /**
-   * Reports a lost GTID state as the error of the stopped channel. It has the kind of purged binary
-   * logs, for which a reseed is also the only remedy.
+   * Reports a wrong GTID state as the error of the stopped channel. It has the kind of purged
+   * binary logs, for which a reseed is also the only remedy.
    */
   ServerFacts withStartRefusal(ServerFacts facts) {
     ReplicationStatus status = facts.replication().orElse(null);
-    if (!isGtidStateLost || status == null) {
+    String reason = reseedReason;
+    if (reason.isEmpty() || status == null) {
       return facts;
     }
     if (status.applierRunning() || !facts.isReadOnly()) {
-      isGtidStateLost = false;
+      reseedReason = "";
       return facts;
     }
     return facts.withReplication(
@@ -247,7 +249,7 @@ final class ServerReplication {
             status
                 .with()
                 .errorKind(ReplicationStatus.ErrorKind.BINLOG_PURGED)
-                .error(GtidStateGuard.STATE_LOST)
+                .error(reason)
                 .build()));
   }
 

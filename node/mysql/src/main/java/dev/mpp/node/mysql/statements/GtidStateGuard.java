@@ -57,8 +57,24 @@ public final class GtidStateGuard {
   }
 
   /**
+   * Completes an interrupted reset, and returns why the server's GTID state does not describe its
+   * data, if that is so. Call this before starting replication.
+   *
+   * @param activeGtids the ACTIVE server's transactions, if known
+   */
+  public static Optional<String> findReseedReason(
+      Connection connection, Dialect dialect, Optional<GtidSet> activeGtids) throws SQLException {
+    if (!restoreState(connection, dialect, activeGtids)) {
+      return Optional.of(STATE_LOST);
+    }
+    return activeGtids.isEmpty()
+        ? Optional.empty()
+        : ReusedGtidCheck.findReason(connection, activeGtids.get());
+  }
+
+  /**
    * Completes an interrupted reset, and returns whether the server's GTID state then covers its
-   * data. Call this before starting replication.
+   * data.
    *
    * @param activeGtids the ACTIVE server's transactions, if known
    */

@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Takes two servers through adoption, a switchover, a crash and a reseed with the commands of the
@@ -23,6 +24,7 @@ import java.util.Map;
  */
 final class ProfileScenario {
   private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(40);
+  private static final Pattern REPAIR_ADVICE = Pattern.compile("--discard-errant|--reseed");
   private static final Host SITE1 = Host.SITE1;
   private static final Host SITE2 = Host.SITE2_SERVER;
 
@@ -66,7 +68,7 @@ final class ProfileScenario {
    * Kills the ACTIVE server and starts it again after the failover.
    *
    * @return whether the server is a standby again; otherwise a commit in progress has left it with
-   *     an errant transaction, and the status asks for an operator
+   *     an errant transaction or a reused GTID, and the status asks for an operator
    */
   private boolean crashSite2() {
     DatabaseServer crashed = servers.site2();
@@ -80,7 +82,7 @@ final class ProfileScenario {
         () ->
             isReplicating(crashed)
                 || (deployment.hasState(SITE2, "FAILED_ONLINE")
-                    && deployment.runCommand(SITE2, "mpp status", 1).contains("--discard-errant")));
+                    && REPAIR_ADVICE.matcher(deployment.runCommand(SITE2, "mpp status", 1)).find()));
     // Until the ACTIVE site has reported on the errant transactions, the status gives this advice
     // also for those that automatic rejoin is about to revert.
     if (!Waits.await(REJOIN_TIMEOUT, () -> isReplicating(crashed))) {

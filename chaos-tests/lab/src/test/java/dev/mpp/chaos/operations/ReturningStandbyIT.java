@@ -51,6 +51,16 @@ class ReturningStandbyIT {
 
   private static void crashInTurn(ProfileDeployment deployment) throws SQLException {
     deployment.adoptCompletely();
+    // As the manual advises. An event of root writes after each restart, which can require a reseed.
+    deployment
+        .servers()
+        .site1()
+        .run(
+            """
+            CREATE USER ticker@localhost;
+            GRANT EVENT, INSERT ON demo.* TO ticker@localhost;
+            ALTER DEFINER = ticker@localhost EVENT demo.ticker ENABLE;
+            """);
     Host activeHost = Host.SITE1;
     Host standbyHost = Host.SITE2_SERVER;
     serverOf(deployment, standbyHost).running().orElseThrow().stop(OperationsLab.TIMEOUT);

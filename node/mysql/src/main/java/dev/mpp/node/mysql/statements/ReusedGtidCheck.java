@@ -57,7 +57,7 @@ public final class ReusedGtidCheck {
       if (logged.getOrDefault(stream, 0L) >= first
           && active.lastSequences().getOrDefault(stream, 0L) >= first) {
         return Optional.of(
-            ("it wrote %d-%d-%d after its restart, and the ACTIVE server has a different"
+            ("it wrote %d-%d-%d after its restart, and the ACTIVE server may have a different"
                     + " transaction with that GTID")
                 .formatted(stream.domain(), stream.serverId(), first));
       }

@@ -103,13 +103,13 @@ class PartitionRejoinIT {
     deployment.runReseed(host, server, command + ProfileDeployment.ADMIN_PASSWORD + " --yes");
   }
 
-  /** Ignores the general advice that the status gives until it has found errant transactions. */
+  /** Ignores the general advice that the status gives until automatic rejoin has refused. */
   private static Optional<String> findRejoinCommand(String status) {
     return ACTION_COMMAND
         .matcher(status.replaceAll("\\n +", " "))
         .results()
         .findFirst()
         .map(match -> match.group(1))
-        .filter(_ -> status.contains("errant-transactions"));
+        .filter(_ -> status.contains("auto-rejoin-refused"));
   }
 }

@@ -232,7 +232,8 @@ final class RegionScenario implements AutoCloseable {
         "the loss report of %s covers %d commits".formatted(returned, lostCount),
         () -> {
           Waits.pause(Duration.ofSeconds(2));
-          Matcher match = report.matcher(deployment.runCommand(active, "mpp journal", 0));
+          // The command can time out (status 3) while the starting nodes use every core.
+          Matcher match = report.matcher(deployment.runCommand(active, "mpp journal", 3));
           return match.results().anyMatch(found -> Integer.parseInt(found.group(1)) >= lostCount);
         });
     log("%s has %d lost commits, and its loss report covers them", returned, lostCount);

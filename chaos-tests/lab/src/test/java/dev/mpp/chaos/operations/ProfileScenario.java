@@ -82,7 +82,9 @@ final class ProfileScenario {
         () ->
             isReplicating(crashed)
                 || (deployment.hasState(SITE2, "FAILED_ONLINE")
-                    && REPAIR_ADVICE.matcher(deployment.runCommand(SITE2, "mpp status", 1)).find()));
+                    && REPAIR_ADVICE
+                        .matcher(deployment.runCommand(SITE2, "mpp status", 1))
+                        .find()));
     // Until the ACTIVE site has reported on the errant transactions, the status gives this advice
     // also for those that automatic rejoin is about to revert.
     if (!Waits.await(REJOIN_TIMEOUT, () -> isReplicating(crashed))) {

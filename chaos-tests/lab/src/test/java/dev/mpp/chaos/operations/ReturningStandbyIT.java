@@ -51,7 +51,8 @@ class ReturningStandbyIT {
 
   private static void crashInTurn(ProfileDeployment deployment) throws SQLException {
     deployment.adoptCompletely();
-    // As the manual advises. An event of root writes after each restart, which can require a reseed.
+    // As the manual advises. An event of root writes after each restart, which can require a
+    // reseed.
     deployment
         .servers()
         .site1()

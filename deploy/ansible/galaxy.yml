@@ -1,7 +1,7 @@
 ---
 namespace: mpp
 name: cluster
-version: 0.2.0-SNAPSHOT
+version: 0.2.0
 description: Installs and operates MPP, a multi-site cluster manager for MySQL and MariaDB
 readme: README.md
 authors:

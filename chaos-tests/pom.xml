@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.mpp</groupId>
     <artifactId>mpp</artifactId>
-    <version>0.2.0</version>
+    <version>0.2.1-SNAPSHOT</version>
   </parent>
   <artifactId>mpp-chaos-tests</artifactId>
   <packaging>pom</packaging>

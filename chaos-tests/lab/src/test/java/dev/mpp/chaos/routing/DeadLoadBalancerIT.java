@@ -39,6 +39,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each site publishes the address of its own HAProxy, and clients connect by the service name. */
+@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(600)
@@ -115,7 +116,6 @@ class DeadLoadBalancerIT {
   }
 
   @Test
-  @Tag("nightly")
   void roleStaysWhenBalancerRestartsOrBothDie() throws IOException {
     balancer(active).kill();
     startBalancer(active);

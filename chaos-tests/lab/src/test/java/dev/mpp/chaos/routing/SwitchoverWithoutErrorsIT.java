@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs planned switchovers while applications write through HAProxy and the Java library. A control
  * route without a drain must fail, which proves that the load would notice an undrained switchover.
  */
+@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)
@@ -51,13 +52,11 @@ class SwitchoverWithoutErrorsIT {
   }
 
   @Test
-  @Tag("nightly")
   void noTransactionFailsInTenSwitchovers() throws IOException {
     runScenario(1, 10, () -> deployment.switchOver());
   }
 
   @Test
-  @Tag("nightly")
   void noTransactionFailsInSwitchoversWithinSite() throws IOException {
     runScenario(2, 2, this::switchOverWithinSite);
   }

@@ -51,8 +51,8 @@ class ReturningStandbyIT {
 
   private static void crashInTurn(ProfileDeployment deployment) throws SQLException {
     deployment.adoptCompletely();
-    // As the manual advises. An event of root writes after each restart, which can require a
-    // reseed.
+    // On MariaDB, an event defined by root writes despite read_only after a restart, which can
+    // require a reseed. As the manual advises, give the event an unprivileged definer.
     deployment
         .servers()
         .site1()

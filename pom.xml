@@ -4,7 +4,7 @@
 
   <groupId>dev.mpp</groupId>
   <artifactId>mpp</artifactId>
-  <version>0.2.1-SNAPSHOT</version>
+  <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>MPP</name>
   <description>Multi-site, peer-coordinated cluster manager for MySQL.</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.mpp</groupId>
     <artifactId>mpp</artifactId>
-    <version>0.2.1-SNAPSHOT</version>
+    <version>0.3.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>mpp-test-support</artifactId>

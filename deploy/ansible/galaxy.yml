@@ -1,7 +1,7 @@
 ---
 namespace: mpp
 name: cluster
-version: 0.2.1-SNAPSHOT
+version: 0.3.0-SNAPSHOT
 description: Installs and operates MPP, a multi-site cluster manager for MySQL and MariaDB
 readme: README.md
 authors:

@@ -9,7 +9,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <mpp.version>0.2.1-SNAPSHOT</mpp.version>
+    <mpp.version>0.3.0-SNAPSHOT</mpp.version>
   </properties>
 
   <dependencies>

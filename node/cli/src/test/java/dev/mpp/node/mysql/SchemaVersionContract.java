@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServiceKind;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the poll, the checks and the preparation on the schemas of other releases. */
 abstract class SchemaVersionContract extends RealServerTestBase {
   private static final int CURRENT = SchemaVersion.PACKAGED.number();
+  private static final int PREVIOUS_RELEASE = 34;
   private static final String NEW_COLUMN =
       "information_schema.COLUMNS WHERE TABLE_SCHEMA = 'mpp' AND COLUMN_NAME = 'note'";
 
@@ -152,12 +154,16 @@ abstract class SchemaVersionContract extends RealServerTestBase {
 
   /** Only an error of {@code MPP_SCHEMA} makes MPP say that a failover would not work. */
   @Test
-  void readinessTellsPreviousSchemaFromUnusableSchema() throws Exception {
-    db.executeLocally("UPDATE mpp.version SET version = 30");
+  void readinessAcceptsPreviousSchemaForFailover() throws Exception {
+    assumeTrue(CURRENT > PREVIOUS_RELEASE, "the previous release has the same schema");
+    db.executeLocally("UPDATE mpp.version SET version = " + PREVIOUS_RELEASE);
     assertEquals(List.of("ERROR MPP_SCHEMA_VERSION"), schemaFindings());
-    mpp.check(db).assertExit(1).assertOutContains("has version 30");
+    mpp.check(db).assertExit(1).assertOutContains("has version " + PREVIOUS_RELEASE);
+  }
 
-    db.executeLocally("UPDATE mpp.version SET version = 29");
+  @Test
+  void readinessRejectsSchemaOlderThanPreviousRelease() throws Exception {
+    db.executeLocally("UPDATE mpp.version SET version = " + (PREVIOUS_RELEASE - 1));
     assertEquals(List.of("ERROR MPP_SCHEMA"), schemaFindings());
   }
 

@@ -8,10 +8,11 @@ package dev.mpp.node.wire;
 public enum FeatureLevel {
   /** Always active. Nodes of 0.1 announce nothing, which protobuf reads as 0. */
   V0_1(0, "0.1", 5),
-  V0_2(1, "0.2", 5);
+  V0_2(1, "0.2", 5),
+  V0_3(2, "0.3", 5);
 
   /** The level that this version announces. */
-  public static final FeatureLevel CURRENT = V0_2;
+  public static final FeatureLevel CURRENT = V0_3;
 
   private final int number;
   private final String release;

@@ -78,7 +78,7 @@ final class FeatureGateTest {
     assertEquals(List.of(), warnings(), "w may still be connecting");
     nowNanos += FeatureGate.CONNECT_GRACE.toNanos();
     assertEquals(
-        List.of("features that need MPP 0.2 on every node are not active yet: w is unreachable"),
+        List.of("features that need MPP 0.3 on every node are not active yet: w is unreachable"),
         warnings());
   }
 
@@ -88,7 +88,7 @@ final class FeatureGateTest {
 
     assertEquals(
         List.of(
-            "features that need MPP 0.2 on every node are not active yet:"
+            "features that need MPP 0.3 on every node are not active yet:"
                 + " b runs an older version, w is unreachable"),
         warnings());
   }
@@ -164,6 +164,17 @@ final class FeatureGateTest {
     otherNodes.forEach(node -> gate.onAnnounced(node, NEW + 1, NEW + 1));
 
     assertEquals(NEW, gate.activeLevel());
+  }
+
+  @Test
+  void continuesFromOpenGateOfPreviousRelease() throws StoreException {
+    store.put("feature-gate", run + " " + OLD).join();
+
+    restart();
+    gate.onAnnounced("b", OLD, OLD);
+
+    assertEquals(OLD, gate.activeLevel());
+    assertFalse(isOpen());
   }
 
   @Test

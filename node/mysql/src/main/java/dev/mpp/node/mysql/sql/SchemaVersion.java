@@ -16,7 +16,7 @@ public record SchemaVersion(int number) {
   public static final SchemaVersion PACKAGED = new SchemaVersion(PrepareSql.VERSION);
 
   /** The schema of the previous release, on which this build must still fence and promote. */
-  private static final int OLDEST_USABLE = 30;
+  private static final int OLDEST_USABLE = 34;
 
   /** How an installed schema relates to this build. */
   public enum Compatibility {

@@ -24,7 +24,10 @@ class SchemaInterfaceTest {
   /** Written by every run. A release copies it over {@link #RELEASED}. */
   private static final Path PACKAGED = Path.of("target/schema-interface.txt");
 
-  /** The nodes of 0.1.0 report any difference in these tables, even an added column. */
+  /**
+   * Polls report any difference in these tables, even an added column, until the last step of
+   * {@code mpp mysql prepare} has raised the version.
+   */
   private static final Set<String> FIXED_TABLES = Set.of("mpp.armed", "mpp.canary");
 
   private static final Pattern SIGNATURE =

@@ -210,21 +210,33 @@ public final class Lab implements Deployment {
                   disks.put(site, closeWithLab(FaultyDisk.mountLoopback(hostOf(site).folder()))));
     }
     nodes.forEach((site, node) -> node.configure(topology.renderConfig(site)));
-    dataSites().forEach(site -> checkpointTargets.start(topology.externalTarget(site)));
+    startCheckpointTargets();
     inParallel(dataSites(), this::startSiteServers);
     if (topology.layout().documented()) {
       new GuidedInstallation(this).run();
     }
+    startNodes();
+  }
+
+  /** Starts the configured nodes, with {@code --bootstrap} until {@link #confirmBootstrap}. */
+  public void startNodes() {
     boolean first = !Files.exists(folder.resolve("bootstrapped"));
     nodes.forEach((site, node) -> onStarted(site, node, first ? node.bootstrap() : node.start()));
   }
 
-  private void startSiteServers(LabSite site) {
-    hostOf(site).network().runInside(() -> startCheckpointTarget(site.internalTarget()));
-    hostOf(site).network().runInside(() -> startCheckpointTarget(site.edge()));
-    if (network.isPresent()) {
-      hostOf(site).network().runInside(() -> startCheckpointTarget(site.publicAddress()));
+  /** Starts the targets of {@link LabTopology#checkpoints}. Call in the clients' network. */
+  public void startCheckpointTargets() {
+    for (LabSite site : dataSites()) {
+      checkpointTargets.start(topology.externalTarget(site));
+      hostOf(site).network().runInside(() -> startCheckpointTarget(site.internalTarget()));
+      hostOf(site).network().runInside(() -> startCheckpointTarget(site.edge()));
+      if (network.isPresent()) {
+        hostOf(site).network().runInside(() -> startCheckpointTarget(site.publicAddress()));
+      }
     }
+  }
+
+  private void startSiteServers(LabSite site) {
     if (!servers.containsKey(site)) {
       return;
     }

@@ -342,14 +342,18 @@ public record LabTopology(
   }
 
   private String checkpointsYaml(LabSite site) {
-    String probeTemplate = "\n      - \"%1$s:http:%2$s:%3$d\"\n      - \"%1$s:simple:%2$s:%4$d\"";
+    return "  - site: %s\n    interval: 2s\n    probes:\n".formatted(site)
+        + lines(checkpoints(site), probe -> "      - \"" + probe + "\"");
+  }
 
-    return "  - site: %s\n    interval: 2s\n    probes:".formatted(site)
-        + probeTemplate.formatted(
-            "external", externalTarget(site), ports.checkpointHttp(), ports.checkpointTcp())
-        + probeTemplate.formatted(
-            "edge", site.edge(), ports.checkpointHttp(), ports.checkpointTcp())
-        + probeTemplate.formatted(
-            "internal", site.internalTarget(), ports.checkpointHttp(), ports.checkpointTcp());
+  /** Returns the site's checkpoints: an HTTP and a TCP probe of each class. */
+  public List<String> checkpoints(LabSite site) {
+    return List.of(
+        "external:http:" + externalTarget(site) + ":" + ports.checkpointHttp(),
+        "external:simple:" + externalTarget(site) + ":" + ports.checkpointTcp(),
+        "edge:http:" + site.edge() + ":" + ports.checkpointHttp(),
+        "edge:simple:" + site.edge() + ":" + ports.checkpointTcp(),
+        "internal:http:" + site.internalTarget() + ":" + ports.checkpointHttp(),
+        "internal:simple:" + site.internalTarget() + ":" + ports.checkpointTcp());
   }
 }

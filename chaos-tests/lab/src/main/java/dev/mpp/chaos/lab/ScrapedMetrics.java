@@ -122,7 +122,7 @@ public record ScrapedMetrics(Map<String, Double> samples) {
   }
 
   /** Returns whether every service's status is OK; empty if the node reports no status yet. */
-  Optional<Boolean> statusIsOk() {
+  public Optional<Boolean> statusIsOk() {
     return valuesOf("mpp_service_status").mapToObj(level -> level == 0).reduce(Boolean::logicalAnd);
   }
 

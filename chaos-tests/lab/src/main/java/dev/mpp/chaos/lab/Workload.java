@@ -213,7 +213,7 @@ public final class Workload implements AutoCloseable {
   }
 
   /** Returns the recorded answers of one site's name server, or of all if no site is given. */
-  List<DnsObservation> dnsObservations(Optional<LabSite> onlySite) {
+  public List<DnsObservation> dnsObservations(Optional<LabSite> onlySite) {
     return dnsRecorders.stream()
         .flatMap(recorder -> recorder.observations().stream())
         .filter(
@@ -310,7 +310,7 @@ public final class Workload implements AutoCloseable {
    * Slows down the writers and the writable server's write probe for the rest of the run. The other
    * servers' probes keep their rate, so a second writable server is still detected.
    */
-  void throttleAllWrites() {
+  public void throttleAllWrites() {
     setThrottled(true);
     probes.forEach(
         probe -> probe.setPauseWhileAccepting(Duration.ofMillis(THROTTLED_PAUSE_MILLIS)));

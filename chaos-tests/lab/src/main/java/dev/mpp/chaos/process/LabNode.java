@@ -13,9 +13,12 @@ import java.util.stream.Stream;
 
 /** A site's MPP node in a lab. Also runs CLI commands on that site's host. */
 public final class LabNode extends RestartableProcess {
-  /** Several nodes share this machine: no time for the optimising compiler. */
+  /**
+   * Several nodes share this machine: no time for the optimising compiler, or for full collections
+   * while classes are loaded.
+   */
   public static final List<String> SMALL_JVM_OPTIONS =
-      List.of("-XX:TieredStopAtLevel=1", "-Xmx256m");
+      List.of("-XX:TieredStopAtLevel=1", "-Xmx256m", "-XX:MetaspaceSize=128m");
 
   private static final String MAIN = "dev.mpp.cli.Main";
   private static final Program CLI =
@@ -24,6 +27,7 @@ public final class LabNode extends RestartableProcess {
   private final Map<String, String> cliEnvironment;
   private final Program program;
   private volatile String configuration = "";
+  private volatile Path configFile;
 
   /**
    * How to launch a node.
@@ -105,6 +109,7 @@ public final class LabNode extends RestartableProcess {
   public LabNode(LabHost host, String operatorAddress, Program program, ProcessLauncher launcher) {
     super(host, launcher);
     this.program = program;
+    configFile = host.folder().resolve("mpp.yml");
     cliEnvironment = new HashMap<>(CLI.environment);
     cliEnvironment.put("MPP_NODE", operatorAddress);
   }
@@ -120,7 +125,13 @@ public final class LabNode extends RestartableProcess {
   }
 
   public Path configFile() {
-    return host.folder().resolve("mpp.yml");
+    return configFile;
+  }
+
+  /** From its next start, the node uses this file, which {@code mpp config install} has written. */
+  public void useInstalledConfig(Path file) {
+    configFile = file;
+    configuration = UncheckedIo.read(file);
   }
 
   /** Sets the content of mpp.yml, which is written now and at every start. */

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Reads all definitions and rows of a schema with plain SQL, without MPP's own comparisons. */
-final class SchemaSnapshot {
+public final class SchemaSnapshot {
   /** Queries for definitions. An event's status is omitted, because it depends on the role. */
   private static final Map<String, String> DEFINITIONS =
       Map.of(
@@ -47,7 +47,8 @@ final class SchemaSnapshot {
    * Returns the sorted rows of each table and view, and of each kind of definition. Omits the rows
    * of MEMORY tables, which a restart deletes.
    */
-  static Map<String, List<String>> read(DatabaseServer server, String schema) throws SQLException {
+  public static Map<String, List<String>> read(DatabaseServer server, String schema)
+      throws SQLException {
     Map<String, List<String>> snapshot = new TreeMap<>();
     try (Connection connection = server.connectAsRoot()) {
       SqlScripts.run(connection, "SET time_zone = '+00:00'");

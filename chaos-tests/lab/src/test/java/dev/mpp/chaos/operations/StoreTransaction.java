@@ -3,7 +3,7 @@ package dev.mpp.chaos.operations;
 import java.util.List;
 
 /** The transactions of an application on {@code profiles/store.sql}. They share no row locks. */
-enum StoreTransaction {
+public enum StoreTransaction {
   /** Nested units of work, of which one fails, and an update with a version column. */
   ORM(
       """
@@ -42,18 +42,18 @@ enum StoreTransaction {
   /** Cannot be reverted. */
   DDL("") {
     @Override
-    String finalStatement(int batch) {
+    public String finalStatement(int batch) {
       return "ALTER TABLE imported ADD COLUMN added_" + batch + " INT";
     }
 
     @Override
-    String countQuery(int batch) {
+    public String countQuery(int batch) {
       return "SELECT COUNT(*) FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = 'store'"
           + " AND COLUMN_NAME = 'added_%d'".formatted(batch);
     }
 
     @Override
-    String openingStatements(int batch) {
+    public String openingStatements(int batch) {
       return "USE store;\n";
     }
   };
@@ -67,18 +67,18 @@ enum StoreTransaction {
   }
 
   /** Returns everything before the {@link #finalStatement}. Each batch number is used once. */
-  String openingStatements(int batch) {
+  public String openingStatements(int batch) {
     return "USE store;\nSET @batch = %d;\nSTART TRANSACTION;\n%sINSERT INTO audit (batch, action) VALUES (@batch, '%s');\n"
         .formatted(batch, statements, name());
   }
 
   /** Returns the statement that commits. */
-  String finalStatement(int batch) {
+  public String finalStatement(int batch) {
     return "COMMIT";
   }
 
   /** Returns a query that yields 1 on a server that has the transaction, and otherwise 0. */
-  String countQuery(int batch) {
+  public String countQuery(int batch) {
     return "SELECT COUNT(*) FROM store.audit WHERE batch = %d AND action = '%s'"
         .formatted(batch, name());
   }

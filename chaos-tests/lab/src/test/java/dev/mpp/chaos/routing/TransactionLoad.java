@@ -25,7 +25,7 @@ import org.awaitility.Awaitility;
  * Runs short transactions on several threads and never retries one. Records every failure and every
  * acknowledged commit as the application sees them. Thread-safe.
  */
-final class TransactionLoad implements AutoCloseable {
+public final class TransactionLoad implements AutoCloseable {
   private static final int WRITERS = 3;
   private static final AtomicLong RUN_IDS = new AtomicLong();
 
@@ -35,7 +35,7 @@ final class TransactionLoad implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(30);
 
   /** Provides the connection for one transaction. */
-  interface ConnectionSource {
+  public interface ConnectionSource {
     Connection open() throws SQLException;
   }
 
@@ -52,7 +52,7 @@ final class TransactionLoad implements AutoCloseable {
   private final List<Thread> writers = new ArrayList<>();
   private volatile boolean stopped;
 
-  TransactionLoad(String name, ConnectionSource source) {
+  public TransactionLoad(String name, ConnectionSource source) {
     this.name = name;
     this.source = source;
     for (int i = 0; i < WRITERS; i++) {
@@ -86,7 +86,7 @@ final class TransactionLoad implements AutoCloseable {
   }
 
   /** Waits until every writer has committed a transaction that started after this call. */
-  void awaitCommits() {
+  public void awaitCommits() {
     long startNanos = System.nanoTime();
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
@@ -104,12 +104,12 @@ final class TransactionLoad implements AutoCloseable {
     return acknowledged.size();
   }
 
-  List<String> failures() {
+  public List<String> failures() {
     return List.copyOf(failures);
   }
 
   /** Returns the acknowledged commits that the server lacks. */
-  Set<RowKey> findLostCommits(DatabaseServer server) {
+  public Set<RowKey> findLostCommits(DatabaseServer server) {
     Set<RowKey> lost = new HashSet<>(acknowledged);
     for (List<String> row :
         server.rows("SELECT writer, seq FROM demo.ledger WHERE run = " + runId)) {

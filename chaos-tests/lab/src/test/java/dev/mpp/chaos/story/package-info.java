@@ -1,0 +1,4 @@
+@NullMarked
+package dev.mpp.chaos.story;
+
+import org.jspecify.annotations.NullMarked;

@@ -6,8 +6,8 @@
 DELIMITER ;;
 
 -- Lists each account with each source of its READ ONLY ADMIN: the account itself, a role, or PUBLIC. Roles and
--- PUBLIC have an empty host. Bit 33 is the privilege; rows from before 10.5 have it as part of SUPER. Bit 10 is
--- the grant option. An account for a host name counts as locked if the server does not resolve names.
+-- PUBLIC have an empty host. Bit 10 is the grant option. An account for a host name counts as locked if the
+-- server does not resolve names.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.list_read_only_admin_grants()
 READS SQL DATA
 SQL SECURITY DEFINER
@@ -15,9 +15,9 @@ COMMENT 'MPP: lists the grants of READ ONLY ADMIN'
 BEGIN
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('list_read_only_admin_grants'); END IF;
   WITH RECURSIVE holder (User, Host, grantee_user, grantee_host, access) AS (
-    SELECT User, Host, User, Host, CAST(JSON_VALUE(Priv, '$.access') AS UNSIGNED) FROM mysql.global_priv
-    WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
-      OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
+    SELECT User, Host, User, Host, access FROM (
+      SOURCE read-only-admin-grantees.sql;
+    ) AS granted
     UNION SELECT r.User, r.Host, h.grantee_user, h.grantee_host, h.access
     FROM mysql.roles_mapping AS r JOIN holder AS h ON r.Role = h.User AND h.Host = '')
   SELECT DISTINCT a.User AS user, a.Host AS host, h.grantee_user, h.grantee_host,

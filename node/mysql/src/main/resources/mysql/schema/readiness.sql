@@ -151,9 +151,9 @@ BEGIN
   WHERE u.User = p_user;
 END;;
 
--- For the readiness check: the unlocked accounts of each user that has an account with READ ONLY ADMIN
--- (bit 33; SUPER in rows from before 10.5). grantees: the account or roles to revoke it from, NULL if this
--- account lacks it. has_data_grants: the account also has write privileges on an application schema.
+-- For the readiness check: the unlocked accounts of each user that has an account with READ ONLY ADMIN.
+-- grantees: the account or roles to revoke it from, NULL if this account lacks it. has_data_grants: the account
+-- also has write privileges on an application schema.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_read_only_bypass()
 READS SQL DATA
 SQL SECURITY DEFINER
@@ -162,9 +162,9 @@ BEGIN
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_read_only_bypass'); END IF;
   WITH RECURSIVE holder (User, Host, grantee) AS (
     SELECT User, Host, IF(Host <> '', CONCAT(QUOTE(User), '@', QUOTE(Host)), IF(User = 'PUBLIC', User, QUOTE(User)))
-    FROM mysql.global_priv
-    WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
-      OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
+    FROM (
+      SOURCE read-only-admin-grantees.sql;
+    ) AS granted
     UNION SELECT r.User, r.Host, h.grantee FROM mysql.roles_mapping AS r JOIN holder AS h ON r.Role = h.User AND h.Host = '')
   SELECT a.User AS user, a.Host AS host,
     (SELECT GROUP_CONCAT(DISTINCT h.grantee ORDER BY h.grantee SEPARATOR ', ') FROM holder AS h
@@ -205,7 +205,9 @@ BEGIN
       AND NOT (Routine_name IN ('skip_gtids', 'reserve_gtids') AND Proc_priv = 'Execute' AND RIGHT(User, 7) = '_remote')
     UNION SELECT User, Host, '' FROM mysql.user WHERE User = ''),
   administrator (User, Host) AS (
-    /*M! SELECT User, Host FROM mysql.global_priv WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)*/
+    /*M! SELECT User, Host FROM (
+      SOURCE read-only-admin-grantees.sql;
+    ) AS granted*/
     /*!80000 SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y'
     UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'*/),
   unlocked (User, Host) AS (

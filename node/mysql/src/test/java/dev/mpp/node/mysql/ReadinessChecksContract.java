@@ -30,11 +30,16 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,23 +79,25 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     return inspectProfile().findings();
   }
 
+  private ServerCheck.Requirements requirements() {
+    return RequirementsBuilder.builder()
+        .managerUser("mpp")
+        .semiSync(true)
+        .rpoZero(true)
+        .blocksAccounts(false)
+        .kind(ServiceKind.FAILOVER)
+        .servers(Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA))
+        .usage(ServerCheck.ServerUsage.CANDIDATE)
+        .allowedUntestedSeries(List.of())
+        .adminAccounts(adminAccounts)
+        .outsideChannels(List.of())
+        .build();
+  }
+
   private ServerProfile inspectProfile() throws Exception {
-    var requirements =
-        RequirementsBuilder.builder()
-            .managerUser("mpp")
-            .semiSync(true)
-            .rpoZero(true)
-            .blocksAccounts(false)
-            .kind(ServiceKind.FAILOVER)
-            .servers(Set.of(new ServerAddress("10.1.0.1", 3306), REMOTE_REPLICA))
-            .usage(ServerCheck.ServerUsage.CANDIDATE)
-            .allowedUntestedSeries(List.of())
-            .adminAccounts(adminAccounts)
-            .outsideChannels(List.of())
-            .build();
     var expected =
         new ServerInspector.Expectations(
-            requirements,
+            requirements(),
             MANAGER,
             replication,
             Map.of(REMOTE_REPLICA, channel),
@@ -392,6 +399,111 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
         revoke + "'dba'", "app@%", revoke + "'dba'");
     assertBlockedUntilUndone(
         "GRANT READ_ONLY ADMIN ON *.* TO PUBLIC", revoke + "PUBLIC", "app@%", revoke + "PUBLIC");
+  }
+
+  /**
+   * The server converts the stored privileges of earlier versions when it loads them. Every user
+   * below stands for one side of a boundary, and the server itself says who can write.
+   */
+  @Test
+  void findsExactlyTheAccountsOfEarlierVersionsThatBypassReadOnly() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    List<String> users = createAccountsOfEarlierVersions();
+    Set<String> writers = new TreeSet<>();
+    for (String user : users) {
+      if (canWrite(user)) {
+        writers.add(user + "@%");
+      }
+    }
+    assertTrue(writers.containsAll(List.of("old_101099_super@%", "old_101099_super_role@%")));
+    assertFalse(writers.contains("old_101100_super@%"));
+
+    assertEquals(writers, findOldAccounts(blockers().toString()));
+    Connection root = closeLater(db.connectAsRoot());
+    assertEquals(
+        writers,
+        findOldAccounts(ReadOnlyAdminGrants.read(root).findUnlistedAccounts(List.of()).toString()));
+    try (ServerSession admin = db.openAdminSession()) {
+      List<Finding> checked = ServerCheck.run(admin, requirements()).findings();
+      assertEquals(
+          writers,
+          findOldAccounts(
+              checked.stream().filter(f -> f.check().name().equals("BYPASS")).toList().toString()));
+    }
+
+    assertEquals(writers.size(), revokeReported().size());
+    for (String user : users) {
+      assertFalse(canWrite(user), user);
+    }
+  }
+
+  /** Returns the users. Each has its global privileges either directly or through a role. */
+  private List<String> createAccountsOfEarlierVersions() throws SQLException {
+    Map<String, Long> masks =
+        Map.of(
+            "super",
+            1L << 15,
+            "admin",
+            1L << 33,
+            "monitor",
+            1L << 15 | 1L << 38,
+            "unknown",
+            1L << 15 | 1L << 39,
+            "other",
+            1L << 8,
+            "all",
+            -1L);
+    List<String> users = new ArrayList<>();
+    StringBuilder sql = new StringBuilder();
+    for (int version :
+        List.of(0, 100399, 100400, 100501, 100502, 100507, 100508, 101099, 101100, 1000000)) {
+      masks.forEach(
+          (name, mask) -> {
+            String user = "old_%d_%s".formatted(version, name);
+            users.addAll(List.of(user, user + "_role"));
+            sql.append(
+                """
+                CREATE ROLE %1$s_source;
+                GRANT UPDATE, SELECT ON app.* TO %1$s@'%%' IDENTIFIED BY 'x', %1$s_role@'%%' IDENTIFIED BY 'x';
+                GRANT %1$s_source TO %1$s_role@'%%'; SET DEFAULT ROLE %1$s_source FOR %1$s_role@'%%';
+                UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.access', %2$s, '$.version_id', %3$d)
+                WHERE User IN ('%1$s', '%1$s_source');
+                """
+                    .formatted(user, Long.toUnsignedString(mask), version));
+          });
+    }
+    closeLater(
+        () ->
+            db.executeLocally(
+                """
+                DELETE FROM mysql.global_priv WHERE User LIKE 'old%'; DELETE FROM mysql.db WHERE User LIKE 'old%';
+                DELETE FROM mysql.roles_mapping WHERE Role LIKE 'old%'; FLUSH PRIVILEGES\
+                """));
+    db.executeLocally(
+        sql
+            + """
+            UPDATE mysql.global_priv SET Priv = JSON_REMOVE(Priv, '$.version_id') WHERE User LIKE 'old_0%';
+            FLUSH PRIVILEGES\
+            """);
+    return users;
+  }
+
+  private boolean canWrite(String user) throws SQLException {
+    try (Connection session = db.connect(user, "x")) {
+      Rows.query(session, "BEGIN; UPDATE app.locks SET v = v + 1; ROLLBACK");
+      return true;
+    } catch (SQLException e) {
+      assertEquals(1290, e.getErrorCode(), e::toString);
+      return false;
+    }
+  }
+
+  private static Set<String> findOldAccounts(String text) {
+    return Pattern.compile("old_\\w+@%")
+        .matcher(text.replace("'", ""))
+        .results()
+        .map(MatchResult::group)
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** Revokes as a node does after an inspection, and returns the grantees. */

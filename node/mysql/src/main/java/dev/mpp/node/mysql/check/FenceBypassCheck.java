@@ -4,6 +4,7 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.SQLException;
 import java.util.List;
@@ -16,17 +17,14 @@ final class FenceBypassCheck implements Check {
   private static final CheckId BYPASS = new CheckId("BYPASS");
   private static final CheckId DEFINERS = new CheckId("DEFINERS");
 
-  /**
-   * Selects accounts and roles with READ ONLY ADMIN (bit 33 since 10.5), directly or through a
-   * role.
-   */
+  /** Selects accounts and roles with READ ONLY ADMIN, directly or through a role. */
   private static final String MARIADB_BYPASS_HOLDERS_CTE =
       """
       WITH RECURSIVE holder (User, Host) AS (
-        SELECT User, Host FROM mysql.global_priv WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
-          OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
+        SELECT User, Host FROM (%s) AS granted
         UNION SELECT r.User, r.Host FROM mysql.roles_mapping r JOIN holder h ON r.Role = h.User AND h.Host = '')
-      """;
+      """
+          .formatted(PrepareSql.readOnlyAdminGranteesQuery());
 
   private static final String MYSQL_BYPASS_HOLDERS_CTE =
       """

@@ -46,7 +46,7 @@ record PackagedScript(String path, boolean mariaDb) {
   }
 
   /** Replaces each {@code SOURCE} line with its file, at the line's indentation. */
-  private String assemble() {
+  String assemble() {
     return INCLUDE
         .matcher(readForFlavor())
         .replaceAll(

@@ -98,6 +98,14 @@ public final class PrepareSql {
     return PackagedScript.READ_ONLY_EXPRESSION;
   }
 
+  /**
+   * Returns MariaDB's subquery for the {@code User} and {@code Host} of each account or role that
+   * has been granted {@code READ_ONLY ADMIN}.
+   */
+  public static String readOnlyAdminGranteesQuery() {
+    return new PackagedScript("schema/read-only-admin-grantees.sql", true).assemble();
+  }
+
   /** Returns a copy that allows replication only from the given servers. */
   public PrepareSql withAllowedSources(Set<ServerAddress> servers) {
     Map<String, String> newValues = new HashMap<>(values);

@@ -15,7 +15,7 @@ class MariaDbClockStepIT extends ClockStepContract {
     db.configureSource(db);
     db.restart();
     stepForward();
-    assertContains(manage(db).integrity().causeOf(ConsistencyRisk.RECOVERED_XA), "'p'");
+    assertContains(manage(db).integrity().causeOf(ConsistencyRisk.RECOVERED_XA), "lists 1");
   }
 
   /** A restart resets the counter, which then says nothing about the commits before it. */

@@ -166,7 +166,11 @@ class MariaDbReplicationIntegrityIT extends ReplicationIntegrityContract {
     replica.restart();
     assertEquals(1, replica.queryRows("XA RECOVER").size());
     server.awaitFacts(
-        "a doubt", f -> f.integrity().causeOf(ConsistencyRisk.RECOVERED_XA).endsWith(": 'p'"));
+        "a doubt",
+        f ->
+            f.integrity()
+                .causeOf(ConsistencyRisk.RECOVERED_XA)
+                .equals("XA transactions prepared since its start (XA RECOVER lists 1)"));
     replica.executeInDialect("START SLAVE");
     source.execute("XA COMMIT 'p'");
     server.awaitFacts("none", f -> f.integrity().risks().isEmpty());

@@ -4,7 +4,6 @@ import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ReplicationIntegrity;
-import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
@@ -291,8 +290,11 @@ public final class ReplicaIntegrityMonitor {
     if (!preparedAtStart.isEmpty()) {
       preparedAtStart.retainAll(Set.copyOf(FenceStatements.listPreparedXids(connection)));
     }
-    String ids = PlainText.sanitizeLine(String.join(", ", preparedAtStart), MAX_VALUE_LENGTH);
-    return ids.isEmpty() ? "" : "XA transactions prepared since its start: " + ids;
+    // The IDs are omitted, because applications often build them from their data.
+    return preparedAtStart.isEmpty()
+        ? ""
+        : "XA transactions prepared since its start (XA RECOVER lists %d)"
+            .formatted(preparedAtStart.size());
   }
 
   /**

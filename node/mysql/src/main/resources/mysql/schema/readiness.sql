@@ -5,7 +5,7 @@ DELIMITER ;;
 -- Returns the plugins, accounts, grants, events and schemas that `mpp ready` compares between servers, as
 -- (kind, name, value) rows. Only 12 bits of each password hash are revealed: enough to detect a
 -- difference, but not to recover the password. The limited accounts of automatic rejoin differ between servers,
--- and are omitted because nodes of 0.1.0 do not know their user.
+-- and are omitted.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.describe_server*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_server()
 READS SQL DATA

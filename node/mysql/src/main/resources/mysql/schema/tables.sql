@@ -47,7 +47,7 @@ CREATE TABLE IF NOT EXISTS mpp.failsafe (
 -- mpp.record_binlog_failure). The row is valid only while mpp.canary shows the same last promotion, so it ends
 -- with a reseed or the next promotion. Not replicated.
 --   promotion: the epoch and time of that promotion. The prefix 'idle ' says that nothing was written without the
---      binary log. Nodes of 0.1.0 ignore such a row.
+--      binary log.
 CREATE TABLE IF NOT EXISTS mpp.binlog_failure (
   id TINYINT NOT NULL PRIMARY KEY,
   at DATETIME NOT NULL COMMENT 'UTC',

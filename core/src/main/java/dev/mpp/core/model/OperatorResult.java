@@ -57,10 +57,7 @@ public sealed interface OperatorResult {
     return !results.isEmpty() && results.stream().noneMatch(OperatorResult::isAccepted);
   }
 
-  /**
-   * Formats the result as {@code OK: …} or {@code ERROR: …} for the journal and for version 0.1
-   * clients.
-   */
+  /** Formats the result as {@code OK: …} or {@code ERROR: …} for the journal. */
   default String toLine() {
     return (isAccepted() ? "OK: " : "ERROR: ") + describe();
   }

@@ -22,7 +22,6 @@ import dev.mpp.node.inspection.ServerProfileRegistry;
 import dev.mpp.node.instance.InstanceGroup;
 import dev.mpp.node.instance.InstanceGroupConfig;
 import dev.mpp.node.leasestore.LeaseStore;
-import dev.mpp.node.leasestore.LeaseStoreCodec;
 import dev.mpp.node.leasestore.LeaseStoreConfig;
 import dev.mpp.node.leasestore.LeaseStoreMember;
 import dev.mpp.node.leasestore.PairStorage;
@@ -251,10 +250,7 @@ record PeerWiring(
             () -> node.settings().shared(),
             () ->
                 new PeerExchangeConfig.Announcement(
-                    LeaseStoreCodec.FORMAT,
-                    leaseStore.localMemberId(),
-                    FeatureLevel.CURRENT.number(),
-                    gate.activeLevel()),
+                    leaseStore.localMemberId(), FeatureLevel.CURRENT.number(), gate.activeLevel()),
             new InetSocketAddress(listenAddress, config.localSite().ports().exchange()),
             allPeerProcesses(config));
     PeerEventAdapter events =

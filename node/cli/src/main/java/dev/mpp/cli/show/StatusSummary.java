@@ -174,8 +174,7 @@ public final class StatusSummary {
 
   /** Returns whether the queried node reports that it cannot know where writes go. */
   public static boolean hasUnknownWrites(ServiceStatus s) {
-    return s.getVerdict().hasWrites()
-        && s.getVerdict().getWrites().getState() == Verdict.Writes.State.UNKNOWN;
+    return s.getVerdict().getWrites().getState() == Verdict.Writes.State.UNKNOWN;
   }
 
   /** Returns whether the recorded holder's server is writable without a lease. */

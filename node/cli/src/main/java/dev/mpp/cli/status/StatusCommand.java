@@ -250,12 +250,7 @@ public final class StatusCommand extends Subcommand.WithOutput {
       if (StatusSummary.hasUnknownWrites(s)) {
         return page.paint.warning(at + ", writes unknown");
       }
-      // Version 0.1.0 reports only the level.
-      boolean serving =
-          s.getVerdict().hasWrites()
-              ? s.getVerdict().getWrites().getState() == Verdict.Writes.State.WRITABLE
-              : s.getActiveConfirmed() && s.getVerdict().getLevel() != Verdict.Level.DOWN;
-      return serving
+      return s.getVerdict().getWrites().getState() == Verdict.Writes.State.WRITABLE
           ? page.paint.good(at + ", serving")
           : page.paint.warning(
               at + (s.getActiveConfirmed() ? ", not serving" : ", not serving yet"));

@@ -51,7 +51,7 @@ final class RejoinAccountIT {
       }
       mpp.prepare(db).assertExit(0).assertOutOmits("mpp_rejoin");
 
-      assertLegacyAccountStaysUntilNarrowed(mpp, db);
+      assertAccountOfFirstReleaseIsReplaced(mpp, db);
       assertOtherSiteCannotWrite(db);
 
       try (ServerSession admin = db.openAdminSession()) {
@@ -69,16 +69,18 @@ final class RejoinAccountIT {
     }
   }
 
-  /** A node of 0.1.0 at another site logs in with the configured name during an upgrade. */
-  private static void assertLegacyAccountStaysUntilNarrowed(MppCliFixture mpp, ServerProcess db)
+  /** MPP 0.1.0 gave the limited accounts the configured name. */
+  private static void assertAccountOfFirstReleaseIsReplaced(MppCliFixture mpp, ServerProcess db)
       throws Exception {
     db.executeLocally("CREATE USER mpp_rejoin@'192.0.2.2' IDENTIFIED BY 'second-secret'");
     db.executeLocally("GRANT SELECT ON *.* TO mpp_rejoin@'192.0.2.2'");
-    String legacy = " WHERE User = 'mpp_rejoin' AND Host = '192.0.2.2'";
+    String atHost = " WHERE Host = '192.0.2.2'";
     mpp.prepare(db).assertExit(0);
-    assertEquals(1, db.countRows("mysql.procs_priv" + legacy));
+    assertEquals(
+        "mpp_rejoin_remote", db.queryValue("SELECT GROUP_CONCAT(User) FROM mysql.user" + atHost));
+    assertEquals(1, db.countRows("mysql.procs_priv" + atHost));
     mpp.prepare(db, "--narrow").assertExit(0);
-    assertEquals(0, db.countRows("mysql.user" + legacy));
+    assertEquals(0, db.countRows("mysql.user" + atHost));
   }
 
   /** A copy from another site's server has given that site all privileges. */

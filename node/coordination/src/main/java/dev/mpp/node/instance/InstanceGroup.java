@@ -234,6 +234,7 @@ public final class InstanceGroup implements AutoCloseable {
   /** Receives the events of one channel, and ignores them once that channel has been replaced. */
   private final class HeartbeatReceiver implements Receiver {
     private final JChannel ownerChannel;
+    private final AtomicReference<String> lastProblem = new AtomicReference<>("");
 
     HeartbeatReceiver(JChannel ownerChannel) {
       this.ownerChannel = ownerChannel;
@@ -255,22 +256,24 @@ public final class InstanceGroup implements AutoCloseable {
         return;
       }
       InstanceHeartbeat heartbeat;
-      int featureLevel;
       try {
         var parsed =
             InstanceHeartbeatCodec.parse(
                 config.deployment(), message.getArray(), message.getOffset(), message.getLength());
+        if (!parsed.getView().getSite().equals(config.site().name())
+            || parsed.getView().getInstance().equals(config.instance())) {
+          return;
+        }
+        reportFeatureLevel(parsed.getSupportedFeatureLevel());
         heartbeat = InstanceHeartbeatCodec.decode(parsed);
-        featureLevel = parsed.getSupportedFeatureLevel();
       } catch (IllegalArgumentException e) {
-        LOG.warn("instance group: ignored a message from {}: {}", message.getSrc(), e.getMessage());
+        String problem = message.getSrc() + ": " + e.getMessage();
+        if (!problem.equals(lastProblem.getAndSet(problem))) {
+          LOG.warn("instance group: ignored a message from {}", problem);
+        }
         return;
       }
-      if (heartbeat.view().site().equals(config.site())
-          && !heartbeat.view().instance().equals(config.instance())) {
-        reportFeatureLevel(featureLevel);
-        events.accept(new SiteEvent.InstanceHeartbeatReceived(heartbeat));
-      }
+      events.accept(new SiteEvent.InstanceHeartbeatReceived(heartbeat));
     }
   }
 

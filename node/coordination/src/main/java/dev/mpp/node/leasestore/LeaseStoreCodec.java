@@ -22,6 +22,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.ProtoMessages;
+import dev.mpp.node.wire.StoredTextRedactor;
 import dev.mpp.proto.v1.FailsafeRecord;
 import dev.mpp.proto.v1.HeldLease;
 import dev.mpp.proto.v1.LeaseCommandOrigin;
@@ -302,7 +303,10 @@ public final class LeaseStoreCodec {
       case CANCEL_SWITCHOVER -> {
         dev.mpp.proto.v1.LeaseCommand.CancelSwitchover e = entry.getCancelSwitchover();
         yield new LeaseCommand.CancelSwitchover(
-            origin, new ServiceName(e.getService()), e.getId(), e.getReason());
+            origin,
+            new ServiceName(e.getService()),
+            e.getId(),
+            StoredTextRedactor.redact(e.getReason()));
       }
       case HANDOVER -> {
         dev.mpp.proto.v1.LeaseCommand.Handover o = entry.getHandover();
@@ -381,7 +385,7 @@ public final class LeaseStoreCodec {
         outcome.getId(),
         new SiteId(outcome.getTarget()),
         outcome.getCompleted(),
-        outcome.getReason());
+        StoredTextRedactor.redact(outcome.getReason()));
   }
 
   public static byte[] encode(LeaseStoreState state) {

@@ -41,6 +41,12 @@ record HandshakeDiagnosis(SiteId self, SiteId peer) {
             .formatted(self, peer));
   }
 
+  /** Describes a hello that was refused because the two releases are too far apart. */
+  HandshakeFailure ofOutdatedRelease(SiteId outdatedSite, String reason) {
+    return new HandshakeFailure(
+        PlainText.sanitizeLine(reason, MAX_LENGTH), "upgrade MPP at " + outdatedSite);
+  }
+
   private HandshakeFailure ofTls(String reason, String remedy) {
     return new HandshakeFailure(
         "TLS with %s fails: %s".formatted(peer, PlainText.sanitizeLine(reason, MAX_LENGTH)),

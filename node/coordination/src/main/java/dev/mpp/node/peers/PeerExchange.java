@@ -11,6 +11,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.wire.Caller;
 import dev.mpp.node.wire.DeliveryState;
+import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wire.PoolViewCache;
 import dev.mpp.node.wire.ViewCodec;
@@ -139,6 +140,10 @@ public final class PeerExchange implements AutoCloseable {
   /** Accompanies {@link #UNKNOWN_TO_SITE}: "true" if that site has an ACTIVE server. */
   private static final Metadata.Key<String> HAS_ACTIVE_SERVER =
       Metadata.Key.of("mpp-has-active-server", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Trailer of a refusal: the caller's release is too old for a rolling upgrade. */
+  private static final Metadata.Key<String> OUTDATED_RELEASE =
+      Metadata.Key.of("mpp-outdated-release", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final long HEARTBEAT_NANOS = 500_000_000L;
 
@@ -522,7 +527,6 @@ public final class PeerExchange implements AutoCloseable {
         .setDeployment(config.deployment())
         .setConfigHash(config.configuration().get().hash())
         .setInstance(config.instance())
-        .setLeaseStoreFormat(announcement.leaseStoreFormat())
         .setRaftMemberId(announcement.memberId())
         .setSupportedFeatureLevel(announcement.supportedFeatureLevel())
         .setActiveFeatureLevel(announcement.activeFeatureLevel())
@@ -590,6 +594,8 @@ public final class PeerExchange implements AutoCloseable {
     Optional<Status> validateHello(Hello hello, Metadata trailers) {
       String name = PeerExchangeConfig.Peer.name(hello.getSite(), hello.getInstance());
       PeerLink known = links.get(name);
+      Optional<String> incompatibility =
+          FeatureLevel.findIncompatibility(hello.getSupportedFeatureLevel());
       Status status = Status.PERMISSION_DENIED;
       String reason;
       if (certificateIdentity != null && !certificateIdentity.name().equals(hello.getSite())) {
@@ -620,13 +626,17 @@ public final class PeerExchange implements AutoCloseable {
         reason =
             "the peer uses protocol %s, but at least %s is required"
                 .formatted(hello.getProtocolVersion(), OLDEST_ACCEPTED_PROTOCOL_VERSION);
+      } else if (incompatibility.isPresent()) {
+        reason = name + " " + incompatibility.get();
+        trailers.put(OUTDATED_RELEASE, "true");
+        known.recordOutdatedRelease(reason);
       } else {
         link = known;
         reportHello(known.peer, hello);
         return Optional.empty();
       }
       refused = true;
-      if (link != null) {
+      if (link != null && !trailers.containsKey(OUTDATED_RELEASE)) {
         link.recordHandshakeFailure(link.diagnosis.ofRefusal(config.self(), reason));
       }
       warnOnce("refused a peer at " + host() + ": " + reason);
@@ -644,7 +654,6 @@ public final class PeerExchange implements AutoCloseable {
     private void reportHello(PeerExchangeConfig.Peer peer, Hello hello) {
       var announcement =
           new PeerExchangeConfig.Announcement(
-              hello.getLeaseStoreFormat(),
               hello.getRaftMemberId(),
               hello.getSupportedFeatureLevel(),
               hello.getActiveFeatureLevel());
@@ -694,8 +703,11 @@ public final class PeerExchange implements AutoCloseable {
           && link != null
           && !refused) {
         warnOnce("peer " + link.site + " refuses this site: " + reason.getDescription());
+        String description = String.valueOf(reason.getDescription());
         link.recordHandshakeFailure(
-            link.diagnosis.ofRefusal(link.site, String.valueOf(reason.getDescription())));
+            trailers.containsKey(OUTDATED_RELEASE)
+                ? link.diagnosis.ofOutdatedRelease(config.self(), description)
+                : link.diagnosis.ofRefusal(link.site, description));
         if (link.site.name().equals(trailers.get(UNKNOWN_TO_SITE))) {
           listener.onRejectedAsUnknown(
               link.site, Boolean.parseBoolean(trailers.get(HAS_ACTIVE_SERVER)));
@@ -754,6 +766,11 @@ public final class PeerExchange implements AutoCloseable {
     private Optional<HandshakeFailure> handshakeFailure = Optional.empty();
     private long handshakeFailedAtNanos;
 
+    /**
+     * An outdated peer is not dialed, because it would accept each call and see a flapping link.
+     */
+    private boolean isOutdated;
+
     PeerLink(PeerExchangeConfig.Peer peer) {
       this.peer = peer;
       this.site = peer.site();
@@ -765,8 +782,14 @@ public final class PeerExchange implements AutoCloseable {
       setHandshakeFailure(Optional.of(failure).filter(_ -> !up));
     }
 
+    void recordOutdatedRelease(String reason) {
+      isOutdated = true;
+      recordHandshakeFailure(diagnosis.ofOutdatedRelease(site, reason));
+    }
+
     void expireHandshakeFailure(long nowNanos) {
       if (up || nowNanos - handshakeFailedAtNanos > HANDSHAKE_FAILURE_EXPIRY_NANOS) {
+        isOutdated = false;
         setHandshakeFailure(Optional.empty());
       }
     }
@@ -788,6 +811,10 @@ public final class PeerExchange implements AutoCloseable {
     /** Opens an outbound stream to the peer, trying its next address on each attempt. */
     void dial() {
       if (stopped) {
+        return;
+      }
+      if (isOutdated) {
+        redial();
         return;
       }
       try {

@@ -47,13 +47,11 @@ public record PeerExchangeConfig(
   /**
    * What a node tells its peers about its version and storage.
    *
-   * @param leaseStoreFormat the newest lease store format that the node reads
    * @param memberId the ID under which the node's storage votes or will vote; empty if it has none
    * @param supportedFeatureLevel the highest feature level of the node's version
    * @param activeFeatureLevel the feature level that is active at the node
    */
-  public record Announcement(
-      int leaseStoreFormat, String memberId, int supportedFeatureLevel, int activeFeatureLevel) {}
+  public record Announcement(String memberId, int supportedFeatureLevel, int activeFeatureLevel) {}
 
   /**
    * A node at another site, or a witness.

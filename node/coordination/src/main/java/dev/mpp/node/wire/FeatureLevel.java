@@ -1,5 +1,7 @@
 package dev.mpp.node.wire;
 
+import java.util.Optional;
+
 /**
  * The features that a minor release adds and that nodes of earlier releases cannot tolerate. A
  * level becomes active when every node has announced it; see {@code FeatureGate}. Each minor
@@ -22,6 +24,18 @@ public enum FeatureLevel {
     this.number = number;
     this.release = release;
     this.leaseStoreFormat = leaseStoreFormat;
+  }
+
+  /**
+   * Returns why this node cannot work with a node that announces the level, as a predicate of that
+   * node. Empty for the previous minor version and all later ones.
+   */
+  public static Optional<String> findIncompatibility(int announcedLevel) {
+    return announcedLevel >= CURRENT.number - 1
+        ? Optional.empty()
+        : Optional.of(
+            "runs MPP %s, which cannot run beside MPP %s"
+                .formatted(values()[Math.max(0, announcedLevel)].release, CURRENT.release));
   }
 
   public int number() {

@@ -77,8 +77,17 @@ public final class InstanceHeartbeatCodec {
     return heartbeat;
   }
 
-  /** Converts a parsed heartbeat, and throws {@link IllegalArgumentException} if it is invalid. */
+  /**
+   * Converts a parsed heartbeat.
+   *
+   * @throws IllegalArgumentException if it is invalid, or its sender's release is too old
+   */
   public static InstanceHeartbeat decode(dev.mpp.proto.v1.InstanceHeartbeat heartbeat) {
+    FeatureLevel.findIncompatibility(heartbeat.getSupportedFeatureLevel())
+        .ifPresent(
+            problem -> {
+              throw new IllegalArgumentException("its sender " + problem);
+            });
     return new InstanceHeartbeat(
         ViewCodec.decode(heartbeat.getView()),
         heartbeat.getTerm(),

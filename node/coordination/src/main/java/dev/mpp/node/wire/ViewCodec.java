@@ -181,7 +181,7 @@ public final class ViewCodec {
   /**
    * The wire names of the risks that are never stored. The format of {@code mpp.db} fixes the
    * values of {@link ConsistencyRiskKind}, so these risks are sent without a kind, and with their
-   * name before the cause. Older nodes treat them as {@link ConsistencyRisk#OTHER}.
+   * name before the cause.
    */
   private static final Map<ConsistencyRisk, String> RISK_PREFIXES =
       Map.of(
@@ -275,9 +275,7 @@ public final class ViewCodec {
   }
 
   static SiteView decode(
-      dev.mpp.proto.v1.SiteView received,
-      Function<dev.mpp.proto.v1.PoolView, PoolView> poolDecoder) {
-    dev.mpp.proto.v1.SiteView view = LegacyViewRedactor.redactView(received);
+      dev.mpp.proto.v1.SiteView view, Function<dev.mpp.proto.v1.PoolView, PoolView> poolDecoder) {
     var r = view.getLeaseStore();
     LeaseStoreReplicaView replica =
         new LeaseStoreReplicaView(
@@ -824,7 +822,7 @@ public final class ViewCodec {
       ConsistencyRisk kind =
           RISK.decodeIfKnown(risk.getKind()).orElseGet(() -> decodeRiskPrefix(risk.getCause()));
       String cause = risk.getCause().substring(RISK_PREFIXES.getOrDefault(kind, "").length());
-      risks.merge(kind, cause, (first, next) -> first + "; " + next);
+      risks.merge(kind, StoredTextRedactor.redact(cause), (first, next) -> first + "; " + next);
     }
     return risks;
   }

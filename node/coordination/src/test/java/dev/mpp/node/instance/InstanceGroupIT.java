@@ -76,4 +76,17 @@ class InstanceGroupIT {
         () -> InstanceHeartbeatCodec.decode("other", bytes, 0, bytes.length),
         "deployment \"test\"");
   }
+
+  @Test
+  void codecRejectsHeartbeatOfReleaseThatSkipsMinorVersion() {
+    byte[] bytes = InstanceHeartbeatCodec.encode("test", InstancePairFixture.heartbeat("a", 4));
+    var outdated =
+        InstanceHeartbeatCodec.parse("test", bytes, 0, bytes.length).toBuilder()
+            .clearSupportedFeatureLevel()
+            .build();
+    assertThrowsWithMessage(
+        IllegalArgumentException.class,
+        () -> InstanceHeartbeatCodec.decode(outdated),
+        "runs MPP 0.1, which cannot run beside");
+  }
 }

@@ -22,6 +22,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.proto.v1.HeldLease;
+import dev.mpp.proto.v1.LeaseStoreSnapshot;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -98,6 +99,33 @@ public class LeaseStoreCodecTest {
           new LeaseCommand.SetSiteMaintenance(ORIGIN, B, Optional.of(DRAIN), "ann", "racks"),
           new LeaseCommand.SetSiteMaintenance(ORIGIN, B, Optional.empty(), "ann", "done"),
           new LeaseCommand.NoOp(ORIGIN));
+
+  @Test
+  void withholdsApplicationDataInStoredReasonOfRollback() throws Exception {
+    String stored = "db:3306 can still commit the prepared XA transactions 'alice'";
+    String redacted =
+        "db:3306 can still commit the prepared XA transactions [withheld: may quote application data]";
+    var snapshot = LeaseStoreSnapshot.newBuilder().setFormat(LeaseStoreCodec.FORMAT);
+    snapshot
+        .addLeasesBuilder()
+        .setService(SERVICE.name())
+        .getLastSwitchoverBuilder()
+        .setId("m1")
+        .setTarget("b")
+        .setReason(stored);
+    byte[] entry =
+        LeaseStoreCodec.encode(new LeaseCommand.CancelSwitchover(ORIGIN, SERVICE, "m1", stored));
+
+    assertEquals(
+        new LeaseCommand.CancelSwitchover(ORIGIN, SERVICE, "m1", redacted),
+        LeaseStoreCodec.decodeCommand(entry));
+    assertEquals(
+        Optional.of(new SwitchoverEntry.Outcome("m1", B, false, redacted)),
+        LeaseStoreCodec.decodeState(snapshot.build().toByteArray())
+            .entry(SERVICE)
+            .settings()
+            .lastSwitchover());
+  }
 
   @Test
   void commandsSurviveTheRoundTrip() {

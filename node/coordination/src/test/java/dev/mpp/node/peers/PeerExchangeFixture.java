@@ -6,8 +6,8 @@ import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.ServerProfile;
-import dev.mpp.node.leasestore.LeaseStoreCodec;
 import dev.mpp.node.wire.DeliveryState;
+import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wire.SiteViews;
 import java.io.IOException;
@@ -54,6 +54,17 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
       List<PeerExchangeConfig.Peer> peers,
       GrpcTransport transport)
       throws IOException {
+    this(name, deployment, port, peers, transport, announcement(name));
+  }
+
+  PeerExchangeFixture(
+      String name,
+      String deployment,
+      int port,
+      List<PeerExchangeConfig.Peer> peers,
+      GrpcTransport transport,
+      Supplier<PeerExchangeConfig.Announcement> announcement)
+      throws IOException {
     site = new SiteId(name);
     exchange =
         new PeerExchange(
@@ -65,7 +76,7 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
                 () ->
                     new PeerExchangeConfig.SharedConfiguration(
                         "hash", () -> Map.of("dns.ttl", name)),
-                PeerExchangeFixture.announcement(name),
+                announcement,
                 loopback(port),
                 peers),
             transport,
@@ -75,7 +86,7 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
   }
 
   static Supplier<PeerExchangeConfig.Announcement> announcement(String name) {
-    return () -> new PeerExchangeConfig.Announcement(LeaseStoreCodec.FORMAT, name, 1, 0);
+    return () -> new PeerExchangeConfig.Announcement(name, FeatureLevel.CURRENT.number(), 0);
   }
 
   static InetSocketAddress loopback(int port) {

@@ -16,6 +16,8 @@ import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfileBuilder;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.wire.DeliveryState;
+import dev.mpp.node.wire.FeatureLevel;
+import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.Hello;
 import dev.mpp.proto.v1.PeerExchangeGrpc;
 import dev.mpp.proto.v1.PeerMessage;
@@ -70,7 +72,7 @@ final class PeerExchangeIT {
     }
   }
 
-  /** MPP 0.1 announces protocol 2, and a later release may announce any higher version. */
+  /** MPP 0.2 announces protocol 2, and a later release may announce any higher version. */
   @ParameterizedTest
   @CsvSource({"1, FAILED_PRECONDITION", "2, OK", "99, OK"})
   void acceptsProtocolOfPreviousAndLaterReleases(int version, Status.Code expected)
@@ -84,17 +86,44 @@ final class PeerExchangeIT {
         var call = PeerExchangeGrpc.newBlockingV2Stub(channel).exchange();
         Hello.Builder hello =
             Hello.newBuilder().setSite("two").setDeployment("test").setIncarnation("1");
+        hello.setSupportedFeatureLevel(FeatureLevel.CURRENT.number() - 1);
         call.write(PeerMessage.newBuilder().setHello(hello.setProtocolVersion(version)).build());
         if (expected == Status.Code.OK) {
           Hello reply = call.read().getHello();
-          assertTrue(reply.getProtocolVersion() >= 2, "MPP 0.1 would refuse this node");
-          assertTrue(reply.getLeaseStoreFormat() >= 5, "MPP 0.1 would refuse operator commands");
+          assertTrue(reply.getProtocolVersion() >= 2, "MPP 0.2 would refuse this node");
         } else {
           assertEquals(
               expected, assertThrows(StatusException.class, call::read).getStatus().getCode());
         }
       } finally {
         channel.shutdownNow();
+      }
+    }
+  }
+
+  @Test
+  void refusesPeerThatSkipsMinorVersionUntilItIsUpgraded() throws Exception {
+    String advice = "two runs MPP 0.1, which cannot run beside MPP 0.3 -> upgrade MPP at two";
+    try (PeerExchangeFixture siteOne = site("one", portOne, "two", portTwo)) {
+      try (PeerExchangeFixture outdated =
+          new PeerExchangeFixture(
+              "two",
+              "test",
+              portTwo,
+              List.of(peer("one", loopback(portOne))),
+              GrpcTransport.plaintext(),
+              () -> new PeerExchangeConfig.Announcement("two", FeatureLevel.V0_1.number(), 0))) {
+        outdated.publishView("outdated");
+        await("the advice at one", 30_000, () -> siteOne.handshakeAdvice.equals(advice));
+        await("the advice at two", 30_000, () -> outdated.handshakeAdvice.equals(advice));
+      }
+      assertEquals(List.of(), siteOne.linkChanges);
+      assertEquals(List.of(), siteOne.receivedViews);
+
+      try (PeerExchangeFixture upgraded = site("two", portTwo, "one", portOne)) {
+        upgraded.publishView("upgraded");
+        await("the view", 30_000, () -> siteOne.hasViewFrom("two", "upgraded"));
+        await("no advice", 30_000, () -> siteOne.handshakeAdvice.isEmpty());
       }
     }
   }

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the node's {@link ChangeHistory} in {@code mpp.db}, and exchanges it with the peers.
  * Thread-safe.
  *
- * <p>Every run rewrites the record, and only the next run uses it. MPP 0.1 counts its runs but
- * ignores the record, so a downgrade stays possible and leaves no outdated history behind.
+ * <p>Every run rewrites the record, and only the next run uses it. A release with another format
+ * counts its runs but ignores the record, so a downgrade leaves no outdated history behind.
  */
 public final class ChangeHistoryKeeper extends PeriodicWorker {
   /** The record's format, which is part of its key. */

@@ -20,23 +20,8 @@ record RejoinConnector(ServiceConfig service, ServerAddress localServer)
   @Override
   public ServerSession open(ServerAddress server, Credentials configured, Duration timeout)
       throws IOException {
-    if (isAtOwnSite(server)) {
-      return ServerSession.openProtected(server, configured, timeout);
-    }
-    try {
-      return ServerSession.openProtected(server, configured.forRemoteRejoin(), timeout);
-    } catch (IOException rejection) {
-      if (!ServerSession.isRejectedByServer(rejection)) {
-        throw rejection;
-      }
-      // On a server that only 0.1.0 has prepared, the limited accounts have the configured name.
-      try {
-        return ServerSession.openProtected(server, configured, timeout);
-      } catch (IOException e) {
-        rejection.addSuppressed(e);
-        throw rejection;
-      }
-    }
+    Credentials login = isAtOwnSite(server) ? configured : configured.forRemoteRejoin();
+    return ServerSession.openProtected(server, login, timeout);
   }
 
   private boolean isAtOwnSite(ServerAddress server) {

@@ -2,6 +2,7 @@ package dev.mpp.node.store;
 
 import dev.mpp.core.Buildable;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.wire.StoredTextRedactor;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
 
 /**
@@ -54,5 +55,14 @@ public record JournalEvent(
         sinceMillis,
         PlainText.sanitizeLine(dataLoss),
         PlainText.sanitizeLine(summary));
+  }
+
+  /** Returns a copy without the application data that an earlier release may have stored. */
+  JournalEvent redacted() {
+    return JournalEventBuilder.builder(this)
+        .reason(StoredTextRedactor.redact(reason))
+        .dataLoss(StoredTextRedactor.redact(dataLoss))
+        .summary(StoredTextRedactor.redact(summary))
+        .build();
   }
 }

@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeStore implements AutoCloseable {
   static final String FILE_NAME = "mpp.db";
+
+  /** The sequence number of the last journal entry that was written before MPP 0.3 first ran. */
+  private static final String LAST_OLD_ENTRY_KEY = "last-journal-entry-before-0.3";
+
   private static final String BY_KEY = "key = ?";
   private static final String BY_PREFIX = "substr(key, 1, length(?1)) = ?1 ORDER BY key";
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
@@ -51,9 +55,12 @@ public final class NodeStore implements AutoCloseable {
   final SqliteDatabase reader;
   final StoreWriter writer;
   private final Journal journal;
+  private final long lastOldEntry;
   private long lastSequence;
 
-  private NodeStore(FileChannel directoryLock, SqliteDatabase reader, StoreWriter writer) {
+  private NodeStore(
+      FileChannel directoryLock, SqliteDatabase reader, StoreWriter writer, long lastOldEntry) {
+    this.lastOldEntry = lastOldEntry;
     this.directoryLock = directoryLock;
     this.reader = reader;
     this.writer = writer;
@@ -90,8 +97,12 @@ public final class NodeStore implements AutoCloseable {
       SqliteDatabase reader = SqliteDatabase.openDurable(file);
       opened.addFirst(reader);
       long lastSequence = new Journal(reader).readLastSequence();
+      long lastOldEntry = readOrRecordLastOldEntry(writeConnection, lastSequence);
       return new NodeStore(
-          lock, reader, new StoreWriter(writeConnection, listener, retryInterval, lastSequence));
+          lock,
+          reader,
+          new StoreWriter(writeConnection, listener, retryInterval, lastSequence),
+          lastOldEntry);
     } catch (StoreException e) {
       for (AutoCloseable resource : opened) {
         try {
@@ -102,6 +113,23 @@ public final class NodeStore implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  private static Optional<Long> readLastOldEntry(SqliteDatabase database) throws StoreException {
+    Function<byte[], Long> decoder =
+        value -> Long.valueOf(new String(value, StandardCharsets.UTF_8));
+    return querySettings(database, BY_KEY, LAST_OLD_ENTRY_KEY, decoder).stream().findFirst();
+  }
+
+  private static long readOrRecordLastOldEntry(SqliteDatabase database, long lastSequence)
+      throws StoreException {
+    Optional<Long> recorded = readLastOldEntry(database);
+    if (recorded.isPresent()) {
+      return recorded.get();
+    }
+    byte[] value = Long.toString(lastSequence).getBytes(StandardCharsets.UTF_8);
+    database.execute("INSERT INTO setting (key, value) VALUES (?, ?)", LAST_OLD_ENTRY_KEY, value);
+    return lastSequence;
   }
 
   /**
@@ -134,6 +162,7 @@ public final class NodeStore implements AutoCloseable {
       var _ =
           querySettings(
               database, BY_PREFIX, OverrideRecord.KEY_PREFIX, StoreRecordCodec::decodeOverride);
+      var _ = readLastOldEntry(database);
       for (var record : decoders.entrySet()) {
         var _ = querySettings(database, BY_KEY, record.getKey(), record.getValue());
       }
@@ -313,9 +342,18 @@ public final class NodeStore implements AutoCloseable {
     return readJournal(JournalQuery.after(afterSequence, maxEntries));
   }
 
-  /** Returns the matching journal entries, oldest first. */
+  /**
+   * Returns the matching journal entries, oldest first. Entries of earlier releases lose any
+   * application data, but stay unchanged in the file.
+   */
   public List<JournalEntry> readJournal(JournalQuery query) throws StoreException {
-    return journal.read(query);
+    return journal.read(query).stream()
+        .map(
+            entry ->
+                entry.sequence() > lastOldEntry
+                    ? entry
+                    : new JournalEntry(entry.sequence(), entry.event().redacted()))
+        .toList();
   }
 
   /** Returns all server records, sorted by service, pool and address. */

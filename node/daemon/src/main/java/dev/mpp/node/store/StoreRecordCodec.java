@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServerOverride;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.node.wire.ProtoMessages;
+import dev.mpp.node.wire.StoredTextRedactor;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.HealthLevel;
 import dev.mpp.proto.v1.InheritedLeasesRecord;
@@ -49,7 +50,7 @@ public final class StoreRecordCodec {
         ViewCodec.decodeKnown(stored.getStatus()),
         ViewCodec.decodeKnown(stored.getFloor()),
         ViewCodec.decodeKnown(stored.getState()),
-        stored.getMessage(),
+        StoredTextRedactor.redact(stored.getMessage()),
         stored.getLastWallMillis());
   }
 

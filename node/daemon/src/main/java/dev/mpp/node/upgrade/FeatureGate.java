@@ -147,9 +147,12 @@ public final class FeatureGate {
         : List.of();
   }
 
-  private static String describe(FeatureGateStatus status) {
+  private synchronized String describe(FeatureGateStatus status) {
     Map<String, String> reasons = new TreeMap<>();
-    status.getOutdatedNodesList().forEach(node -> reasons.put(node, "runs an older version"));
+    for (String node : status.getOutdatedNodesList()) {
+      int level = outdatedLevels.getOrDefault(node, CURRENT);
+      reasons.put(node, FeatureLevel.findIncompatibility(level).orElse("runs an older version"));
+    }
     status.getUnreachableNodesList().forEach(node -> reasons.put(node, "is unreachable"));
     return "features that need MPP %s on every node are not active yet: %s"
         .formatted(

@@ -14,9 +14,8 @@ import java.util.function.Supplier;
  * Keeps the state of the {@link FeatureGate} in {@code mpp.db}, as the text {@code RUN LEVEL
  * [NODE=LEVEL]...}. Stateless.
  *
- * <p>Every run rewrites the record, and only the next run uses it. MPP 0.1 counts its runs but
- * ignores the record, so the state from before a downgrade is never restored. Losing the record is
- * safe, because the gate then starts closed.
+ * <p>Every run rewrites the record, and only the next run uses it. Losing the record is safe,
+ * because the gate then starts closed.
  */
 public final class FeatureGateStorage {
   private static final String KEY = "feature-gate";

@@ -64,6 +64,48 @@ class StoreTest {
   }
 
   @Test
+  void withholdsApplicationDataThatEarlierReleaseStored() throws Exception {
+    String stored = "replication SQL thread stopped: Duplicate entry 'alice' for key 1";
+    String redacted = "replication SQL thread stopped: [withheld: may quote application data]";
+    JournalEvent event =
+        JournalEventBuilder.builder(StoreFixtures.event("a"))
+            .reason(stored)
+            .summary(stored)
+            .dataLoss(stored)
+            .build();
+    try (NodeStore store = open()) {
+      store.append(event);
+      store.save(
+          new ServerRecord(
+              new ServiceName("mysql.eraser.test"),
+              "eraser",
+              ServerAddress.parse("127.0.0.1"),
+              1,
+              HealthLevel.FAIL,
+              HealthLevel.OK,
+              ServerState.FAILED_ONLINE,
+              stored,
+              0));
+    }
+    executeSql(
+        dir.resolve(NodeStore.FILE_NAME),
+        "DELETE FROM setting WHERE key = 'last-journal-entry-before-0.3'");
+    try (NodeStore store = open()) {
+      store.append(event);
+    }
+
+    try (NodeStore store = open()) {
+      List<JournalEntry> entries = store.readJournal(0, 2);
+      JournalEvent old = entries.getFirst().event();
+      assertEquals(
+          List.of(redacted, redacted, redacted),
+          List.of(old.reason(), old.summary(), old.dataLoss()));
+      assertEquals(event, entries.getLast().event(), "this release's entries stay as they are");
+      assertEquals(redacted, store.readServers().getFirst().message());
+    }
+  }
+
+  @Test
   void persistsAllDataAcrossReopen() throws Exception {
     try (NodeStore store = open()) {
       store.save(record("127.0.0.1", 1));

@@ -94,6 +94,18 @@ final class FeatureGateTest {
   }
 
   @Test
+  void namesReleaseThatIsTooOldForRollingUpgrade() {
+    gate.onAnnounced("b", FeatureLevel.V0_1.number(), 0);
+    gate.onAnnounced("w", NEW, OLD);
+
+    assertEquals(
+        List.of(
+            "features that need MPP 0.3 on every node are not active yet:"
+                + " b runs MPP 0.1, which cannot run beside MPP 0.3"),
+        warnings());
+  }
+
+  @Test
   void staysOpenWithoutWarningWhenNodesFailAndRestart() throws StoreException {
     upgradeAll();
     otherNodes.forEach(gate::onDisconnected);

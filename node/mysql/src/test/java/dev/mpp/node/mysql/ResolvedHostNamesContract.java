@@ -51,7 +51,7 @@ abstract class ResolvedHostNamesContract extends RealServerTestBase {
     assertOwnSiteIsAdministrator(ownSite);
     assertLegacyAccountsAreReportedAndDropped(ownSite);
     assertDeniedRemoteCallIsReported(ownSite);
-    assertLimitedAccountsAreHiddenFromOlderNodes();
+    assertLimitedAccountsAreHiddenFromComparison();
 
     var longest = new Credentials("r".repeat(32), REJOIN.password(), ServerProcess.TLS);
     assertOwnSiteIsAdministrator(createAccounts(longest, LOCAL, ELSEWHERE));
@@ -106,8 +106,8 @@ abstract class ResolvedHostNamesContract extends RealServerTestBase {
     assertEquals("", findAccountProblems(createAccounts(REJOIN, LOCAL, ELSEWHERE, NETWORK)));
   }
 
-  /** A node of 0.1.0 would report them as a difference between servers, and as schema writers. */
-  private void assertLimitedAccountsAreHiddenFromOlderNodes() throws Exception {
+  /** A node would report them as a difference between servers, and as schema writers. */
+  private void assertLimitedAccountsAreHiddenFromComparison() throws Exception {
     try (ServerSession node = open(MANAGER)) {
       for (String procedure : List.of("describe_server", "describe_schema_writers")) {
         String rows = Rows.query(node.connection(), "CALL mpp." + procedure + "()").toString();

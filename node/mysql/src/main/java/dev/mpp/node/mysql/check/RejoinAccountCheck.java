@@ -34,15 +34,12 @@ final class RejoinAccountCheck implements Check {
   private static final long LOGIN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final String CONSEQUENCE = "so a rejoin after a failover would need an operator";
 
-  /**
-   * Lists the limited accounts, including those that MPP 0.1.0 created under the configured name.
-   * Restoring a dump drops the procedures, and with them the grants.
-   */
+  /** Restoring a dump drops the procedures, and with them the grants. */
   private static final String LIMITED_ACCOUNTS_QUERY =
       """
-      SELECT User AS user, EXISTS (SELECT 1 FROM mysql.procs_priv AS p
+      SELECT EXISTS (SELECT 1 FROM mysql.procs_priv AS p
         WHERE p.User = u.User AND p.Host = u.Host AND p.Db = 'mpp') AS has_grant
-      FROM mysql.user AS u WHERE User IN (?, ?) AND Super_priv = 'N'\
+      FROM mysql.user AS u WHERE User = ? AND Super_priv = 'N'\
       """;
 
   private Optional<Long> passedAtNanos = Optional.empty();
@@ -121,15 +118,10 @@ final class RejoinAccountCheck implements Check {
       if (!canCall(session, "CALL mpp.show_status('log')", "CALL mpp.show_status('dead man')")) {
         return Optional.of(refusalWarning(account));
       }
-      limited =
-          session.query(
-              c -> Rows.queryRows(c, LIMITED_ACCOUNTS_QUERY, account.user(), remote.user()));
+      limited = session.query(c -> Rows.queryRows(c, LIMITED_ACCOUNTS_QUERY, remote.user()));
     }
     if (limited.isEmpty() || !limited.stream().allMatch(row -> Rows.isOn(row, "has_grant"))) {
       return Optional.of(warning(remote.user() + " lacks privileges from another site's node"));
-    }
-    if (limited.stream().noneMatch(row -> Rows.text(row, "user").equals(remote.user()))) {
-      return Optional.empty(); // Only 0.1.0 has prepared the server, which another check reports.
     }
     try (ServerSession session = open(context, remote)) {
       // Neither call uses up a GTID.

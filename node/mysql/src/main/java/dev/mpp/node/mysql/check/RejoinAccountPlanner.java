@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.RemoteRejoinUser;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.RejoinLogin;
@@ -22,10 +21,8 @@ import java.util.stream.Stream;
  * all privileges, and admits only the server's own site. Every account of the {@link
  * RemoteRejoinUser} may only read, and reserve GTIDs through a procedure. Not thread-safe.
  *
- * <p>MPP 0.1.0 gave the limited accounts the configured user name, and its nodes log in with them
- * during an upgrade. These legacy accounts stay until an administrator narrows the accounts. They
- * are dropped at once if the server shows MPP's hosts by name, because the procedures then refuse
- * the configured user for as long as it has a limited account.
+ * <p>An account of the configured user that is limited, as MPP 0.1.0 created them, or that admits
+ * another site is replaced by an account of the remote user.
  *
  * <p>Reverting rows is as powerful as root, and a definer procedure cannot narrow that, because the
  * caller chooses the row events. The accounts differ between servers and are never written to the
@@ -41,12 +38,6 @@ final class RejoinAccountPlanner {
               "GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, EXECUTE, RELOAD, SUPER, REPLICATION SLAVE ON *.* TO a"));
 
   private static final Privileges NO_PRIVILEGES = Privileges.parse(List.of());
-
-  private static final String TCP_CLIENTS_QUERY =
-      """
-      SELECT HOST FROM information_schema.PROCESSLIST
-      WHERE (USER = ? OR ID = CONNECTION_ID()) AND HOST LIKE '%:%' AND NOT @@GLOBAL.skip_name_resolve\
-      """;
 
   private static final String REUSE_CHECK_QUERY =
       "SELECT 1 FROM information_schema.PLUGINS"
@@ -72,7 +63,7 @@ final class RejoinAccountPlanner {
    *
    * @param managerHosts the host parts of MPP's own accounts, which can include translated
    *     addresses
-   * @param dropsOthers whether to drop the accounts for all other hosts, and the legacy accounts
+   * @param dropsOthers whether to drop the accounts for all other hosts
    * @param recreatesProcedures whether earlier steps recreate the procedures, which deletes the
    *     grants on them
    */
@@ -86,24 +77,19 @@ final class RejoinAccountPlanner {
     }
     Map<String, Privileges> existing = readAccounts(own);
     Map<String, Access> ownAccess = new LinkedHashMap<>();
-    List<String> legacyHosts = new ArrayList<>();
+    List<String> replacedHosts = new ArrayList<>();
     existing.forEach(
         (host, granted) -> {
           if (rejoin.siteHosts().contains(host)) {
             return;
           }
           if (!isFull(granted) || admitsOtherSite(host)) {
-            legacyHosts.add(host);
+            replacedHosts.add(host);
           } else if (!dropsOthers || managerHosts.contains(host)) {
             ownAccess.put(host, Access.FULL); // The translated address of this site's node.
           }
         });
     rejoin.siteHosts().forEach(host -> ownAccess.put(host, Access.FULL));
-    if (!dropsOthers
-        && existing.values().stream().anyMatch(RejoinAccountPlanner::isLimited)
-        && !showsHostNames()) {
-      legacyHosts.forEach(host -> ownAccess.put(host, Access.LIMITED));
-    }
 
     // The own site gets a limited account too, so that its node can test that login.
     Map<String, Privileges> existingRemote = readAccounts(remote);
@@ -114,7 +100,7 @@ final class RejoinAccountPlanner {
             Stream.of(
                     managerHosts.stream().filter(host -> !host.equals("%")).toList(),
                     rejoin.remoteNodeHosts(),
-                    dropsOthers ? List.<String>of() : legacyHosts)
+                    dropsOthers ? List.<String>of() : replacedHosts)
                 .flatMap(List::stream)
                 .toList())
         .forEach(host -> remoteAccess.put(host, Access.LIMITED));
@@ -210,19 +196,9 @@ final class RejoinAccountPlanner {
     return granted.missing(FULL_PRIVILEGES).isEmpty();
   }
 
-  private static boolean isLimited(Privileges granted) {
-    return granted.global().contains("SELECT") && !isFull(granted);
-  }
-
   private boolean admitsOtherSite(String host) {
     return Stream.concat(rejoin.remoteNodeHosts().stream(), rejoin.otherServerHosts().stream())
         .anyMatch(other -> ServerAccounts.matchesHost(host, other));
-  }
-
-  /** Returns whether the server shows a name for the host of a node or of this session. */
-  private boolean showsHostNames() throws SQLException {
-    return Rows.queryColumn(server.connection(), TCP_CLIENTS_QUERY, rejoin.managerUser()).stream()
-        .anyMatch(client -> !HostName.isLiteral(ServerAccounts.removePort(client)));
   }
 
   /** Returns the privileges of the user's accounts, by host. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a commit of this repository, unless its build is cached, and prints the directory that contains bin/mpp and lib.
 #
-#   scripts/build-release-commit.sh "$(cat releases/0.1.0/commit)"
+#   scripts/build-release-commit.sh "$(cat releases/previous-commit)"
 #
 # A build enters the cache with one rename, so an interrupted run leaves nothing that a later run would use.
 set -euo pipefail

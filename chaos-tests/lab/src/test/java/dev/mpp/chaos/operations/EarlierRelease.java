@@ -1,56 +1,36 @@
 package dev.mpp.chaos.operations;
 
-import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabNode;
 import dev.mpp.chaos.process.SystemCommands;
 import dev.mpp.chaos.process.UncheckedIo;
-import dev.mpp.node.wire.FeatureLevel;
-import java.lang.module.ModuleDescriptor;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 
-/** A release in the folder {@code releases} from which a rolling upgrade is supported. */
-record EarlierRelease(String version) {
+/** A released commit that the folder {@code releases} names. */
+enum EarlierRelease {
+  /** The release from which a rolling upgrade is supported. */
+  PREVIOUS("previous-commit"),
+  /** The oldest release whose stored data must open. */
+  FIRST("0.1.0/commit");
+
   private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();
-  private static final Path RELEASES = REPOSITORY.resolve("releases");
 
-  static EarlierRelease findLast() {
-    return findNewest(_ -> true);
-  }
+  private final String commitFile;
 
-  /** Returns the last release of the previous minor version. */
-  static EarlierRelease findPreviousMinor() {
-    return findNewest(version -> !version.startsWith(FeatureLevel.CURRENT.release() + "."));
-  }
-
-  private static EarlierRelease findNewest(Predicate<String> condition) {
-    return LabDirectory.files(RELEASES).stream()
-        .filter(file -> file.endsWith("commit"))
-        .map(file -> file.toFile().getParentFile().getName())
-        .filter(condition)
-        .max(Comparator.comparing(ModuleDescriptor.Version::parse))
-        .map(EarlierRelease::new)
-        .orElseThrow();
-  }
-
-  /** Returns the option with which this release's {@code mpp mysql prepare} replaces any schema. */
-  String downgradeOption() {
-    return version.equals("0.1.0") ? "" : " --allow-downgrade";
+  EarlierRelease(String commitFile) {
+    this.commitFile = commitFile;
   }
 
   /** Builds the release, unless its build is cached. */
   LabNode.Program build() {
     String javaHome = System.getProperty("java.home");
+    String commit = UncheckedIo.read(REPOSITORY.resolve("releases").resolve(commitFile)).strip();
     List<String> build =
-        List.of(
-            REPOSITORY.resolve("scripts/build-release-commit.sh").toString(),
-            UncheckedIo.read(RELEASES.resolve(version).resolve("commit")).strip());
+        List.of(REPOSITORY.resolve("scripts/build-release-commit.sh").toString(), commit);
     String output =
         SystemCommands.execute(build, Map.of("JAVA_HOME", javaHome), REPOSITORY, "")
-            .orFail("building the release " + version);
+            .orFail("building the commit " + commit);
     return new LabNode.Program(
         List.of(output.lines().toList().getLast() + "/bin/mpp"),
         Map.of("JAVA_HOME", javaHome, "MPP_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));

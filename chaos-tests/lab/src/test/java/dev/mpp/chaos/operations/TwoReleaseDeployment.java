@@ -1,6 +1,7 @@
 package dev.mpp.chaos.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,6 +14,7 @@ import dev.mpp.chaos.process.LabNode;
 import dev.mpp.chaos.process.SystemCommands;
 import dev.mpp.chaos.process.UncheckedIo;
 import dev.mpp.node.mysql.sql.SchemaVersion;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -23,7 +25,8 @@ import java.util.stream.Stream;
 
 /**
  * Two sites and a witness that an earlier release has installed with the defaults of {@code mpp
- * init}. Each host can run that release or the code under test. Used by one thread.
+ * init}, apart from a short hold-down. Each host can run that release or the code under test. Used
+ * by one thread.
  */
 final class TwoReleaseDeployment {
   static final Host SITE1 = Host.SITE1;
@@ -47,14 +50,12 @@ final class TwoReleaseDeployment {
   }
 
   private final OperationsLab lab;
-  private final EarlierRelease oldRelease;
   private final LabNode.Program oldProgram;
   private final Map<Host, Invocation> nodes = new EnumMap<>(Host.class);
 
   /** Builds the old release, unless its build is cached. */
   TwoReleaseDeployment(OperationsLab lab, EarlierRelease oldRelease) {
     this.lab = lab;
-    this.oldRelease = oldRelease;
     this.oldProgram = oldRelease.build();
   }
 
@@ -76,19 +77,28 @@ final class TwoReleaseDeployment {
     Path bundles = lab.file(SITE1, "mpp-bundles");
     SITE_NAMES.forEach(
         (host, site) -> {
-          installConfig(host, " '%s'".formatted(bundles.resolve("hosts/" + site)));
+          Path bundle = bundles.resolve("hosts/" + site);
+          shortenHoldDown(bundle.resolve("mpp.yml"));
+          installConfig(host, " '%s'".formatted(bundle));
           SystemCommands.run(
               "cp",
               "-aT",
               bundles.resolve("operator").toString(),
               lab.file(host, ".mpp").toString());
         });
-    prepare(Release.OLD);
+    run(Release.OLD, SITE1, "mpp mysql prepare --all" + ADMIN, 0);
     SITE_NAMES.keySet().forEach(host -> startNode(Release.OLD, host, " --bootstrap"));
     awaitStatus(OBSERVING);
     run(Release.OLD, SITE1, "mpp service manage --reason adopted", 0);
     List.of(SITE1, SITE2).forEach(host -> installConfig(host, ""));
     awaitStatus(OK);
+  }
+
+  private static void shortenHoldDown(Path config) {
+    String text = UncheckedIo.read(config);
+    String shortened = text.replace("\n    rpo: ", "\n    hold-down: 5s\n    rpo: ");
+    assertNotEquals(text, shortened, "mpp init writes the key rpo");
+    UncheckedIo.get(() -> Files.writeString(config, shortened));
   }
 
   private void installConfig(Host host, String arguments) {
@@ -97,7 +107,7 @@ final class TwoReleaseDeployment {
 
   /** Installs the release's {@code mpp} schema on both servers. */
   void prepare(Release release) {
-    String option = release == Release.OLD ? oldRelease.downgradeOption() : "";
+    String option = release == Release.OLD ? " --allow-downgrade" : "";
     run(release, SITE1, "mpp mysql prepare --all" + option + ADMIN, 0);
   }
 
@@ -116,10 +126,19 @@ final class TwoReleaseDeployment {
     OperationsLab.await(
         "the node has exited", () -> !previous.isAlive() || !restart.process().isAlive());
     if (!previous.isAlive()) {
-      startNode(release, host, "");
+      startNode(release, host);
     }
     lab.finish(restart, 0);
     assertEquals(10, previous.exitCode(), "the exit status that asks for a restart");
+  }
+
+  /** Stops the node as {@code systemctl stop} does. */
+  void stopNode(Host host) {
+    Objects.requireNonNull(nodes.remove(host)).process().stop(OperationsLab.TIMEOUT);
+  }
+
+  void startNode(Release release, Host host) {
+    startNode(release, host, "");
   }
 
   private void startNode(Release release, Host host, String options) {
@@ -131,16 +150,14 @@ final class TwoReleaseDeployment {
     run(release, from, "mpp switchover --reason upgrade --to " + SITE_NAMES.get(to), 0);
   }
 
-  /** Waits until a former ACTIVE server replicates, and then shortens its hold-down period. */
-  void awaitRejoin(Host host) {
+  /** Waits until the host's server replicates. */
+  void awaitReplication(Host host) {
     await(
         host + " replicates",
         () ->
             Stream.of("Slave_IO_Running", "Slave_SQL_Running")
                 .allMatch(
                     thread -> lab.server(host).replicaStatus(thread).orElse("").equals("Yes")));
-    // If the command is refused, the period ends by itself.
-    run(Release.OLD, host, "mpp recover --reason rejoined " + host.address + ":3306", 1);
   }
 
   /** Waits until the new release's features are active, which ends the upgrade. */
@@ -157,23 +174,28 @@ final class TwoReleaseDeployment {
   }
 
   /**
-   * Waits until the report of {@code mpp ready} contains all texts. The nodes repeat their checks
-   * every 10 s, so only a text can show that they have seen a change.
+   * Repeats the command until its output contains all texts. The nodes repeat their readiness
+   * checks every 10 s, so only a text can show that they have seen a change.
    */
-  void awaitReadinessReport(Release release, Host host, String... texts) {
+  void awaitOutput(Release release, Host host, String command, String... texts) {
     await(
-        "mpp ready reports " + List.of(texts),
+        command + " reports " + List.of(texts),
         () -> {
-          String report = query(release, host, "mpp ready").replaceAll("\\s+", " ");
-          return Stream.of(texts).allMatch(report::contains);
+          String output = query(release, host, command).replaceAll("\\s+", " ");
+          return Stream.of(texts).allMatch(output::contains);
         });
   }
 
   /** Returns a command's output, whatever its exit status. */
-  private String query(Release release, Host host, String command) {
+  String query(Release release, Host host, String command) {
     Invocation query = start(release, host, command);
     assertTrue(query.process().awaitExit(OperationsLab.TIMEOUT), command + " exits");
     return UncheckedIo.read(query.log());
+  }
+
+  /** Returns what the host's running node has logged. */
+  String readLog(Host host) {
+    return UncheckedIo.read(Objects.requireNonNull(nodes.get(host)).log());
   }
 
   /** Waits until all nodes report the status. */

@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * The application of {@link UpgradeIT}: writers that follow DNS, and a scheduled event. All checks
- * query the servers and the writers, not MPP. Used by one thread.
+ * The application of {@link UpgradeScenario}: writers that follow DNS, and a scheduled event. All
+ * checks query the servers and the writers, not MPP. Used by one thread.
  */
 final class UpgradeApplication implements AutoCloseable {
   private static final List<Host> SERVERS = List.of(SITE1, SITE2);

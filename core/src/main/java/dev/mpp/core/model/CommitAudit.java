@@ -2,6 +2,7 @@ package dev.mpp.core.model;
 
 import dev.mpp.core.Buildable;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What a site observed about the acknowledged commits of one of its servers while that server was
@@ -35,15 +36,53 @@ public record CommitAudit(
   /**
    * The end of the server's term as ACTIVE.
    *
-   * @param position what the server had executed when it was first seen read-only
+   * @param position what the server had executed when it was first seen read-only, or {@code
+   *     unprotected} if the audit {@linkplain #concludeUnexplained covers no commit}
    * @param protection the finding for the commits between {@code unprotected} and that position
    */
   public record Conclusion(GtidSet position, Protection protection) {}
 
-  /** Returns the audit of a server of which only the final position is known. */
-  public static CommitAudit unobserved(ServerAddress server, GtidSet position) {
-    return new CommitAudit(server, GtidSet.parse(""), 0, Protection.UNVERIFIED, Optional.empty())
-        .conclude(position, Protection.UNVERIFIED);
+  /**
+   * Returns the audit of a server that was not observed while it was ACTIVE. Any commit without an
+   * ACK that the server has counted may belong to that term.
+   *
+   * @param position what the server had executed when it was first seen read-only
+   */
+  public static CommitAudit unobserved(ServerAddress server, GtidSet position, ServerFacts facts) {
+    var open =
+        new CommitAudit(server, GtidSet.parse(""), 0, Protection.UNVERIFIED, Optional.empty());
+    boolean explained = facts.deadMan().releasedBeforeFence().equals(OptionalLong.of(0));
+    return open.hasCountRisen(facts) && !explained
+        ? open.concludeUnexplained()
+        : open.conclude(position, Protection.UNVERIFIED);
+  }
+
+  /**
+   * Returns whether the server has counted a commit without an ACK since this audit's poll. A
+   * restart and {@code FLUSH STATUS} reset the count, so a lower count other than 0 has risen too.
+   *
+   * <p>On MySQL the count is evidence only while semi-sync is enabled. A fence disables semi-sync
+   * to end the waiting commits of killed clients, and the server keeps no record of that fence.
+   */
+  public boolean hasCountRisen(ServerFacts facts) {
+    long count = facts.semiSync().releasedCommits();
+    return count != 0
+        && count != releasedCommits
+        && (facts.isMariaDb() || facts.semiSync().sourceEnabled());
+  }
+
+  /**
+   * Returns a copy for a server whose count has risen, either by a fence that left no record or by
+   * a commit that a client saw succeed. The conclusion covers no commit, so the verdict on every
+   * errant commit of a client is "unknown".
+   */
+  public CommitAudit concludeUnexplained() {
+    return conclude(unprotected, Protection.UNVERIFIED);
+  }
+
+  /** Returns whether the conclusion is that of {@link #concludeUnexplained}. */
+  public boolean isUnexplained() {
+    return equals(concludeUnexplained());
   }
 
   /** Returns a copy with that conclusion. */

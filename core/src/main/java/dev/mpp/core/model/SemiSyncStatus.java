@@ -19,7 +19,8 @@ import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
  * @param acknowledging whether {@code replicaEnabled} is true now or was when the current
  *     connection was made
  * @param releasedCommits commits that completed without an ACK ({@code
- *     Rpl_semi_sync_source_no_tx}); read only while {@code sourceEnabled}
+ *     Rpl_semi_sync_source_no_tx}); read only while {@code sourceEnabled}, and on a read-only
+ *     MariaDB server that does not replicate
  * @param ackWaits how long commits have waited for ACKs; read only while {@code sourceEnabled}
  */
 @Buildable

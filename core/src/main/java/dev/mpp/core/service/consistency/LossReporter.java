@@ -51,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * the binary log has not been inspected, or cannot be                 UNCHECKED, UNREADABLE
  * the inspection found only writes of events after a restart          STRAY_WRITES
  * the promotion was not made here, or a client wrote after a fence    UNKNOWN
+ * the count of commits without an ACK rose, and no fence explains it  UNKNOWN
  * the audit verifies every commit of a client                         UNACKNOWLEDGED
  * the inspection found evidence of acknowledged commits               SHUTDOWN, SURVIVED_CRASH
  * the promotion was an automatic failover, or no client committed     UNVERIFIED
@@ -259,7 +260,8 @@ public final class LossReporter {
                   ? audit
                   : CommitAudit.unobserved(
                       server.address(),
-                      firstReportedPositions.getOrDefault(server.address(), position)),
+                      firstReportedPositions.getOrDefault(server.address(), position),
+                      server.requireFacts()),
               evidence.findInspection(server.address(), position).orElse(null),
               position,
               activeExecuted);

@@ -3,6 +3,7 @@ package dev.mpp.core.service.server;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.CommitAudit;
 import dev.mpp.core.model.CommitAudit.Protection;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PollFailure;
 import dev.mpp.core.model.SemiSyncStatus;
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * a higher value than the server's record of the fence are discarded. The audit is stored with the
  * server's persistent state. Event-loop thread only. See docs/concepts/replication.md.
  *
- * <p>Missing evidence never gives the verdict "none lost". The dead-man event records its count
- * only after the kills, because an earlier write would queue behind the pending read_only statement
- * and delay the fence.
+ * <p>Missing evidence never gives the verdict "none lost", and a rise of the count that no fence
+ * explains gives the verdict "unknown". The dead-man event records its count only after the kills,
+ * because an earlier write would queue behind the pending read_only statement and delay the fence.
  */
 public final class CommitAuditor {
   /** More than the attempts of one fence whose kills a poll is likely to see separately. */
@@ -46,6 +47,11 @@ public final class CommitAuditor {
   private boolean missedPoll;
   private boolean mayHaveRestarted;
   private boolean seenWritableWithoutSemiSync;
+
+  /** Whether the last writable poll saw the count rise, so that its position is no upper bound. */
+  private boolean roseAtLastPoll;
+
+  private boolean roseDuringFence;
 
   CommitAuditor(ServerAddress server) {
     this.server = server;
@@ -91,6 +97,8 @@ public final class CommitAuditor {
   public void onWritablePoll(ServerFacts facts) {
     SemiSyncStatus semiSync = facts.semiSync();
     boolean verified = isUnchanged(semiSync);
+    roseAtLastPoll = audit != null && audit.conclusion().isEmpty() && audit.hasCountRisen(facts);
+    roseDuringFence = false;
     trackEarlierAudits(semiSync);
     // A poll reads the position before the counters, so only the next position is an upper bound.
     if (audit == null || !verified || audit.lastInterval() != Protection.VERIFIED) {
@@ -125,11 +133,12 @@ public final class CommitAuditor {
 
   /**
    * Records a poll taken while a fence is pending, which can show that the server restarted
-   * writable.
+   * writable, or a count that a restart resets before the fence ends.
    */
   public void onPollDuringFence(ServerFacts facts) {
     seenWritableWithoutSemiSync |=
         facts.access() == ServerFacts.WriteAccess.ALL && !facts.semiSync().sourceEnabled();
+    roseDuringFence |= audit != null && audit.hasCountRisen(facts);
   }
 
   void onRestart() {
@@ -162,26 +171,42 @@ public final class CommitAuditor {
     if (audit == null) {
       return;
     }
-    CommitAudit.Conclusion conclusion = audit.conclusion().orElse(null);
-    if (conclusion == null) {
-      conclusion = new CommitAudit.Conclusion(facts.executed(), evaluateFence(audit, facts));
+    if (audit.conclusion().isEmpty()) {
+      Protection protection = evaluateFence(audit, facts);
+      audit =
+          protection != Protection.BROKEN && hasUnexplainedRise(audit, facts)
+              ? audit.concludeUnexplained()
+              : audit.conclude(facts.executed(), protection);
     }
-    Protection protection = conclusion.protection();
     OptionalLong recorded = facts.deadMan().releasedBeforeFence();
     if (recorded.isPresent() && !seenWritableWithoutSemiSync) {
-      Optional<CommitAudit> beforeKills =
-          Stream.concat(earlierAudits.stream(), Stream.of(audit))
-              .filter(candidate -> candidate.releasedCommits() == recorded.getAsLong())
-              .findFirst();
-      if (beforeKills.isPresent()) {
-        audit = beforeKills.get();
-        protection = audit.lastInterval();
-      } else if (protection != Protection.VERIFIED
-          && conclusion.position().contains(facts.executed())) {
-        protection = Protection.BROKEN;
-      }
+      audit = applyFenceRecord(audit, recorded.getAsLong(), facts.executed());
     }
-    audit = audit.conclude(conclusion.position(), protection);
+  }
+
+  /** Returns whether the count has risen other than through the kills of this process's fence. */
+  private boolean hasUnexplainedRise(CommitAudit open, ServerFacts facts) {
+    return roseAtLastPoll
+        || (releasedBeforeFence.isEmpty() && (roseDuringFence || open.hasCountRisen(facts)));
+  }
+
+  /** Corrects a conclusion by the count that the server has recorded at its present position. */
+  private CommitAudit applyFenceRecord(CommitAudit concluded, long recorded, GtidSet executed) {
+    CommitAudit.Conclusion end = concluded.conclusion().orElseThrow();
+    GtidSet position = concluded.isUnexplained() ? executed : end.position();
+    CommitAudit beforeKills =
+        Stream.concat(earlierAudits.stream(), Stream.of(concluded))
+            .filter(candidate -> candidate.releasedCommits() == recorded)
+            .findFirst()
+            .orElse(null);
+    if (beforeKills == null) {
+      boolean contradicted = end.protection() != Protection.VERIFIED && position.contains(executed);
+      return contradicted ? concluded.conclude(position, Protection.BROKEN) : concluded;
+    }
+    // A record that already includes the rise does not explain it.
+    return roseAtLastPoll && beforeKills.equals(concluded)
+        ? concluded
+        : beforeKills.conclude(position, beforeKills.lastInterval());
   }
 
   /**

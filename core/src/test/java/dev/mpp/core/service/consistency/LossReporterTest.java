@@ -36,6 +36,8 @@ final class LossReporterTest {
           IN_SYNC,        VERIFIED,   0-1-2, 0-1-8, NO_EVIDENCE,         0-1-9, UNKNOWN
           IN_SYNC,        VERIFIED,   0-1-2, 0-1-8, SURVIVED_CRASH,      0-1-8, UNACKNOWLEDGED
           IN_SYNC,        UNVERIFIED, 0-1-2, 0-1-8, NO_EVIDENCE,         0-1-9, UNKNOWN
+          IN_SYNC,        UNVERIFIED, 0-1-2, 0-1-2, NO_EVIDENCE,         0-1-9, UNKNOWN
+          IN_SYNC,        UNVERIFIED, 0-1-2, 0-1-2, NO_EVIDENCE,         '',    UNVERIFIED
           FINAL_POSITION, UNVERIFIED, 0-1-2, 0-1-9, NO_EVIDENCE,         0-1-9, UNKNOWN
           FINAL_POSITION, UNVERIFIED, 0-1-2, 0-1-9, NO_EVIDENCE,         '',    UNVERIFIED
           NOT_IN_SYNC,    VERIFIED,   0-1-2, 0-1-9, STRAY_WRITES,        '',    UNPROTECTED

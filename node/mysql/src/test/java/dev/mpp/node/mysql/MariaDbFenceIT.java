@@ -291,6 +291,29 @@ class MariaDbFenceIT extends FenceContract {
     }
   }
 
+  /** The client has cancelled the only waiting commit, so the fence has nothing to kill. */
+  @Test
+  void pollShowsCancelledCommitAfterFenceWithoutCountAndWithoutSemiSync() throws Exception {
+    promote();
+    closeLater(new DeadManLockRenewer(server));
+    server.setSemiSyncSource(true);
+    try {
+      long before = server.facts().semiSync().releasedCommits();
+      CompletableFuture<Boolean> commit = startBlockedCommit(client("app"));
+      String waitingId = "SELECT ID FROM information_schema.PROCESSLIST WHERE " + WAITING_FOR_ACK;
+      db.execute("KILL QUERY " + db.queryValue(waitingId));
+      await("the commit has ended", commit::isDone);
+
+      assertEquals(OptionalLong.empty(), server.fence(seconds(30)).releasedBeforeFence());
+      db.execute(DISABLE_SEMI_SYNC);
+      // The first poll after that change still reads all counters.
+      assertEquals(before + 1, server.facts().semiSync().releasedCommits());
+      assertEquals(before + 1, server.facts().semiSync().releasedCommits());
+    } finally {
+      db.execute(DISABLE_SEMI_SYNC);
+    }
+  }
+
   /** The leader is still collecting its group, so no session waits for an ACK yet. */
   @Test
   void fenceReadsCounterBeforeKillingLeaderThatDoesNotWaitYet() throws Exception {

@@ -114,6 +114,13 @@ public record SemiSyncVariables(String sourcePrefix, String replicaPrefix) {
   }
 
   /**
+   * Returns the query for one of the counters of {@link #sourceCountersQuery}, at the same cost.
+   */
+  String releasedCommitsQuery() {
+    return "SHOW GLOBAL STATUS LIKE '" + sourcePrefix + "_no_tx'";
+  }
+
+  /**
    * Returns the query for whether the replica's current connection sends ACKs. It is as expensive
    * as {@link #sourceCountersQuery}.
    */

@@ -290,6 +290,11 @@ public final class ServerPoller {
         && readOnly
         && source.filter(ReplicationChannel::isIoThreadStarted).isEmpty()) {
       row.putAll(readFenceRecord(connection));
+      if (!semiSyncSource) {
+        // The loss report needs this count even if semi-sync was disabled after the fence.
+        var released = Rows.queryRows(connection, semiSyncVariables.releasedCommitsQuery());
+        counters = Stream.concat(counters.stream(), released.stream()).toList();
+      }
     }
     ServerFacts facts =
         toFacts(row, source, counters)

@@ -42,13 +42,11 @@
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <test.jvm>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</test.jvm>
     <!-- JUnit tag expression that selects the tests. docs/testing.md describes the tags. -->
-    <test.tags>!nightly &amp; !benchmark</test.tags>
-    <!-- ./mpp test selects a level with these. The short level consists of the unit tests and the tests tagged "smoke". -->
+    <test.tags>!soak &amp; !benchmark</test.tags>
+    <!-- ./mpp test sets one of these if a part has only unit tests, or only integration tests. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
     <skip.unit.tests>${skipTests}</skip.unit.tests>
-    <skip.smoke.tests>${skipITs}</skip.smoke.tests>
-    <skip.long.tests>${skipITs}</skip.long.tests>
     <!-- Whether a module's build continues after a failed unit test. ./mpp test then finds the failure in the reports. -->
     <continue.after.failure>false</continue.after.failure>
     <!-- Number of test JVMs per module. Integration tests mostly wait for servers, so more of them can share the CPUs. -->
@@ -474,26 +472,13 @@
         </configuration>
         <executions>
           <execution>
-            <!-- The short set on real servers, which needs no root privileges and tolerates a busy machine. -->
-            <id>smoke</id>
-            <goals>
-              <goal>integration-test</goal>
-            </goals>
-            <configuration>
-              <skipITs>${skip.smoke.tests}</skipITs>
-              <groups>(${test.tags}) &amp; smoke</groups>
-              <reportsDirectory>${project.build.directory}/failsafe-reports/smoke</reportsDirectory>
-            </configuration>
-          </execution>
-          <execution>
             <!-- Most integration tests. Several classes run at once, and a failure is final. -->
             <id>parallel</id>
             <goals>
               <goal>integration-test</goal>
             </goals>
             <configuration>
-              <skipITs>${skip.long.tests}</skipITs>
-              <groups>(${test.tags}) &amp; !smoke &amp; !safety-deadline &amp; !benchmark &amp; !timing-sensitive</groups>
+              <groups>(${test.tags}) &amp; !safety-deadline &amp; !benchmark &amp; !timing-sensitive</groups>
               <reportsDirectory>${project.build.directory}/failsafe-reports/parallel</reportsDirectory>
               <forkCount>${integration.forks}</forkCount>
             </configuration>
@@ -505,8 +490,7 @@
               <goal>integration-test</goal>
             </goals>
             <configuration>
-              <skipITs>${skip.long.tests}</skipITs>
-              <groups>(${test.tags}) &amp; !smoke &amp; (safety-deadline | benchmark)</groups>
+              <groups>(${test.tags}) &amp; (safety-deadline | benchmark)</groups>
               <reportsDirectory>${project.build.directory}/failsafe-reports/exclusive</reportsDirectory>
               <forkCount>1</forkCount>
             </configuration>
@@ -518,8 +502,7 @@
               <goal>integration-test</goal>
             </goals>
             <configuration>
-              <skipITs>${skip.long.tests}</skipITs>
-              <groups>(${test.tags}) &amp; !smoke &amp; timing-sensitive &amp; !safety-deadline &amp; !benchmark</groups>
+              <groups>(${test.tags}) &amp; timing-sensitive &amp; !safety-deadline &amp; !benchmark</groups>
               <reportsDirectory>${project.build.directory}/failsafe-reports/timing-sensitive</reportsDirectory>
               <rerunFailingTestsCount>1</rerunFailingTestsCount>
             </configuration>
@@ -656,15 +639,6 @@
           </plugins>
         </pluginManagement>
       </build>
-    </profile>
-    <profile>
-      <!-- Adds the tests tagged "nightly" or "benchmark". -->
-      <id>nightly</id>
-      <properties>
-        <test.tags>any() | none()</test.tags>
-        <seeds.times>4</seeds.times>
-        <integration.forks>2</integration.forks>
-      </properties>
     </profile>
     <profile>
       <!-- All modules append to one file, so that a report includes the tests of other modules. -->

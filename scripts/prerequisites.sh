@@ -84,7 +84,7 @@ require_mariadb() {
   require_program mariadb-dump mariadb-client mariadb
 }
 
-# The demo and the short tests need one server and prefer MariaDB. conda-forge has no MariaDB server, so a user who is
+# The demo and the default tests need one server and prefer MariaDB. conda-forge has no MariaDB server, so a user who is
 # not root gets MySQL from there.
 require_any_server() {
   if has_program mariadbd; then
@@ -116,7 +116,7 @@ demo_mysql_directory() {
 }
 
 require_test_mysql() {
-  local remedy="micromamba create -p DIR -c conda-forge mysql-server=8.4 && ./mpp test --full -Dmpp.mysql.base=DIR"
+  local remedy="micromamba create -p DIR -c conda-forge mysql-server=8.4 && ./mpp test --part NAME -Dmpp.mysql.base=DIR"
   if [[ -e $cached_mysql/complete ]] || has_micromamba; then
     require_cached_mysql
   elif [[ $(mysqld --version 2>/dev/null || echo MariaDB) != *MariaDB* ]]; then
@@ -129,8 +129,18 @@ require_test_mysql() {
   fi
 }
 
+# For deployments in network namespaces.
+require_network_tools() {
+  require_program setpriv util-linux util-linux
+  require_program ps procps procps-ng
+  require_program openssl openssl openssl
+  require_program ip iproute2 iproute
+  require_program nft nftables nftables
+}
+
 require_test_tools() {
   require_mariadb
+  require_network_tools
   compgen -G "/usr/lib*/galera*/libgalera_smm.so" >/dev/null || add_package galera-4 galera
   compgen -G "/usr/lib*/faketime" >/dev/null || compgen -G "/usr/lib/*/faketime" >/dev/null ||
     add_package libfaketime libfaketime
@@ -139,12 +149,7 @@ require_test_tools() {
   require_program ssh openssh-client openssh-clients
   require_program sshd openssh-server openssh-server ssh
   require_program ansible-playbook ansible-core ansible-core
-  require_program setpriv util-linux util-linux
-  require_program ps procps procps-ng
   require_program curl curl curl
-  require_program openssl openssl openssl
-  require_program ip iproute2 iproute
-  require_program nft nftables nftables
   require_program mkfs.ext4 e2fsprogs e2fsprogs
   require_program haproxy haproxy haproxy haproxy
   require_program keepalived keepalived keepalived keepalived
@@ -297,4 +302,5 @@ install_missing() {
     # shellcheck disable=SC2086 # an entry is a list of words
     install_conda_environment $environment
   done
+  system_packages=() unwanted_services=() conda_environments=() needs_haproxy_3='' needs_mariadb_plugins=''
 }

@@ -3,5 +3,5 @@
 # /usr/bin/chromium, free demo addresses and an otherwise idle machine.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
-./mvnw -q -Pnightly test -pl chaos-tests/lab -am -Dtest='DashboardPictures#firstPaint' |
+./mvnw -q -Pbrowser test -pl chaos-tests/lab -am -Dtest='DashboardPictures#firstPaint' |
   grep 'first paint'

@@ -155,7 +155,7 @@
     </profile>
     <profile>
       <!-- Adds the browser driver for the dashboard tests, a download of 200 MB. -->
-      <id>nightly</id>
+      <id>browser</id>
       <dependencies>
         <dependency>
           <groupId>com.microsoft.playwright</groupId>

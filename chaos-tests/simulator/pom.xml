@@ -48,14 +48,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>nightly</id>
-      <properties>
-        <!-- Simulations run long enough to benefit from the optimizing compiler. -->
-        <test.compiler />
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +24,6 @@ class CompatibilityIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("nightly")
   void passesOnServerThatReportsUntestedSeries() throws Exception {
     JsonNode report = run("version=5.5.5-12.3.2-MariaDB", 0);
     assertEquals(Collections.nCopies(8, "PASS"), report.findValuesAsText("outcome"));

@@ -12,7 +12,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the demo's network faults through its relays, with the demo's independent checker. */
-@Tag("nightly")
 @Tag("safety-deadline")
 class DemoIsolationIT {
   @ParameterizedTest

@@ -25,7 +25,7 @@ final class LocalPoolTest {
   }
 
   @Test
-  @Tag("nightly")
+  @Tag("soak")
   void respectsWriterLimitWithMoreSeeds() {
     runSeeds(4 * SEEDS);
   }

@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -45,7 +44,6 @@ final class ApplicationDataIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void noNodeRevealsRowThatStoppedMySqlReplication() throws Exception {
     assertNoNodeRevealsRow(false);
   }

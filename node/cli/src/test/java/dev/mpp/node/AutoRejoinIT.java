@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests automatic rejoin after a crash, with a real node and two real servers. */
@@ -38,7 +37,6 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
 
   /** Without {@code init-rpl-role}, recovery keeps a commit that may have been acknowledged. */
   @Test
-  @Tag("nightly")
   void waitsForOperatorWhenCommitSurvivesCrashOfMariaDb() throws Exception {
     ServerProcess old =
         crashAndRestartActive(
@@ -127,7 +125,6 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void givesCommandInsteadOfWaitingAfterRefusal() throws Exception {
     strandedStatement = "SET binlog_row_image = MINIMAL; UPDATE app.t SET v = 4711";
     ServerProcess first = register(MySqlProcess.start(63));
@@ -159,7 +156,6 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
 
   /** A row that differs from the binary log lets each attempt fail after its export. */
   @Test
-  @Tag("nightly")
   void attemptsShareOneExport() throws Exception {
     ServerProcess old =
         crashAndRestartActive(register(MySqlProcess.start(63)), register(MySqlProcess.start(64)));

@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
@@ -39,7 +38,6 @@ final class DebeziumIT extends AdoptedServiceTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void followsMariaDbThroughCrashReseedAndSwitchBack() throws Exception {
     adoptAndSwitchOver(MariaDbProcess.start(83, "--ssl"), MariaDbProcess.start(84, "--ssl"));
     crashWhileReaderIsAhead();
@@ -54,7 +52,6 @@ final class DebeziumIT extends AdoptedServiceTestBase {
   }
 
   @Test
-  @Tag("nightly")
   @EnabledIf("dev.mpp.node.mysql.MySqlProcess#isInstalledOrRequired")
   void followsMySqlThroughCrashReseedAndSwitchBack() throws Exception {
     adoptAndSwitchOver(MySqlProcess.start(83), MySqlProcess.start(84));

@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.Random;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.Test;
  * HTTP/2 abuse. The node requires no certificates, so attackers get as far as possible. The HTTPS
  * port is attacked both without and after a TLS handshake.
  */
-@Tag("nightly")
 class HostileClientsIT extends LoopbackSitesTestBase {
   private static final String NODE_ADDRESS = "127.0.1.1";
   private static final long ATTACK_TIMEOUT_NANOS = 15_000_000_000L;

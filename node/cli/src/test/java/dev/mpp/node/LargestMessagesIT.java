@@ -30,7 +30,6 @@ import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.apache.ratis.proto.grpc.RaftClientProtocolServiceGrpc;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,7 +38,6 @@ import org.junit.jupiter.api.Test;
  * operator; the standby instance port is not covered. The node has a 192 MB heap and must survive
  * and keep its role. Use {@code -Dmpp.flood=60} to run for a minute.
  */
-@Tag("nightly")
 class LargestMessagesIT extends LoopbackSitesTestBase {
   /** Longer than a lease. */
   private static final Duration FLOOD_DURATION =

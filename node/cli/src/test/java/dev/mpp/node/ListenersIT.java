@@ -20,14 +20,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.awaitility.core.ConditionTimeoutException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the tables in docs/concepts/security.md match the ports that a running node listens
  * on and connects to.
  */
-@Tag("nightly")
 class ListenersIT extends LoopbackSitesTestBase {
   private static final Path DOCUMENT = Path.of("../../docs/concepts/security.md");
   private static final String NODE_ADDRESS = "127.0.1.1";

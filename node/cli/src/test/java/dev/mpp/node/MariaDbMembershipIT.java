@@ -5,7 +5,6 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import org.junit.jupiter.api.Tag;
 
 /** Runs {@link MembershipContract} against MariaDB. */
-@Tag("nightly")
 @Tag("safety-deadline")
 class MariaDbMembershipIT extends MembershipContract {
   @Override

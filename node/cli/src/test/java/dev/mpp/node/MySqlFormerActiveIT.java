@@ -3,7 +3,6 @@ package dev.mpp.node;
 import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.WithMySql;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,14 +18,12 @@ class MySqlFormerActiveIT extends FormerActiveContract {
 
   @Override
   @Test
-  @Tag("nightly")
   void detectsErrantTransactionsDuringReconnect() throws Exception {
     super.detectsErrantTransactionsDuringReconnect();
   }
 
   @Override
   @Test
-  @Tag("nightly")
   void detectsErrantTransactionsAfterCleanRejoin() throws Exception {
     super.detectsErrantTransactionsAfterCleanRejoin();
   }

@@ -3,11 +3,9 @@ package dev.mpp.node;
 import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.WithMySql;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import org.junit.jupiter.api.Tag;
 
 /** Runs {@link PoolChangeContract} against MySQL. */
 @WithMySql
-@Tag("nightly")
 class MySqlPoolChangeIT extends PoolChangeContract {
   @Override
   ServerProcess startPrepared(int id) throws Exception {

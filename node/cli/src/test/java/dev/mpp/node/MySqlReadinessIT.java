@@ -3,11 +3,9 @@ package dev.mpp.node;
 import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.WithMySql;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import org.junit.jupiter.api.Tag;
 
 /** Runs {@link ReadinessContract} against MySQL. */
 @WithMySql
-@Tag("nightly")
 class MySqlReadinessIT extends ReadinessContract {
   @Override
   ServerProcess startServer(int id, String... options) throws Exception {

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -72,7 +71,6 @@ class NodeShutdownIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void sigtermExitsCleanlyDuringAndAfterStartup() throws Exception {
     Path file = writeWitnessConfig();
     assertCleanExitOnSigterm(startAndAwait(file, () -> Files.exists(dir.resolve("data/w"))));

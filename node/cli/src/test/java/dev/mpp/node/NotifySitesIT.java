@@ -16,14 +16,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests notifications with two sites and a witness when the ACTIVE site, which would normally send
  * them, is killed.
  */
-@Tag("nightly")
 class NotifySitesIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Pattern APPLIED = Pattern.compile("applied index (\\d+)");

@@ -17,14 +17,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Takes a primary and its replica from observed to managed to released under continuous writes, and
  * kills and restarts every MPP process. No write may fail.
  */
-@Tag("nightly")
 class ObservedSitesIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(240);
   private static final String SERVICE = "mysql.eraser.test";

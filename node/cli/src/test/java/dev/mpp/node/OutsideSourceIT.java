@@ -19,14 +19,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests role changes of two sites while an outside source keeps writing. The source updates its
  * rows, so a transaction that is skipped or repeated changes the checksum.
  */
-@Tag("nightly")
 final class OutsideSourceIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final String SERVICE = "db.example.com";

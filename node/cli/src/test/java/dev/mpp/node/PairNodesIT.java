@@ -7,11 +7,9 @@ import dev.mpp.cli.CliRunner;
 import dev.mpp.node.mysql.MariaDbProcess;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests solo and pair mode with {@code mpp node} child processes and real servers on loopback. */
-@Tag("nightly")
 class PairNodesIT extends LoopbackSitesTestBase {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(180);
 

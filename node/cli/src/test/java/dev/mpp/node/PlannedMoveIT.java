@@ -50,7 +50,6 @@ final class PlannedMoveIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reportsXaCommitOnReadOnlyMySqlServerAsPossibleLoss() throws Exception {
     start(false);
     prepareXa();
@@ -66,7 +65,6 @@ final class PlannedMoveIT extends LoopbackSitesTestBase {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Tag("nightly")
   void waitsForDdlUnlessServerIsStopping(boolean mariaDb) throws Exception {
     start(mariaDb);
     try (Connection report = active.connectAsApp();
@@ -93,7 +91,6 @@ final class PlannedMoveIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void movesRoleToLocalServerBackToPrimaryAndToOtherSite() throws Exception {
     start(true);
     awaitOutput("switchover --to " + local.address() + " --reason test", "done");

@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -179,7 +178,6 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reportsProblemsThatBothServersShareAndStillFailsOver() throws Exception {
     active.execute("ALTER USER repl@'%' IDENTIFIED BY 'changed'");
     assertReportedEverywhere("REPLICATION", "is not the configured one");
@@ -203,7 +201,6 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
 
   /** The account connects only to the ACTIVE server, so the other site must learn of it. */
   @Test
-  @Tag("nightly")
   void revokesReadOnlyAdminOnEveryServerUnlessPaused() throws Exception {
     assumeTrue(active instanceof MariaDbProcess, "no account bypasses super_read_only");
     String hasPrivilege =
@@ -227,7 +224,6 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
 
   /** The account's first write makes the server errant, so that its polls fail. */
   @Test
-  @Tag("nightly")
   void revokesReadOnlyAdminOnErrantServer() throws Exception {
     assumeTrue(active instanceof MariaDbProcess, "no account bypasses super_read_only");
     String hasPrivilege =
@@ -243,7 +239,6 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void repairsIncompleteSchemaOnRunningStandbyWithoutFencingIt() throws Exception {
     try (ServerSession admin = standby.openAdminSession()) {
       admin.runMaintenance(List.of("DO SLEEP(2); DROP PROCEDURE mpp.arm"));
@@ -260,7 +255,6 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void keepsControlAfterFullDumpIsRestoredOnActiveServer() throws Exception {
     boolean mariaDb = active instanceof MariaDbProcess;
     Path dump = dir.resolve("dump.sql");
@@ -335,7 +329,6 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reportsExternalChannelThatRoleChangeHasStopped() throws Exception {
     ServerProcess source = register(startServer(73));
     boolean mariaDb = active instanceof MariaDbProcess;

@@ -16,14 +16,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that writes resume on the old ACTIVE server when it returns before the standby has applied
  * its backlog (R38), with one real server at each of two sites and the default hold-down.
  */
-@Tag("nightly")
 final class ResumeOnOldServerIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final Duration RESUME_LIMIT = Duration.ofSeconds(15);

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what automatic rejoin does for a standby without a failover, with a real node. */
@@ -38,7 +37,6 @@ final class StandbyHealingIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void healsMySqlStandby() throws Exception {
     start(register(MySqlProcess.start(65)), register(MySqlProcess.start(66)));
     assertHealsEmptiedMemoryTables();
@@ -46,7 +44,6 @@ final class StandbyHealingIT extends LoopbackSitesTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void resumesComparisonAndKeepsWriteOfAdministratorOnMariaDb() throws Exception {
     start(register(MariaDbProcess.start(65, "--ssl")), register(MariaDbProcess.start(66, "--ssl")));
     assertPendingComparisonExcludesStandbyAndResumes();

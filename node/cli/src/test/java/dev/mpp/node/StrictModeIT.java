@@ -14,12 +14,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code semi-sync-strict} with a real node and two real servers. */
-@Tag("nightly")
 final class StrictModeIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
 

@@ -17,13 +17,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests two sites whose former ACTIVE MySQL server completes XA transactions while read-only. */
-@Tag("nightly")
 final class XaRepairIT extends LoopbackSitesTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

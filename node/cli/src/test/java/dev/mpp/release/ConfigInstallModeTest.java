@@ -8,7 +8,6 @@ import dev.mpp.cli.CliResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +31,6 @@ class ConfigInstallModeTest {
 
   /** The command waits 15 s for the node. */
   @Test
-  @Tag("nightly")
   void failsWhileNodeIsDownUntilModeIsStated() throws Exception {
     install(bundle.toString()).assertExit(0);
     Path data = Files.createDirectories(directory.resolve("etc/data/site1"));

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +26,6 @@ class SiteReportSizeTest {
   }
 
   @Test
-  @Tag("nightly")
   void refusesServersThatFillReportWithoutGtidSets() throws Exception {
     assertEquals(Optional.empty(), SiteReportSize.findError(configWith(950, 30)));
     assertContains(

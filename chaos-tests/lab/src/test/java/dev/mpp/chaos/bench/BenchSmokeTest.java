@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.node.POJONode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openjdk.jmh.infra.Blackhole;
 
@@ -50,7 +49,6 @@ class BenchSmokeTest {
   }
 
   @Test
-  @Tag("nightly")
   void pollerCpuBenchmarkReportsAllVariants() throws Exception {
     ObjectNode result = new PollerCpuBenchmark(20, Duration.ofSeconds(2), 10, 1).run();
     for (String metric : List.of("clientPerPoll", "oneConnection", "pollers")) {
@@ -60,7 +58,6 @@ class BenchSmokeTest {
   }
 
   @Test
-  @Tag("nightly")
   void overheadBenchmarkCountsConnectionsAndStatements() throws Exception {
     List<ObjectNode> rows =
         new ServerOverheadBenchmark(Duration.ofSeconds(2)).run(Optional.empty());
@@ -78,7 +75,6 @@ class BenchSmokeTest {
   }
 
   @Test
-  @Tag("nightly")
   void commitIncludesRoundTripOnlyWithRemoteSemiSync() throws Exception {
     List<Boolean> waits =
         CommitBenchmark.run(Optional.empty(), 1).stream()
@@ -88,7 +84,6 @@ class BenchSmokeTest {
   }
 
   @Test
-  @Tag("nightly")
   void fenceBenchmarkVerifiesEachRun() throws Exception {
     JsonNode runs = FenceBenchmark.run(Optional.empty(), 2, 4).path("each");
     assertEquals(2, runs.size());

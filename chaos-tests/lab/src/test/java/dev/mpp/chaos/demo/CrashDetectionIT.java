@@ -22,7 +22,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks on two real sites that lost connections alone are not taken for a crash. */
-@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)

@@ -83,7 +83,7 @@ final class DashboardBrowser implements AutoCloseable {
     assumeTrue(
         DashboardBrowser.class.getResource("/driver/linux/node") != null
             || System.getenv("PLAYWRIGHT_NODEJS_PATH") != null,
-        "the dashboard is not tested: build with -Pnightly, which gets Playwright's driver");
+        "the dashboard is not tested: build with -Pbrowser, which gets Playwright's driver");
     return new DashboardBrowser(
         Playwright.create(
             new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))),

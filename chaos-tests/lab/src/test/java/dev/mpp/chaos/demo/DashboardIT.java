@@ -31,7 +31,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -46,7 +45,6 @@ import picocli.CommandLine;
  */
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(600)
-@Tag("nightly")
 class DashboardIT {
   static final String SERVICE = "db.example.com";
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * measures the load time. This class is not part of any build; run it with:
  *
  * <pre>
- * ./mvnw test -pl chaos-tests/lab -am -Pnightly -Dtest=DashboardPictures
+ * ./mvnw test -pl chaos-tests/lab -am -Pbrowser -Dtest=DashboardPictures
  * </pre>
  */
 class DashboardPictures {

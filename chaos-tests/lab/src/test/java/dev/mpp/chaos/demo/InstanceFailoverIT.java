@@ -33,7 +33,6 @@ import org.junit.jupiter.api.condition.OS;
  * seconds, with the site staying ACTIVE and the client impact described in
  * docs/how-to/nodes-and-sites.md#add-a-standby-instance.
  */
-@Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(600)
 @Tag("safety-deadline")

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * is then killed. The original server must become ACTIVE again, without a change of site or lost
  * rows.
  */
-@Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)
 @Tag("safety-deadline")

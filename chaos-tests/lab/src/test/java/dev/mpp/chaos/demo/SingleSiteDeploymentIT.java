@@ -24,7 +24,6 @@ import org.junit.jupiter.api.condition.OS;
  * Tests a single-site deployment with two real servers and a writer. Killing MPP must not affect
  * clients, and killing the ACTIVE server must cause a failover.
  */
-@Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)
 @Tag("safety-deadline")

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the fleet benchmark with real servers and enough services for selective evaluation. Does not
  * check performance.
  */
-@Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Tag("safety-deadline")
 class FleetIT {

@@ -49,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests network partitions between a site's two instances, with their server on a third host, two
  * witnesses and TLS. Runs real processes in network namespaces and requires root.
  */
-@Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(600)
 @Tag("safety-deadline")

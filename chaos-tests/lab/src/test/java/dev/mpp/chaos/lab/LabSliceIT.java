@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Isolates the ACTIVE site once, as {@code ./mpp chaos} does. Checks only results that are
  * independent of machine load; timing checks are left to the scripts.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 class LabSliceIT {

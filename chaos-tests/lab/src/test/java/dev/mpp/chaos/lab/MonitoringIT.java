@@ -31,7 +31,6 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.awaitility.core.ThrowingRunnable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,7 +78,6 @@ class MonitoringIT {
   }
 
   @Test
-  @Tag("nightly")
   @Timeout(900)
   void dashboardAndAlertsFollowARealDeployment() {
     assumeInstalled("prometheus");

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code ./mpp chaos operations} on each flavor. */
-@Tag("nightly")
 @Tag("safety-deadline")
 @Timeout(600)
 class RoutineOperationsIT {

@@ -20,7 +20,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** Shows on a real deployment that the lab fails a run whose outage no node reports. */
-@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 class UnreportedOutageIT {

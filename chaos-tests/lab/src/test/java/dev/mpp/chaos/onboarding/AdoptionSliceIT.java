@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the basic onboarding scenario of {@code ./mpp chaos onboarding}: MPP adopts a production
  * primary and replica without affecting the application. Timing checks are left to that command.
  */
-@Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(600)
 class AdoptionSliceIT {

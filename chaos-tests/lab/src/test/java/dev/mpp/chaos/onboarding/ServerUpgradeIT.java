@@ -13,13 +13,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts a managed standby so that it reports an untested series, as after a package upgrade. */
-@Tag("nightly")
 @Timeout(600)
 class ServerUpgradeIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

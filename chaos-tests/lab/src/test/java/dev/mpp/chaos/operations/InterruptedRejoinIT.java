@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * would. Each rejoin is interrupted repeatedly, one step later each time, and must complete without
  * an operator.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @Timeout(2400)
 class InterruptedRejoinIT {

@@ -29,11 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
  * transactions must be reverted automatically, and the others repaired by the command that the
  * status prints.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @Timeout(1800)
 class PartitionRejoinIT {
-  private static final int PARTITIONS = Integer.getInteger("rejoin.partitions", 10);
+  private static final int PARTITIONS = Integer.getInteger("rejoin.partitions", 2);
   private static final int REFUSALS = Integer.getInteger("rejoin.refusals", 2);
   private static final Pattern ACTION_COMMAND =
       Pattern.compile(

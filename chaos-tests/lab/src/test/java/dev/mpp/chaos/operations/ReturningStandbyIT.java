@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Crashes the ACTIVE server 10 s after the standby has resumed replicating, long before its default
  * hold-down ends. The crashed server is the returning standby of the next round.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @Timeout(900)
 class ReturningStandbyIT {

@@ -47,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Injects faults while a real HAProxy holds traffic. The drain deadline and the targets' timeouts
  * are longer than the waits of these tests, so a test fails if MPP recovers only by timing out.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

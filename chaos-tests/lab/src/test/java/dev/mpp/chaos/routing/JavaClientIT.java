@@ -54,7 +54,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the client library against real nodes and servers, which all tests share. */
-@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

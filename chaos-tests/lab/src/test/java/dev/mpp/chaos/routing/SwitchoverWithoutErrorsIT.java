@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs planned switchovers while applications write through HAProxy and the Java library. A control
  * route without a drain must fail, which proves that the load would notice an undrained switchover.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(900)

@@ -31,7 +31,7 @@ final class LeaseSimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
-  @Tag("nightly")
+  @Tag("soak")
   void staysSafeAcrossManySeeds(int sites) {
     // Each day has its own range. A failure names the command that repeats its seed.
     assertSeedsPass(
@@ -40,7 +40,6 @@ final class LeaseSimulationTest {
 
   /** A site with two instances yielded leadership every 5 s to a witness without a quorum. */
   @Test
-  @Tag("nightly")
   void keepsLeadershipWhenNoOtherMemberHasQuorum() {
     assertSeedsPass(5, 7_100_039, 1);
   }

@@ -25,7 +25,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates two regions of two sites and a witness, with the default hold-down. See rule R19. */
@@ -178,7 +177,6 @@ final class RegionSimulationTest {
   }
 
   @Test
-  @Tag("nightly")
   void failoverStaysInRegion() {
     scenarios.crashActiveServer(active);
     assertTrue(active.sendsAcksTo(nearby), this::traceText);
@@ -191,21 +189,18 @@ final class RegionSimulationTest {
   }
 
   @Test
-  @Tag("nightly")
   void partitionBetweenRegionsPromotesNothing() {
     scenarios.cutLongLink(active);
     assertTrue(nearby.sendsAcksTo(active), this::traceText);
   }
 
   @Test
-  @Tag("nightly")
   void isolatedRegionHandsOver() {
     scenarios.isolateActiveRegion(active);
     assertTrue(ackChecker.hasRegionalAcks(), this::traceText);
   }
 
   @Test
-  @Tag("nightly")
   void forcedTakeoverTakesAcksFromItsOwnRegion() {
     scenarios.loseActiveRegion(active);
     assertTrue(ackChecker.hasRegionalAcks(), this::traceText);

@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,7 +61,6 @@ final class ServiceRoleTest {
   }
 
   @Test
-  @Tag("nightly")
   void simulationCoversRareTransitions() {
     assertTransitionsCovered(Set.of(), 20_000);
   }

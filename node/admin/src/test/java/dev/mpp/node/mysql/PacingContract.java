@@ -15,7 +15,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a real server delays commits on request, and that the delay always ends. */
@@ -137,7 +136,6 @@ abstract class PacingContract extends RealServerTestBase {
   }
 
   /** MySQL runs no more events after this fence. */
-  @Tag("nightly")
   @Test
   void removesDelayWhenDeadManSwitchFences() throws Exception {
     renewals.close();
@@ -146,7 +144,6 @@ abstract class PacingContract extends RealServerTestBase {
     awaitOwnSettings();
   }
 
-  @Tag("nightly")
   @Test
   void ignoresSavedSettingsAfterRestart() throws Exception {
     db.kill();
@@ -157,7 +154,6 @@ abstract class PacingContract extends RealServerTestBase {
     assertEquals(configured, settings());
   }
 
-  @Tag("nightly")
   @Test
   void reportsMissingProcedure() throws Exception {
     db.executeUnlogged("DROP PROCEDURE mpp.pace_commits");

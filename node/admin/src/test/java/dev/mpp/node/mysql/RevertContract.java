@@ -63,7 +63,7 @@ abstract class RevertContract extends RevertTestBase {
 
   /** {@code -Drevert.from} and {@code -Drevert.cases} select the seeds. */
   @Test
-  @Tag("nightly")
+  @Tag("soak")
   void manyGeneratedCasesAreRevertedExactlyOrRefused() throws Exception {
     // TLS handshakes would take most of the time.
     account = ServerProcess.ROOT.withEncryption(ConnectionSecurity.unencrypted());
@@ -173,7 +173,6 @@ abstract class RevertContract extends RevertTestBase {
 
   /** The event, the statement that undoes it and the compared row each need several packets. */
   @Test
-  @Tag("nightly")
   void revertsRowLargerThanOnePacket() throws Exception {
     for (var server : List.of(first, second)) {
       server.execute("SET GLOBAL max_allowed_packet = 67108864");

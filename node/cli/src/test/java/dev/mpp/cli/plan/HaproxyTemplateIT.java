@@ -20,7 +20,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -181,7 +180,6 @@ final class HaproxyTemplateIT {
     awaitWriters("DOWN, UP");
   }
 
-  @Tag("nightly")
   @ParameterizedTest
   @MethodSource("programs")
   void sendsNoWriteToStandbyAfterStartWithoutStateFile(Path program) throws Exception {
@@ -191,7 +189,6 @@ final class HaproxyTemplateIT {
   }
 
   /** Runs in its own network namespace, with one idle session and one that sends a request. */
-  @Tag("nightly")
   @ParameterizedTest
   @MethodSource("programs")
   void oldProcessClosesSessionsToVanishedHost(Path program) throws Exception {

@@ -96,7 +96,6 @@ class GaleraIT {
   }
 
   @Test
-  @Tag("nightly")
   void clientsFollowWriterAtOneSite() throws Exception {
     deploy(1, "");
     mpp.run(1, "switchover --reason test --to " + cluster.address(cluster.host(3))).assertExit(0);
@@ -111,7 +110,6 @@ class GaleraIT {
   }
 
   @Test
-  @Tag("nightly")
   @Tag("safety-deadline")
   void clientsFollowWriterAcrossSites() throws Exception {
     deploy(
@@ -134,7 +132,6 @@ class GaleraIT {
   }
 
   @Test
-  @Tag("nightly")
   void refusesMemberThatWasBootstrappedSeparately() throws Exception {
     deploy(1, "");
     String stray = cluster.host(1);
@@ -157,7 +154,6 @@ class GaleraIT {
   }
 
   @Test
-  @Tag("nightly")
   void holdsRoutingAfterBootstrapFromOutdatedMember() throws Exception {
     deploy(
         3, "--site site1=%s --site site2=%s --site site3=%s".formatted(cluster.hosts().toArray()));
@@ -225,7 +221,6 @@ class GaleraIT {
   }
 
   @Test
-  @Tag("nightly")
   void reportsExhaustedConnectionsAndTestsNodeLogins() throws Exception {
     deploy(1, "");
     mpp.run(1, "mysql check --verbose --config " + mpp.config(1))

@@ -21,7 +21,6 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,7 +91,6 @@ abstract class DiskContract extends RealServerTestBase {
    * read-only file system.
    */
   @Test
-  @Tag("nightly")
   void detectsWriteBlockersOnIdleStandby() throws Exception {
     String image = dir.resolve("image").toString();
     assumeTrue(
@@ -152,7 +150,6 @@ abstract class DiskContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reportsFrozenDiskUntilItThaws() throws Exception {
     String image = dir.resolve("image").toString();
     assumeTrue(

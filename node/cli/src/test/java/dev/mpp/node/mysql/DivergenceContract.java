@@ -70,7 +70,6 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -476,7 +475,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
 
   /** The archive has an event that needs two packets, and ends with errant transactions. */
   @Test
-  @Tag("nightly")
   void backupIsRecoverableWhenActiveLogsStartLater() throws Exception {
     first.execute("SET GLOBAL max_allowed_packet = 67108864");
     second.execute("SET GLOBAL max_allowed_packet = 67108864");
@@ -509,7 +507,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("nightly")
   void backupIsRecoverableAfterUnattendedRejoin(boolean activeLogsStartLater) throws Exception {
     var backup = new BackupFixture(dir, first);
     first.execute("UPDATE app.locks SET v = v + 1");
@@ -531,7 +528,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
 
   /** A restored MariaDB server does not record that its binary logs lack the earlier history. */
   @Test
-  @Tag("nightly")
   void archiveIsNeededAfterRestoreOfActiveServerAndCanBeWaived() throws Exception {
     if (mariaDb) {
       second.execute("RESET MASTER");
@@ -549,7 +545,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reseedArchivesWhatIsReadableWhenActiveLogsExpireSooner() throws Exception {
     first.execute("SET GLOBAL binlog_expire_logs_seconds = 864000");
     second.execute("SET GLOBAL binlog_expire_logs_seconds = 86400");
@@ -590,7 +585,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   /** A MariaDB promotion skips only a million numbers, and only in the default domain. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("nightly")
   void reservesGtidsAndWarnsAboutExternalReplicaThatHasTheRows(boolean reseeds) throws Exception {
     ServerProcess external = startPrepared(3, serverOption());
     ServerProcess.trustServers(dir, List.of(external.address()));
@@ -625,7 +619,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reseedReservesNothingWhileAnotherServerHasTheRows() throws Exception {
     assumeTrue(!mariaDb, "the other server still looks errant after a skip on MariaDB");
     ServerProcess third = startPrepared(3, serverOption());
@@ -779,7 +772,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   /** Runs the commands of the Action line, before and after an automatic rejoin was refused. */
   @ParameterizedTest
   @EnumSource(names = {"ERRANT_TRANSACTIONS", "AUTO_REJOIN_REFUSED"})
-  @Tag("nightly")
   void printedCommandRepairsServerWhoseRevertIsRolledBack(FaultCode code) throws Exception {
     diverge("INSERT INTO app.t (v) VALUES (102)");
     first.executeLocally("DELETE FROM app.t WHERE v = 100");
@@ -1106,7 +1098,6 @@ abstract class DivergenceContract extends RealServerPairTestBase {
 
   /** The replica has all that the ACTIVE server had when the comparison began, and then lags. */
   @Test
-  @Tag("nightly")
   void doesNotMistakeReplicationLagForDifferentRows() throws Exception {
     diverge();
     rejoinUnattended(firstManaged.executedGtids(), Verdict.UNACKNOWLEDGED);

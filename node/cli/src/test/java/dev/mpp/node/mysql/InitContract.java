@@ -44,7 +44,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -613,7 +612,6 @@ abstract class InitContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void leavesSourceOfOutsideChannelOutOfThePools() throws Exception {
     startChain(2, true);
     primary.defineChannel("feed", startServer(9, true, true));

@@ -3,14 +3,12 @@ package dev.mpp.node.mysql;
 import dev.mpp.node.mysql.MySqlServer.PollResult;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link DiskContract} against MariaDB. */
 class MariaDbDiskIT extends DiskContract {
   /** A replication status query blocks along with the I/O thread. */
   @Test
-  @Tag("nightly")
   void reportsFullDiskOnStandby() throws Exception {
     Path disk = mountTmpfs();
     ServerProcess source = startPrepared(75);

@@ -15,7 +15,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link CheckAndPrepareContract} against MySQL. */
@@ -157,7 +156,6 @@ class MySqlCheckAndPrepareIT extends CheckAndPrepareContract {
 
   /** MPP holds the dead-man lock and promotes the server while prepare waits for that lock. */
   @Test
-  @Tag("nightly")
   void serverPromotedDuringPrepareStaysWritable() throws Exception {
     ServerProcess db = startPrepared(33);
     Connection manager = closeLater(db.connectAs(MANAGER));

@@ -17,11 +17,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the table of {@link XaCompleter}. Each XA transaction inserts one row with its number. */
-@Tag("nightly")
 @WithMySql
 class MySqlXaCompleterIT extends RealServerPairTestBase {
   private static final String BINARY_XID = "X'00ff275c',X'0a',7";

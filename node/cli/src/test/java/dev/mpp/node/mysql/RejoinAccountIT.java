@@ -18,13 +18,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the life cycle of the account for automatic rejoin. */
-@Tag("nightly")
 final class RejoinAccountIT {
   private static final List<String> USERS = List.of("mpp_rejoin", "mpp_rejoin_remote");
 

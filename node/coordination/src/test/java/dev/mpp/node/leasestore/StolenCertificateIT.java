@@ -66,7 +66,6 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,7 +74,6 @@ import org.junit.jupiter.api.io.TempDir;
  * request to the other two members. The expected results are tabulated in
  * docs/concepts/security.md.
  */
-@Tag("nightly")
 final class StolenCertificateIT {
   private static final Path SECURITY_DOCUMENT = Path.of("../../docs/concepts/security.md");
   private static final Duration TIMEOUT = Duration.ofSeconds(20);

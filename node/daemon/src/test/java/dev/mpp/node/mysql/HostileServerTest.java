@@ -44,7 +44,6 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -220,7 +219,6 @@ class HostileServerTest {
 
   /** Exercises all sessions that MPP keeps open. */
   @Test
-  @Tag("nightly")
   void pollFailsOnEndlessRows() throws Exception {
     HostileServer server = server(AttackStage.POLL, HostileServerTest::sendEndlessRows);
     MySqlServer managedServer = managed(server);

@@ -33,7 +33,7 @@ class JournalKillIT {
   }
 
   @Test
-  @Tag("nightly")
+  @Tag("soak")
   @Timeout(value = 3, unit = TimeUnit.MINUTES)
   void acknowledgedEntriesSurviveManyKills() throws Exception {
     assertSurvivesKills(10);

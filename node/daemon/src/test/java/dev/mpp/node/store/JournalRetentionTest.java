@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,7 +97,6 @@ class JournalRetentionTest {
   }
 
   @Test
-  @Tag("nightly")
   @Timeout(300)
   void prunesJournalJustAboveDefaultSize() throws Exception {
     long limitBytes = 256 << 20;

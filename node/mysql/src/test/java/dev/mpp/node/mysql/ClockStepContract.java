@@ -26,11 +26,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Steps the wall clock of a real server forward, and back to before the server's start. */
-@Tag("nightly")
 abstract class ClockStepContract extends RealServerTestBase {
   ServerProcess db;
   private SteppableClock clock;

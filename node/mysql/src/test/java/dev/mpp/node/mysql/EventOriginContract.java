@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests which events MPP enables, and the rows of {@code mpp.canary} in which it records that. */
@@ -105,7 +104,6 @@ abstract class EventOriginContract extends RealServerPairTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void reportsOutsideEventThatRunsAndRespectsDisabledEventOfDump() throws Exception {
     startService(HEARTBEAT);
     source.execute(createDaily("booking"));

@@ -26,7 +26,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -214,7 +213,6 @@ abstract class FailsafeContract extends RealServerTestBase {
   }
 
   /** Each case changes only one of the counters that could prove that the server was idle. */
-  @Tag("nightly")
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -156,7 +156,6 @@ public abstract class FenceContract extends RealServerTestBase {
 
   /** A pool reconnects at once, while DNS still names the fenced server. */
   @Test
-  @Tag("nightly")
   void deadManKillsIdleSessionsThatConnectAfterItsFence() throws Exception {
     promote();
     server.close();
@@ -294,7 +293,6 @@ public abstract class FenceContract extends RealServerTestBase {
 
   /** On MariaDB, killing a sleeping session right after another one can take 2 s. */
   @RepeatedTest(10)
-  @Tag("nightly")
   @Tag("safety-deadline")
   void fencesDespiteManySleepingSessions() throws Exception {
     promote();
@@ -582,7 +580,6 @@ public abstract class FenceContract extends RealServerTestBase {
    * switch's budget.
    */
   @RepeatedTest(10)
-  @Tag("nightly")
   @Tag("safety-deadline")
   void deadManFencesDespiteManySleepingSessions() throws Exception {
     promote();

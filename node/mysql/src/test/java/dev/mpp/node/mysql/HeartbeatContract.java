@@ -32,7 +32,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests heartbeat commits on a real writable server and the diagnosis of blocked heartbeats. */
@@ -304,7 +303,6 @@ abstract class HeartbeatContract extends RealServerTestBase {
 
   /** The scan of application events, which runs every ten seconds, also reads the canary table. */
   @Test
-  @Tag("nightly")
   void eventScanGivesUpOnLockedTable() throws Exception {
     String waiting =
         "SELECT ID FROM information_schema.PROCESSLIST WHERE USER LIKE 'mpp%'"
@@ -434,7 +432,6 @@ abstract class HeartbeatContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void listsTableLockInsideTransaction() throws Exception {
     db.executeUnlogged("CREATE TABLE app.held (v INT)");
     try (Connection locker = db.connectAsRoot()) {
@@ -446,7 +443,6 @@ abstract class HeartbeatContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void listsSeriesOfNewTablesButNotTemporaryTablesOrTruncate() throws Exception {
     db.execute("CREATE TABLE app.scratch (v INT)");
     try (Connection client = db.connectAsRoot()) {
@@ -467,7 +463,6 @@ abstract class HeartbeatContract extends RealServerTestBase {
 
   /** The flush is that of mysqldump. */
   @Test
-  @Tag("nightly")
   void namesSessionThatBlocksFlushAndWriters() throws Exception {
     db.execute("CREATE TABLE app.queue (v INT); INSERT INTO app.queue VALUES (1)");
     try (Connection report = db.connectAsApp();

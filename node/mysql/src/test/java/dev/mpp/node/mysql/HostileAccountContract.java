@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -248,7 +247,6 @@ abstract class HostileAccountContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void fencesWhenArmedTableWasLockedBeforeFirstRun() throws Exception {
     server.promote(++epoch);
     db.execute("SET GLOBAL event_scheduler = OFF");
@@ -323,7 +321,6 @@ abstract class HostileAccountContract extends RealServerTestBase {
 
   /** An application's event looks like a run of the dead-man event while it is in a procedure. */
   @Test
-  @Tag("nightly")
   void fencesWhileApplicationEventHoldsLockInProcedure() throws Exception {
     assumeTrue(mariaDb, "MySQL's grant tables cannot be locked without blocking the test");
     server.promote(++epoch);

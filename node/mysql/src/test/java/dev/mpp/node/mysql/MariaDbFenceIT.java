@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -208,7 +207,6 @@ class MariaDbFenceIT extends FenceContract {
    * that moment can hit the leader of a group whose other members are still connected.
    */
   @Test
-  @Tag("nightly")
   void deadManAcknowledgesNothingToClientsThatReconnectBetweenAttempts() throws Exception {
     promote();
     db.executeUnlogged("DELETE FROM mpp.armed");
@@ -235,7 +233,6 @@ class MariaDbFenceIT extends FenceContract {
 
   /** The node kills a later commit, and so reads a count that the dead-man switch has raised. */
   @Test
-  @Tag("nightly")
   void recordsCounterFromBeforeDeadManKillsWhenNodeCompletesFence() throws Exception {
     promoteAndDisarm();
     try {

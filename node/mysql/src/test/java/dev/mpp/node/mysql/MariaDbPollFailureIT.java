@@ -7,7 +7,6 @@ import dev.mpp.core.model.PollFailure;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link PollFailureContract} against MariaDB. */
@@ -40,7 +39,6 @@ class MariaDbPollFailureIT extends PollFailureContract {
 
   /** Otherwise the status would say indefinitely that a server with a hung disk is serving. */
   @Test
-  @Tag("nightly")
   void doesNotReportOverloadWhileCommitsStayStalled() throws Exception {
     ServerProcess db = startPrepared(77);
     ManagedServerFixture server = wrap(db.manage(millis(700), millis(500))).awaitReachable();

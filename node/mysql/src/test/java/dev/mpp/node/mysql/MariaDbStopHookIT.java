@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link StopHookContract} against MariaDB, which the hook fences as the node would. */
@@ -32,7 +31,6 @@ class MariaDbStopHookIT extends StopHookContract {
 
   /** The record proves after the restart that no client saw the errant transactions succeed. */
   @Test
-  @Tag("nightly")
   void savesEvidenceForLossReport() throws Exception {
     long before = managed.semiSync().releasedCommits();
     startWaitingCommits("app", "app");
@@ -47,7 +45,6 @@ class MariaDbStopHookIT extends StopHookContract {
   }
 
   @Test
-  @Tag("nightly")
   void leavesServerAloneThatMppHasNotPrepared() throws Exception {
     db.executeUnlogged("DROP DATABASE mpp");
     lockHookAccount();

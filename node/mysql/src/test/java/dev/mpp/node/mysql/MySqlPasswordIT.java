@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +29,6 @@ class MySqlPasswordIT extends PasswordContract {
 
   /** The next regular login probe would run only a minute later. */
   @Test
-  @Tag("nightly")
   void clearsLoginWarningPromptlyAfterFix(@TempDir Path dir) throws Exception {
     server.close();
     db.executeLocally("REPLACE INTO mpp.sources VALUES (1, '127.0.0.1 1')");

@@ -5,13 +5,11 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.StopAccountPlanner;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link StopHookContract} against MySQL, where the hook can only disconnect the clients. */
 @WithMySql
-@Tag("nightly")
 class MySqlStopHookIT extends StopHookContract {
   private Path xSocket;
 

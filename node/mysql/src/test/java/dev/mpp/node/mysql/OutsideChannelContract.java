@@ -118,7 +118,6 @@ abstract class OutsideChannelContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void restartsChannelAndReportsFailure() throws Exception {
     promoteAndConfirm();
     assertRowArrives();
@@ -154,7 +153,6 @@ abstract class OutsideChannelContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void stopsApplierThatWaitsForAckAfterFence() throws Exception {
     managed.preparePromotion();
     setRole(true, false);
@@ -170,7 +168,6 @@ abstract class OutsideChannelContract extends RealServerTestBase {
   /** As after a dead-man fence, no poll has seen the read-only server before its STOP blocks. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Tag("nightly")
   void releasesStoppingApplierWithoutSuccessfulPoll(boolean listed) throws Exception {
     assumeTrue(db instanceof MariaDbProcess, "only MariaDB's polls wait for the binary log");
     db.execute("SET GLOBAL slave_parallel_threads = 4");
@@ -245,7 +242,6 @@ abstract class OutsideChannelContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void fencesServerWhoseApplierRunsLongStatement() throws Exception {
     promoteAndConfirm();
     assertRowArrives();
@@ -264,7 +260,6 @@ abstract class OutsideChannelContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void deadManSwitchKillsApplierOfUnlistedChannel() throws Exception {
     channels = OutsideChannels.NONE;
     managed.promote(++epoch);

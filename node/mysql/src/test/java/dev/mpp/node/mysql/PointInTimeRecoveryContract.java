@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -110,7 +109,6 @@ abstract class PointInTimeRecoveryContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void recoversIdempotentlyIfCanaryRowsAreUnknown() throws Exception {
     ServerProcess copy = restore(applicationDump);
     copy.executeUnlogged(
@@ -123,7 +121,6 @@ abstract class PointInTimeRecoveryContract extends RealServerTestBase {
 
   /** A server that merely has another identity could be a pool member after a reseed. */
   @Test
-  @Tag("nightly")
   void copyWithDeadManSwitchFencesItself() throws Exception {
     ServerProcess copy = restore(fullDump);
 

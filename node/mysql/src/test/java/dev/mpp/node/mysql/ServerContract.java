@@ -167,7 +167,6 @@ abstract class ServerContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void deadManWithoutTableCountsAsMissing() throws Exception {
     await("the dead-man runs", () -> facts().deadManWorking());
     db.executeLocally("RENAME TABLE mpp.armed TO mpp.other");
@@ -186,7 +185,6 @@ abstract class ServerContract extends RealServerTestBase {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("nightly")
   void deadManCountsAfterFirstRunFollowingRestart(boolean powerFailed) throws Exception {
     TcpProxy proxy = reconnectThroughProxy();
     await("the dead-man runs", () -> facts().deadManWorking());
@@ -222,7 +220,6 @@ abstract class ServerContract extends RealServerTestBase {
    * nothing.
    */
   @Test
-  @Tag("nightly")
   void replacesSilentlyDroppedTripwire() throws Exception {
     TcpProxy proxy = reconnectThroughProxy();
     db.execute("SET GLOBAL read_only = 0");

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -99,7 +98,6 @@ abstract class StopHookContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void killsServerThatRefusesItsLogin() throws Exception {
     lockHookAccount();
     startWaitingCommits("app", "app");
@@ -109,7 +107,6 @@ abstract class StopHookContract extends RealServerTestBase {
   }
 
   @Test
-  @Tag("nightly")
   void killsServerThatDoesNotRespond() throws Exception {
     startWaitingCommits("app", "app");
     db.freeze();

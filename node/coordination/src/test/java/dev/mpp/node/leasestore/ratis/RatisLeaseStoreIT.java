@@ -242,7 +242,6 @@ class RatisLeaseStoreIT {
 
   /** gRPC backs off reconnecting for up to two minutes and fails calls in between. */
   @Test
-  @Tag("nightly")
   void commitsPromptlyAfterLongQuorumLoss() throws Exception {
     cluster = new RatisCluster(directory, 3, 2000).startAll(true);
     cluster.commitNoOp(cluster.leader());

@@ -17,7 +17,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,7 +40,6 @@ class TornEntryIT {
     assertRecoversFromTears(3);
   }
 
-  @Tag("nightly")
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void recoversFromTearOnSomeNodes(int tornNodes) throws IOException {

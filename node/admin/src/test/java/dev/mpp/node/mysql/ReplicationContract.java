@@ -166,6 +166,20 @@ abstract class ReplicationContract extends RealServerPairTestBase {
   }
 
   /**
+   * Otherwise the replica could acknowledge a commit that it has not applied when it takes over.
+   */
+  @Test
+  void preparationForPromotionStopsIoThreadWhileSourceIsWritable() throws Exception {
+    secondManaged.startReplication();
+    firstManaged.promote(1);
+    first.execute("INSERT INTO app.locks VALUES (80, 1)");
+    secondManaged.awaitCaughtUpWith(firstManaged);
+    await("the I/O thread runs", () -> secondManaged.replication().ioThreadConnected());
+    secondManaged.preparePromotion();
+    assertFalse(secondManaged.replication().ioThreadConnected(), "the I/O thread still runs");
+  }
+
+  /**
    * The source's host drops all packets, so a connection attempt lasts a minute ({@code
    * slave_net_timeout}). Nothing more can arrive, and the promotion uses what was received.
    */

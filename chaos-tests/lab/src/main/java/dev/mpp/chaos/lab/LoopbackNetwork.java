@@ -41,8 +41,6 @@ final class LoopbackNetwork implements AutoCloseable {
   private final Map<Long, LabSite> sitesByPid = new ConcurrentHashMap<>();
   private final Map<InetSocketAddress, TcpForwarder> relays = new ConcurrentHashMap<>();
 
-  private volatile SocketOwners owners = new SocketOwners(Set.of());
-
   /** Returns the address at which the process behind a relay listens. */
   static String backendAddress(String address) {
     return address.replace("127.0.", "127.1.");
@@ -68,13 +66,11 @@ final class LoopbackNetwork implements AutoCloseable {
 
   /** Blocks every connection that enters or leaves the site. */
   void isolate(LabSite site) {
-    refreshOwners(owners);
     isolated.add(site);
   }
 
   /** Blocks the site's connections with clients and the witness, but not with other data sites. */
   void cutUplink(LabSite site) {
-    refreshOwners(owners);
     withoutUplink.add(site);
   }
 
@@ -89,23 +85,8 @@ final class LoopbackNetwork implements AutoCloseable {
     relays.values().forEach(TcpForwarder::close);
   }
 
-  /** Replaces an outdated snapshot. Concurrent callers share one read of the kernel's table. */
-  private synchronized SocketOwners refreshOwners(SocketOwners outdated) {
-    if (owners == outdated) {
-      owners = new SocketOwners(sitesByPid.keySet());
-    }
-    return owners;
-  }
-
   private Optional<LabSite> findSourceSite(Socket client) {
-    SocketOwners snapshot = owners;
-    // The first refresh may have been under way before the connection was opened.
-    for (int refreshes = 0;
-        refreshes < 2 && snapshot.findClientPid(client).isEmpty();
-        refreshes++) {
-      snapshot = refreshOwners(snapshot);
-    }
-    return snapshot.findClientPid(client).map(sitesByPid::get);
+    return SocketOwners.findClientPid(client, sitesByPid.keySet()).map(sitesByPid::get);
   }
 
   /** The path of one connection. Finding its origin is slow, so that waits for the first fault. */

@@ -1,92 +1,113 @@
 package dev.mpp.chaos.process;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A snapshot of which process holds which TCP connection, read from proc(5). Immutable.
+ * Finds the process that has opened a local TCP connection. Thread-safe.
  *
- * <p>Reading the kernel's connection table takes tens of milliseconds, so share one snapshot among
- * many lookups.
+ * <p>Asks the kernel for the one connection, with sock_diag(7). Reading {@code /proc/net/tcp} takes
+ * tens of milliseconds of CPU time, which on a busy machine exceeds the timeout of a poll.
  */
 public final class SocketOwners {
-  private static final int LOCAL_COLUMN = 1;
-  private static final int REMOTE_COLUMN = 2;
-  private static final int INODE_COLUMN = 9;
-  private static final String TIME_WAIT_STATE = " 06 ";
-  private static final int IPV4_ENDPOINT_LENGTH = "0100007F:0CEA".length();
+  private static final int AF_INET = 2;
+  private static final int AF_NETLINK = 16;
+  private static final int SOCK_DGRAM_CLOEXEC = 0x80002;
+  private static final int NETLINK_SOCK_DIAG = 4;
+  private static final int IPPROTO_TCP = 6;
+  private static final short SOCK_DIAG_BY_FAMILY = 20;
+  private static final short NLM_F_REQUEST = 1;
 
-  private final Map<String, Long> pidsByEndpoints = new HashMap<>();
+  /** The size of {@code nlmsghdr} and {@code inet_diag_req_v2}. */
+  private static final int REQUEST_BYTES = 72;
 
-  /** Reads the connections of these processes, which must belong to the current user. */
-  public SocketOwners(Set<Long> pids) {
-    Map<String, Long> pidsByFile = new HashMap<>();
-    pids.forEach(pid -> listOpenFiles(pid).forEach(file -> pidsByFile.put(file, pid)));
-    // Java's IPv4 connections are listed in tcp6, with IPv4-mapped addresses.
-    List<String> rows =
-        Stream.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))
-            .filter(Files::exists)
-            .flatMap(table -> UncheckedIo.read(table).lines())
-            .filter(row -> !row.contains(TIME_WAIT_STATE))
-            .toList();
-    for (String row : rows) {
-      String[] columns = row.strip().split(" +");
-      Long pid = pidsByFile.get("socket:[" + columns[INODE_COLUMN] + "]");
-      if (pid != null) {
-        pidsByEndpoints.put(toIpv4(columns[LOCAL_COLUMN]) + toIpv4(columns[REMOTE_COLUMN]), pid);
+  private static final int MAX_REPLY_BYTES = 1024;
+  private static final int REPLY_TYPE_OFFSET = 4;
+
+  /** The offset of {@code inet_diag_msg.idiag_inode} in the reply. */
+  private static final int REPLY_INODE_OFFSET = 84;
+
+  private static final MethodHandle SOCKET =
+      PosixSignal.libcFunction("socket", JAVA_INT, JAVA_INT, JAVA_INT);
+  private static final MethodHandle WRITE =
+      PosixSignal.libcFunction("write", JAVA_INT, ADDRESS, JAVA_LONG);
+  private static final MethodHandle READ =
+      PosixSignal.libcFunction("read", JAVA_INT, ADDRESS, JAVA_LONG);
+  private static final MethodHandle CLOSE = PosixSignal.libcFunction("close", JAVA_INT);
+
+  private SocketOwners() {}
+
+  /**
+   * Returns the process that opened a connection, or empty if none of the candidates holds it.
+   *
+   * @param accepted the server's end of an IPv4 connection
+   * @param pids the candidates, which must belong to the current user
+   */
+  public static Optional<Long> findClientPid(Socket accepted, Set<Long> pids) {
+    return findClientInode(accepted)
+        .map(inode -> "socket:[" + inode + "]")
+        .flatMap(file -> pids.stream().filter(pid -> hasOpenFile(pid, file)).findFirst());
+  }
+
+  /** Returns empty if the client has closed its socket. */
+  private static Optional<Long> findClientInode(Socket accepted) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment request = arena.allocate(REQUEST_BYTES);
+      MemorySegment reply = arena.allocate(MAX_REPLY_BYTES, Long.BYTES);
+      writeRequest(request.asByteBuffer(), accepted);
+      int netlink = (int) SOCKET.invokeExact(AF_NETLINK, SOCK_DGRAM_CLOEXEC, NETLINK_SOCK_DIAG);
+      boolean hasReply =
+          (int) WRITE.invokeExact(netlink, request, request.byteSize()) == REQUEST_BYTES
+              && (int) READ.invokeExact(netlink, reply, reply.byteSize()) > 0;
+      int unused = (int) CLOSE.invokeExact(netlink);
+      if (!hasReply) {
+        throw new IOException("the kernel does not answer");
       }
+      ByteBuffer fields = reply.asByteBuffer().order(ByteOrder.nativeOrder());
+      return fields.getShort(REPLY_TYPE_OFFSET) == SOCK_DIAG_BY_FAMILY
+          ? Optional.of(Integer.toUnsignedLong(fields.getInt(REPLY_INODE_OFFSET)))
+          : Optional.empty();
+    } catch (Throwable e) {
+      throw new IllegalStateException("sock_diag(7) cannot be called", e);
     }
   }
 
-  /**
-   * Returns the process that opened a connection, or empty if the snapshot does not contain it.
-   *
-   * @param accepted the server's end of an IPv4 connection
-   */
-  public Optional<Long> findClientPid(Socket accepted) {
-    String client = formatEndpoint(accepted.getInetAddress(), accepted.getPort());
-    String server = formatEndpoint(accepted.getLocalAddress(), accepted.getLocalPort());
-    return Optional.ofNullable(pidsByEndpoints.get(client + server));
+  /** Describes the client's end of the connection. This also finds an IPv4-mapped socket. */
+  private static void writeRequest(ByteBuffer request, Socket accepted) {
+    byte[] addressPadding = new byte[12];
+    int anyState = -1;
+    long anyCookie = -1;
+    request.order(ByteOrder.nativeOrder());
+    request.putInt(REQUEST_BYTES).putShort(SOCK_DIAG_BY_FAMILY).putShort(NLM_F_REQUEST).putLong(0);
+    request.put((byte) AF_INET).put((byte) IPPROTO_TCP).putShort((short) 0).putInt(anyState);
+    request.order(ByteOrder.BIG_ENDIAN);
+    request.putShort((short) accepted.getPort()).putShort((short) accepted.getLocalPort());
+    request.put(accepted.getInetAddress().getAddress()).put(addressPadding);
+    request.put(accepted.getLocalAddress().getAddress()).put(addressPadding);
+    request.putInt(0).putLong(anyCookie);
   }
 
-  /**
-   * Reduces a hexadecimal endpoint from {@code /proc/net/tcp6} to its trailing IPv4 address and
-   * port. An IPv4 endpoint is unchanged.
-   */
-  private static String toIpv4(String endpoint) {
-    return endpoint.substring(endpoint.length() - IPV4_ENDPOINT_LENGTH);
-  }
-
-  /**
-   * Formats an IPv4 address and port in the hexadecimal form used by {@code /proc/net/tcp}, such as
-   * {@code 0100007F:0CEA}.
-   */
-  private static String formatEndpoint(InetAddress address, int port) {
-    int word = ByteBuffer.wrap(address.getAddress()).order(ByteOrder.nativeOrder()).getInt();
-    return "%08X:%04X".formatted(word, port);
-  }
-
-  /**
-   * Returns the symbolic link targets of the process's file descriptors, or an empty list if the
-   * process has exited.
-   */
-  private static List<String> listOpenFiles(long pid) {
+  /** Returns whether one of the process's file descriptors has this link target. */
+  private static boolean hasOpenFile(long pid, String file) {
     try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + pid + "/fd"))) {
-      return descriptors.flatMap(descriptor -> readTarget(descriptor).stream()).toList();
+      return descriptors.map(SocketOwners::readTarget).anyMatch(Optional.of(file)::equals);
     } catch (IOException | UncheckedIOException processExited) {
-      return List.of();
+      return false;
     }
   }
 

@@ -62,9 +62,8 @@ class TcpForwarderTest {
     try (ServerSocket listener = listen();
         Socket _ = connect(listener);
         Socket accepted = listener.accept()) {
-      assertEquals(
-          Optional.of(self), new SocketOwners(Set.of(absent, self)).findClientPid(accepted));
-      assertEquals(Optional.empty(), new SocketOwners(Set.of(absent)).findClientPid(accepted));
+      assertEquals(Optional.of(self), SocketOwners.findClientPid(accepted, Set.of(absent, self)));
+      assertEquals(Optional.empty(), SocketOwners.findClientPid(accepted, Set.of(absent)));
     }
   }
 

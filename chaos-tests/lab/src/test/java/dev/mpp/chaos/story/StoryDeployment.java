@@ -43,7 +43,9 @@ final class StoryDeployment implements AutoCloseable {
   /** Far above the duration of any step, also on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+  /** Faster polls of the nodes' metrics would take the CPU time that the nodes need. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
   private static final Program CLI = Program.small();
 
   private final LabDirectory folder;
@@ -203,7 +205,7 @@ final class StoryDeployment implements AutoCloseable {
     await(
         "every node reports OK",
         () -> lab.sites().stream().allMatch(this::reportsOk) && lab.notReadyReason().isEmpty());
-    return lab.awaitReady();
+    return Waits.awaitValue(TIMEOUT, POLL_INTERVAL, lab::activeSite).orElseThrow();
   }
 
   private boolean reportsOk(LabSite site) {

@@ -149,6 +149,8 @@ class UpgradeVariantsIT extends UpgradeScenario {
     changeReplica("DELETE FROM demo.emails;\n");
     lab.server(SITE2).run(lab.server(SITE2).flavor().translate("START SLAVE;\n"));
     deployment.awaitReplication(SITE2);
+    // The conflict counts as a consistency risk until an operator vouches for the rows.
+    deployment.run(Release.NEW, SITE2, "mpp recover 10.2.0.1:3306 --data-complete", 0);
     deployment.awaitStatus(OK);
   }
 

@@ -103,7 +103,7 @@ public interface LeaseStore extends AutoCloseable {
 
   /**
    * Changes the set of voters, blocking for at most 20 s. Requires a majority of both the old and
-   * new voters, and each new voter must be running and catch up.
+   * new voters, and each new voter must be running and catch up. On return, the added voters vote.
    *
    * @param expectedVoters the voters that the caller saw; the change is refused if they have
    *     changed

@@ -40,6 +40,7 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -268,7 +269,7 @@ final class LocalRaftMember {
 
   /**
    * Changes the voters, first becoming leader because {@link RaftAuthorizationInterceptor} rejects
-   * remote membership changes. Blocks until new members have caught up and the change is committed,
+   * remote membership changes. Blocks until the change is committed and the new members can vote,
    * for at most {@link #MEMBERSHIP_CHANGE_TIMEOUT}. Non-voters are kept. Nothing changes if the
    * voters or non-voters were modified concurrently.
    *
@@ -295,10 +296,38 @@ final class LocalRaftMember {
         Thread.sleep(100);
         refusal = tryChangeMembership(arguments);
       }
+      List<RaftPeer> added = newVoters.stream().filter(p -> !expectedVoters.contains(p)).toList();
+      while (!isChangeComplete(newVoters, added)) {
+        if (System.nanoTime() - deadlineNanos > 0) {
+          throw new IOException(
+              "the change is not confirmed yet: keep all nodes running, and check that the new"
+                  + " node is reachable");
+        }
+        Thread.sleep(RETRY_DELAY);
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
+  }
+
+  /**
+   * Returns whether the new voters alone can elect a leader. Ratis lists them as the current voters
+   * too early for that: the transitional configuration still needs a majority of the old voters,
+   * and the old voters can commit the change before an added member has received it. Such a member
+   * refuses to vote, and only a leader can change that.
+   */
+  private boolean isChangeComplete(List<RaftPeer> newVoters, List<RaftPeer> added) {
+    RaftConfiguration agreed = division.getRaftConf();
+    List<RaftPeerId> informed =
+        division.getCommitInfos().stream()
+            .filter(info -> info.getCommitIndex() >= agreed.getLogEntryIndex())
+            .map(info -> RaftPeerId.valueOf(info.getServer().getId()))
+            .toList();
+    return agreed.getPreviousPeers().isEmpty()
+        && Set.copyOf(agreed.getCurrentPeers()).equals(Set.copyOf(newVoters))
+        && !informed.isEmpty()
+        && added.stream().map(RaftPeer::getId).allMatch(informed::contains);
   }
 
   /**

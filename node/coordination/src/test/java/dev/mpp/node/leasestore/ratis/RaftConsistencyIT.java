@@ -20,16 +20,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -341,16 +342,17 @@ class RaftConsistencyIT {
   }
 
   private SiteId leader() {
-    return Awaitility.await("a leader")
-        .atMost(TIMEOUT)
-        .pollDelay(Duration.ZERO)
-        .until(
-            () ->
-                cluster.runningSites().stream()
-                    .filter(site -> raft(site).info().isLeaderReady())
-                    .findFirst(),
-            Optional::isPresent)
-        .orElseThrow();
+    var leader = new AtomicReference<SiteId>();
+    await(
+        "a leader",
+        () -> {
+          cluster.runningSites().stream()
+              .filter(site -> raft(site).info().isLeaderReady())
+              .findFirst()
+              .ifPresent(leader::set);
+          return leader.get() != null;
+        });
+    return leader.get();
   }
 
   private List<SiteId> healthySites() {
@@ -377,7 +379,14 @@ class RaftConsistencyIT {
     return sites.get(random.nextInt(sites.size()));
   }
 
-  private static void await(String description, Callable<Boolean> condition) {
-    Awaitility.await(description).atMost(TIMEOUT).pollDelay(Duration.ZERO).until(condition);
+  private void await(String description, Callable<Boolean> condition) {
+    try {
+      Awaitility.await(description).atMost(TIMEOUT).pollDelay(Duration.ZERO).until(condition);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          "timed out waiting for: %s%ncut links: %s%n%s"
+              .formatted(description, cutLinks, cluster.describeMembers()),
+          e);
+    }
   }
 }

@@ -45,6 +45,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftPeer;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
@@ -351,6 +352,27 @@ public final class RatisCluster implements AutoCloseable {
 
   public List<SiteId> runningSites() {
     return List.copyOf(runningMembers.keySet());
+  }
+
+  /** Returns one line for each running member, with the state that decides an election. */
+  String describeMembers() {
+    StringBuilder lines = new StringBuilder();
+    runningMembers.forEach(
+        (site, member) -> {
+          LocalRaftMember raft = member.leaseStore.runningMember();
+          lines.append(site).append(": ").append(member.leaseStore.health());
+          if (raft != null) {
+            lines.append(
+                ", last entry %s, committed %d, voters %s, may vote: %s"
+                    .formatted(
+                        raft.division.getRaftLog().getLastEntryTermIndex(),
+                        raft.division.getRaftLog().getLastCommittedIndex(),
+                        raft.voters().stream().map(RaftPeer::getId).toList(),
+                        raft.rollbackDetector.canParticipate()));
+          }
+          lines.append('\n');
+        });
+    return lines.toString();
   }
 
   public CommandOrigin origin(SiteId site) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.leasestore.LeaseStore;
 import dev.mpp.node.leasestore.LeaseStoreStartException;
@@ -19,8 +20,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +38,7 @@ final class RatisMembershipIT {
   private static final SiteId SITE2 = new SiteId("site2");
   private static final SiteId SITE3 = new SiteId("site3");
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final String RECEIVE_ENTRIES = "RaftServerImpl.appendEntries";
 
   @TempDir private Path dir;
   @AutoClose private RatisCluster cluster;
@@ -40,6 +47,11 @@ final class RatisMembershipIT {
   void startCluster() {
     cluster = new RatisCluster(dir, 3, 1000);
     cluster.startAll(true).commitNoOp(SITE1);
+  }
+
+  @AfterEach
+  void removeInjectedCode() {
+    CodeInjectionForTesting.remove(RECEIVE_ENTRIES);
   }
 
   /** Stops the member, moves its storage away and returns the new location. */
@@ -78,6 +90,36 @@ final class RatisMembershipIT {
     cluster.stop(SITE2);
     cluster.commitNoOp(SITE3);
     cluster.commitNoOp(SITE1);
+  }
+
+  /**
+   * The two old voters commit the change without the new voter, which refuses to vote until it has
+   * received the change.
+   */
+  @Test
+  void survivesLossOfLeaderRightAfterSlowReplacement() throws Exception {
+    loseDisk(SITE3);
+    String replacement = cluster.join(SITE3).leaseStore.localMemberId();
+    var requestsToLose = new AtomicInteger(20);
+    var leaderIsLost = new AtomicBoolean();
+    CodeInjectionForTesting.put(
+        RECEIVE_ENTRIES,
+        (to, from, arguments) -> {
+          boolean hasCaughtUp = !((AppendEntriesRequestProto) arguments[1]).getInitializing();
+          boolean isSlow =
+              to.toString().equals(replacement)
+                  && hasCaughtUp
+                  && requestsToLose.getAndDecrement() > 0;
+          if (from.toString().equals(SITE1.name()) && (isSlow || leaderIsLost.get())) {
+            throw new IllegalStateException("the request is lost");
+          }
+          return true;
+        });
+    addOrReplaceVoter(SITE3);
+    leaderIsLost.set(true);
+    cluster.stop(SITE1);
+
+    cluster.commit(SITE2, new LeaseCommand.NoOp(cluster.origin(SITE2)), TIMEOUT.multipliedBy(3));
   }
 
   @Test

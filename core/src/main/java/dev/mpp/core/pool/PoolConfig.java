@@ -55,7 +55,13 @@ public record PoolConfig(
     return servers.stream().map(Member::address).toList();
   }
 
-  /** Creates a failover pool with default settings. */
+  /** Returns a failover pool that differs from this pool only in {@code server-failback}. */
+  public PoolConfig withFailback(Failback failback) {
+    return new PoolConfig(
+        name, servers, new RoleRule.Failover(failback), thresholds, failAt, autoRecovery);
+  }
+
+  /** Creates a failover pool with the defaults of {@code mpp.yml}. */
   public static PoolConfig failover(String name, List<Member> servers) {
     return new PoolConfig(
         name, servers, RoleRule.DEFAULT, FailureThresholds.DEFAULT, HealthLevel.FAIL, true);

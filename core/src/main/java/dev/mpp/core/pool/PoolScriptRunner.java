@@ -112,7 +112,9 @@ public final class PoolScriptRunner {
         if (runner != null) {
           runner.runStep(tokens);
         } else if (tokens.getFirst().equals("pool")) {
-          runner = new PoolScriptRunner(PoolConfig.parse(singleArgument(tokens)), out);
+          // Unlike mpp.yml, a script starts with automatic failback.
+          PoolConfig pool = PoolConfig.parse(singleArgument(tokens)).withFailback(Failback.AUTO);
+          runner = new PoolScriptRunner(pool, out);
         } else {
           throw new IllegalArgumentException(
               "the first line must be a pool: " + EXAMPLE_FIRST_LINE);

@@ -33,7 +33,8 @@ public sealed interface RoleRule {
     }
   }
 
-  RoleRule DEFAULT = new Failover(Failback.AUTO);
+  /** The default of {@code server-failback}. */
+  Failover DEFAULT = new Failover(Failback.MANUAL);
 
   /** Returns the kind of service that this rule belongs to. */
   ServiceKind kind();

@@ -7,15 +7,18 @@ import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of the configuration that a site's controller needs.
@@ -267,20 +270,34 @@ public record SiteSettings(
     }
 
     /**
-     * Creates settings with the defaults of {@code mpp.yml}, except for what the customizer
-     * changes.
+     * Creates the settings of a service as {@code mpp init} writes it, with a replication account
+     * and the defaults of {@code mpp.yml}, except for what the customizer changes.
+     *
+     * @param nodeCount the number of sites in the deployment, including witnesses
      */
     public static Service of(
         ServiceName name,
         PoolConfig pool,
         Map<SiteId, List<ServerAddress>> pools,
+        int nodeCount,
         Consumer<ServiceOptions> customizer) {
       ServiceOptions options = new ServiceOptions();
       customizer.accept(options);
+      int serverCount = pools.values().stream().mapToInt(List::size).sum();
+      var defaults = new ServiceDefaults(pool.roles().kind(), nodeCount, pools.size(), serverCount);
+      boolean semiSync = Objects.requireNonNullElse(options.semiSync, defaults.usesSemiSync());
+      boolean managed =
+          Objects.requireNonNullElse(options.managedReplication, defaults.managesReplication(true));
+      boolean rpoZero =
+          Objects.requireNonNullElse(
+              options.rpoZero,
+              options.rpoBound.isEmpty() && defaults.hasRpoZero(semiSync, managed));
+      Duration retryInterval =
+          ServiceDefaults.retryInterval(Duration.ofNanos(options.pollIntervalNanos));
       return new Service(
           name,
-          options.rpoZero,
-          options.semiSync,
+          rpoZero,
+          semiSync,
           options.semiSyncStrict,
           pool,
           pools,
@@ -289,7 +306,7 @@ public record SiteSettings(
           options.lagLimitSeconds,
           options.holdDownNanos,
           options.pollIntervalNanos,
-          options.retryIntervalNanos,
+          Objects.requireNonNullElse(options.retryIntervalNanos, retryInterval.toNanos()),
           options.fastCrashDetection,
           options.siteFailback,
           options.maxSwitchoverPauseNanos,
@@ -297,34 +314,35 @@ public record SiteSettings(
           options.stallPolicy,
           options.rpoBound,
           options.hooks,
-          options.managedReplication,
-          options.failsafe,
+          managed,
+          Objects.requireNonNullElse(options.failsafe, defaults.usesFailsafe(rpoZero, semiSync)),
           options.failsafeTakeoverDelayNanos);
     }
   }
 
   /**
-   * The optional settings of a {@link Service}, initialized with the defaults of {@code mpp.yml}.
+   * The optional settings of a {@link Service}, initialized from {@link ServiceDefaults}. A field
+   * that stays null gets the default for the topology and the other fields, like an omitted key.
    */
   public static final class ServiceOptions {
-    public boolean rpoZero;
-    public boolean semiSync;
-    public boolean semiSyncStrict;
-    public Reach requireReachability = Reach.GLOBAL;
-    public boolean classicPolicy;
-    public long lagLimitSeconds = 30;
-    public long holdDownNanos = 60_000_000_000L;
-    public long pollIntervalNanos = 1_000_000_000L;
-    public long retryIntervalNanos = 250_000_000L;
-    public boolean fastCrashDetection = true;
-    public boolean siteFailback;
-    public long maxSwitchoverPauseNanos = 3_000_000_000L;
-    public long switchoverDrainNanos = 3_000_000_000L;
-    public StallPolicy stallPolicy = StallPolicy.AUTO;
+    public @Nullable Boolean rpoZero;
+    public @Nullable Boolean semiSync;
+    public boolean semiSyncStrict = ServiceDefaults.SEMI_SYNC_STRICT;
+    public Reach requireReachability = ServiceDefaults.REQUIRED_REACH;
+    public boolean classicPolicy = ServiceDefaults.CLASSIC_CHECKPOINT_POLICY;
+    public long lagLimitSeconds = ServiceDefaults.LAG_LIMIT.toSeconds();
+    public long holdDownNanos = ServiceDefaults.HOLD_DOWN.toNanos();
+    public long pollIntervalNanos = ServiceDefaults.POLL_INTERVAL.toNanos();
+    public @Nullable Long retryIntervalNanos;
+    public boolean fastCrashDetection = ServiceDefaults.FAST_CRASH_DETECTION;
+    public boolean siteFailback = ServiceDefaults.SITE_FAILBACK;
+    public long maxSwitchoverPauseNanos = ServiceDefaults.SWITCHOVER_PAUSE.toNanos();
+    public long switchoverDrainNanos = ServiceDefaults.SWITCHOVER_DRAIN.toNanos();
+    public StallPolicy stallPolicy = ServiceDefaults.STALL_POLICY;
     public Optional<RpoBound> rpoBound = Optional.empty();
     public FenceHookPolicy hooks = FenceHookPolicy.NONE;
-    public boolean managedReplication;
-    public boolean failsafe;
-    public long failsafeTakeoverDelayNanos = 60_000_000_000L;
+    public @Nullable Boolean managedReplication;
+    public @Nullable Boolean failsafe;
+    public long failsafeTakeoverDelayNanos = ServiceDefaults.FAILSAFE_TAKEOVER_DELAY.toNanos();
   }
 }

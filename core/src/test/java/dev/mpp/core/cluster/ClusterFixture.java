@@ -29,6 +29,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.reachability.AddressProbeResult;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
@@ -50,9 +51,7 @@ import java.util.Set;
 final class ClusterFixture {
   static final ServiceName SERVICE = new ServiceName("db.example.com");
   private static final long STEP_NANOS = 250_000_000L;
-  private static final LeaseTiming TIMING =
-      new LeaseTiming(
-          6_000_000_000L, 500_000_000L, 1_000_000_000L, 0.01, 200_000_000L, 4_000_000_000L);
+  private static final LeaseTiming TIMING = LeaseProfile.DEFAULT.timing();
 
   private final Map<SiteId, List<ServerAddress>> pools = new LinkedHashMap<>();
   private final Map<SiteId, SiteController> controllers = new LinkedHashMap<>();
@@ -105,7 +104,7 @@ final class ClusterFixture {
             "test",
             TIMING,
             sites,
-            List.of(SiteSettings.Service.of(SERVICE, pool, pools, _ -> {})));
+            List.of(SiteSettings.Service.of(SERVICE, pool, pools, sites.size(), _ -> {})));
     controllers.put(
         site,
         new SiteController(

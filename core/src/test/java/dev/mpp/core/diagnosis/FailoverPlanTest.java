@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.diagnosis.FailoverPlan.FailoverRole;
 import dev.mpp.core.diagnosis.FailoverPlan.Outcome;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.DeadManStatus;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.HealthCause;
@@ -28,6 +27,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SwitchoverPhase;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,7 +72,7 @@ final class FailoverPlanTest {
             members,
             Set.of(A, B, C),
             rpoZero,
-            new LeaseTiming(6000 * MS, 500 * MS, 1500 * MS, 0.001, 300 * MS, 4000 * MS),
+            LeaseProfile.DEFAULT.timing(),
             2000 * MS,
             OptionalLong.of(1000 * MS),
             Optional.empty(),

@@ -183,10 +183,14 @@ final class ObserveModeFixture {
                       SERVICE,
                       PoolConfig.failover("p", servers().stream().map(Server::member).toList()),
                       pools,
+                      members.size(),
                       draft -> {
                         draft.holdDownNanos = 5000 * MS;
                         draft.pollIntervalNanos = 250 * MS;
-                        draft.retryIntervalNanos = 100 * MS;
+                        // Observation starts on an asynchronous topology that an administrator set
+                        // up.
+                        draft.rpoZero = false;
+                        draft.managedReplication = false;
                         draft.rpoBound = bound;
                         draft.semiSync = semiSync;
                         extraOptions.accept(draft);

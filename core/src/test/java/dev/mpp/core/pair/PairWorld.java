@@ -12,6 +12,7 @@ import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reachability.CheckpointTiming;
+import dev.mpp.core.settings.LeaseProfile;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -38,8 +39,7 @@ final class PairWorld {
   static final SiteId B = new SiteId("b");
   static final long MS = 1_000_000L;
   static final long SECOND = 1_000 * MS;
-  static final LeaseTiming LEASE =
-      new LeaseTiming(6 * SECOND, 500 * MS, 1500 * MS, 0.001, 200 * MS, 4 * SECOND);
+  static final LeaseTiming LEASE = LeaseProfile.DEFAULT.timing();
 
   /** The time that a site needs to detect the loss of its uplink. */
   static final long DETECTION_NANOS = 4 * SECOND;

@@ -186,7 +186,7 @@ final class Shrinker {
 
   private boolean shrinkSettings() {
     PoolConfig c = testCase.config();
-    RoleRule plain = RoleRule.DEFAULT;
+    RoleRule plain = new RoleRule.Failover(Failback.AUTO); // A script needs no line for it.
     return trySettings(c.roles(), FailureThresholds.DEFAULT, c.failAt(), c.autoRecovery())
         | trySettings(c.roles(), testCase.config().thresholds(), HealthLevel.FAIL, c.autoRecovery())
         | trySettings(

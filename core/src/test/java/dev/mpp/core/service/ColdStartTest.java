@@ -28,6 +28,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.Vitals;
+import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
 import java.util.Set;
@@ -98,12 +99,12 @@ final class ColdStartTest extends ControllerFixture {
     repeat(3, () -> pollAfter(1000, stopped()));
     assertTrue(state().isFailed(), this::describeServers);
     assertEquals(
-        HealthCause.Kind.HOLD_DOWN.withDetail("its hold-down ends in 2 s"),
+        HealthCause.Kind.HOLD_DOWN.withDetail("its hold-down ends in 57 s"),
         view().servers().getFirst().cause());
     assertEquals(
         "wait, or skip the wait with mpp recover " + FIRST_SERVER,
         ServerDiagnosis.findRemedy(A, view().servers().getFirst()));
-    pollAfter(3000, stopped());
+    repeat(58, () -> pollAfter(1000, stopped()));
     assertFalse(state().isFailed(), this::describeServers);
   }
 
@@ -113,7 +114,7 @@ final class ColdStartTest extends ControllerFixture {
     dispatch(new LeaseStoreRestored(leaseState));
     poll(writable());
     advanceWithPollTimeouts(4);
-    repeat(10, () -> pollAfter(1000, writable()));
+    repeat(65, () -> pollAfter(1000, writable()));
     assertTrue(state().isFailed(), this::describeServers);
     assertEquals(
         "mpp recover " + FIRST_SERVER, ServerDiagnosis.findRemedy(A, view().servers().getFirst()));
@@ -165,7 +166,9 @@ final class ColdStartTest extends ControllerFixture {
   }
 
   private void startPrimaryAfterSecondaryIsActive() {
-    start(ControllerFixture::managed, FIRST_SERVER, SECOND_SERVER);
+    start(
+        ControllerFixture::asynchronous,
+        pool(FIRST_SERVER, SECOND_SERVER).withFailback(Failback.AUTO));
     dispatch(new LeaseStoreRestored(leaseState));
     commit();
     advanceWithPollTimeouts(4);

@@ -33,7 +33,7 @@ final class ManagedReplicationTest extends ControllerFixture {
   private static final String DUPLICATE_KEY_ERROR = "Duplicate entry '7' for key 'PRIMARY'";
 
   ManagedReplicationTest() {
-    start(ControllerFixture::managed, FIRST_SERVER, SECOND_SERVER);
+    start(ControllerFixture::asynchronous, FIRST_SERVER, SECOND_SERVER);
   }
 
   /** Gives B the lease and delivers a view of its writable server. */
@@ -144,7 +144,7 @@ final class ManagedReplicationTest extends ControllerFixture {
 
   @Test
   void reportsErrantTransactionsUntilServerIsPromoted() {
-    start(ControllerFixture::managed, FIRST_SERVER);
+    start(ControllerFixture::asynchronous, FIRST_SERVER);
     makeBActive();
     FactsBuilder errant = stopped("0-9-50,0-7-3").from(REMOTE_SERVER);
     for (int i = 0; i < 30; i++) {

@@ -31,7 +31,7 @@ final class ReplicationCommandFailureTest extends ControllerFixture {
     complete(start, false, SHUTDOWN);
     refusePolls(FIRST_SERVER, 1);
     tick(500);
-    assertNo(StartReplication.class);
+    assertReplicationNotStarted(lastDecision());
   }
 
   /** A failed poll ends the backoff of repairs, because the server may return with other data. */

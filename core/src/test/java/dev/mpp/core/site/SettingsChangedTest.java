@@ -50,34 +50,28 @@ final class SettingsChangedTest extends ControllerFixture {
     Consumer<SiteSettings.ServiceOptions> changes =
         draft -> {
           draft.rpoZero = !s.rpoZero();
-          draft.semiSync = s.semiSync();
           draft.requireReachability = Reach.NONE;
           draft.classicPolicy = true;
           draft.lagLimitSeconds = 5;
           draft.holdDownNanos = 7000 * MS;
           draft.stallPolicy = StallPolicy.FAIL;
           draft.pollIntervalNanos = pollInterval;
-          draft.retryIntervalNanos = pollInterval / 4;
         };
     PoolConfig pool =
         new PoolConfig(p.name(), p.servers(), p.roles(), thresholds, p.failAt(), false);
     var members =
         Map.of(A, new Member(false, 1), B, new Member(false, 900), W, new Member(true, 0));
-    return settings("new", members, List.of(Service.of(SERVICE, pool, s.pools(), changes)));
+    return settings(
+        "new", members, List.of(Service.of(SERVICE, pool, s.pools(), members.size(), changes)));
+  }
+
+  private SiteSettings withAvailability(ServerAddress... servers) {
+    return withServices(List.of(service(draft -> draft.rpoZero = false, pool(servers))));
   }
 
   /** Returns settings with these local servers, the PRIMARY first. */
   private SiteSettings withServers(ServerAddress... servers) {
-    return withServers(false, servers);
-  }
-
-  private SiteSettings withServers(boolean rpoZero, ServerAddress... servers) {
-    Consumer<SiteSettings.ServiceOptions> configure =
-        draft -> {
-          draft.rpoZero = rpoZero;
-          draft.semiSync = true;
-        };
-    return withServices(List.of(service(configure, servers)));
+    return withServices(List.of(service(_ -> {}, pool(servers))));
   }
 
   private SiteSettings withServices(List<Service> services) {
@@ -179,7 +173,7 @@ final class SettingsChangedTest extends ControllerFixture {
         LeaseStoreState.EMPTY.withEntries(
             List.of(leaseEntry().toBuilder().inSyncSites(Set.of(A)).build()));
     becomeStandby(stopped().noDeadMan()); // The missing dead-man switch prevents a promotion.
-    SiteSettings next = withServers(true, SECOND_SERVER);
+    SiteSettings next = withServers(SECOND_SERVER);
     assertStartsWith(assertRefused(next), FIRST_SERVER + " has acknowledged writes");
 
     claim(nextOriginOfB());
@@ -194,15 +188,15 @@ final class SettingsChangedTest extends ControllerFixture {
 
   @Test
   void allowsReplacingReplicaOfLastWriter() {
-    assertAccepted(withServers(true, FIRST_SERVER, SECOND_SERVER));
+    assertAccepted(withServers(FIRST_SERVER, SECOND_SERVER));
     LeaseEntry last =
         leaseEntry().toBuilder().inSyncSites(Set.of(A)).writer(Optional.of(FIRST_SERVER)).build();
     leaseState = LeaseStoreState.EMPTY.withEntries(List.of(last));
     completeStartup();
     poll(stopped().noDeadMan());
     poll(SECOND_SERVER, stopped().noDeadMan());
-    assertRefused(withServers(true, SECOND_SERVER, THIRD_SERVER));
-    assertAccepted(withServers(true, FIRST_SERVER, THIRD_SERVER));
+    assertRefused(withServers(SECOND_SERVER, THIRD_SERVER));
+    assertAccepted(withServers(FIRST_SERVER, THIRD_SERVER));
   }
 
   @Test
@@ -211,7 +205,7 @@ final class SettingsChangedTest extends ControllerFixture {
     becomeActive();
     poll(writable());
     repeat(2, () -> poll(SECOND_SERVER, stopped()));
-    assertEquals(SECOND_SERVER, takeLast(SiteCommand.StartReplication.class).server());
+    assertEquals(SECOND_SERVER, takeLast(SiteCommand.ChangeSource.class).server());
     assertAccepted(withServers(FIRST_SERVER));
     assertEquals(List.of(FIRST_SERVER), servers());
   }
@@ -230,7 +224,10 @@ final class SettingsChangedTest extends ControllerFixture {
         "that no other server of its pool has, and this node has not read the lease"
             + " store since it started");
     poll(SECOND_SERVER, stopped("0-1-20"));
-    assertAccepted(withServers(SECOND_SERVER));
+    // Under rpo: zero, the server also stays until the node has read the lease store.
+    assertContains(assertRefused(withServers(SECOND_SERVER)), "may have the latest writes");
+    assertAccepted(withAvailability(FIRST_SERVER, SECOND_SERVER));
+    assertAccepted(withAvailability(SECOND_SERVER));
   }
 
   /** The node's disk may record that the server was left writable. */
@@ -272,7 +269,7 @@ final class SettingsChangedTest extends ControllerFixture {
 
     assertAccepted(
         withServices(
-            List.of(settings.service(SERVICE), Service.of(added, pool, pools, draft -> {}))));
+            List.of(settings.service(SERVICE), Service.of(added, pool, pools, 3, draft -> {}))));
     assertEquals(Set.of(server), Set.copyOf(takeImmediatePolls()));
     assertNo(FenceServer.class, "the lease state is not known yet");
     tick(600);

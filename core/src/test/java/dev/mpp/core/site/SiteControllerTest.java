@@ -154,7 +154,7 @@ final class SiteControllerTest extends ControllerFixture {
       PoolConfig pool = PoolConfig.failover("p" + i, SiteFixtures.members(servers));
       all.add(
           SiteSettings.Service.of(
-              new ServiceName("s" + i + ".test"), pool, Map.of(A, servers), _ -> {}));
+              new ServiceName("s" + i + ".test"), pool, Map.of(A, servers), 3, _ -> {}));
     }
     var tracker = new CheckpointTracker(List.of(), true);
     controller =

@@ -79,7 +79,7 @@ abstract class AdoptedServiceTestBase extends LoopbackSitesTestBase {
             services:
               - name: %s
                 observe: true
-                poll: {interval: 1s, timeout: 10s}
+                poll: {timeout: 10s}
                 switchover-pause: 20s
                 hold-down: 2s
                 address-probe: {interval: 0ms}

@@ -46,11 +46,9 @@ abstract class ManagedSitesContract extends LoopbackSitesTestBase {
               - name: %s
                 rpo: availability
                 poll: {interval: 500ms, timeout: 2s}
-                server-failback: manual
                 heartbeat: {interval: 0ms}
                 hold-down: 5s
                 mysql: {user: mpp, password-file: secret}
-                replication: managed
                 replication-account: {user: repl, password-file: repl}
                 sites:
                   - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s;secondary:%s"}

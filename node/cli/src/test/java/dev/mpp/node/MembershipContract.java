@@ -261,11 +261,9 @@ abstract class MembershipContract extends LoopbackSitesTestBase {
         dns: {zone: eraser.test, name-servers: [{name: ns.eraser.test, address: %2$s}]}
         services:
           - name: %3$s
-            rpo: zero
             poll: {interval: 500ms, timeout: 2s}
             hold-down: 5s
             mysql: {user: mpp, password-file: secret}
-            replication: managed
             replication-account: {user: repl, password-file: repl}
             auto-rejoin: {user: mpp_rejoin, password-file: secret}
             sites:

@@ -210,7 +210,6 @@ final class OutsideSourceIT extends LoopbackSitesTestBase {
         site: a
         services:
           - name: %s
-            rpo: zero
             semi-sync-strict: %s
             hold-down: 1s
             heartbeat: {interval: 0s}

@@ -140,12 +140,9 @@ final class PlannedMoveIT extends LoopbackSitesTestBase {
         """
         services:
           - name: db.example.com
-            rpo: zero
             poll: {interval: 500ms, timeout: 2s}
-            server-failback: manual
             hold-down: 2s
             mysql: {user: mpp, password-file: secret}
-            replication: managed
             replication-account: {user: repl, password-file: repl}
             sites:
               - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s;secondary:%s"}

@@ -126,10 +126,8 @@ final class ResumeOnOldServerIT extends LoopbackSitesTestBase {
         """
         services:
           - name: db.example.com
-            rpo: zero
             poll: {timeout: 2s}
             mysql: {user: mpp, password-file: secret}
-            replication: managed
             replication-account: {user: repl, password-file: repl}
             sites:
               - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s"}

@@ -143,7 +143,6 @@ final class XaRepairIT extends LoopbackSitesTestBase {
         site: a
         services:
           - name: db.example.com
-            rpo: zero
             semi-sync-strict: %s
             hold-down: 1s
             poll: {interval: 500ms, timeout: 4s}

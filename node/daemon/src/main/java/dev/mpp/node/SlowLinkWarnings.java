@@ -3,7 +3,7 @@ package dev.mpp.node;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.node.config.LeaseProfile;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.LinkedHashMap;

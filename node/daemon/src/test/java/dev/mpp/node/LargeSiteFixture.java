@@ -1,11 +1,12 @@
 package dev.mpp.node;
 
-import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.LeaseProfile;
+import dev.mpp.core.settings.ServiceDefaults;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
@@ -19,7 +20,7 @@ import java.util.Map;
 public final class LargeSiteFixture {
   static final int POOL_COUNT = 1_000;
   public static final int SERVER_COUNT = 3 * POOL_COUNT;
-  static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  static final Duration POLL_INTERVAL = ServiceDefaults.POLL_INTERVAL;
   private static final SiteId SELF = new SiteId("site1");
 
   private final int[] ports;
@@ -55,19 +56,12 @@ public final class LargeSiteFixture {
     List.of(witnesses).forEach(w -> members.put(w, new SiteSettings.Member(true, 0)));
     List<SiteSettings.Service> services = new ArrayList<>();
     for (int pool = 0; pool < POOL_COUNT; pool++) {
-      services.add(serviceSettings(pool));
+      services.add(serviceSettings(pool, members.size()));
     }
-    long ms = 1_000_000;
-    return SiteSettings.of(
-        SELF,
-        "1",
-        "test",
-        new LeaseTiming(6_000 * ms, 500 * ms, 1_500 * ms, 0.001, 100 * ms, 4_000 * ms),
-        members,
-        services);
+    return SiteSettings.of(SELF, "1", "test", LeaseProfile.DEFAULT.timing(), members, services);
   }
 
-  private SiteSettings.Service serviceSettings(int pool) {
+  private SiteSettings.Service serviceSettings(int pool, int nodeCount) {
     List<PoolConfig.Member> servers = new ArrayList<>();
     for (int n = 0; n < 3; n++) {
       servers.add(
@@ -78,10 +72,7 @@ public final class LargeSiteFixture {
         service(pool),
         PoolConfig.failover("pool" + pool, servers),
         Map.of(SELF, servers.stream().map(PoolConfig.Member::address).toList()),
-        draft -> {
-          draft.holdDownNanos = Duration.ofSeconds(60).toNanos();
-          draft.pollIntervalNanos = POLL_INTERVAL.toNanos();
-          draft.retryIntervalNanos = POLL_INTERVAL.toNanos() / 4;
-        });
+        nodeCount,
+        _ -> {});
   }
 }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.node.config.LeaseProfile;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.time.Duration;

@@ -5,7 +5,6 @@ import static dev.mpp.Records.with;
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreHealth;
-import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.CheckpointClass;
@@ -29,6 +28,8 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SwitchoverPhase;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.settings.LeaseProfile;
+import dev.mpp.core.settings.ServiceDefaults;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -319,7 +320,7 @@ public final class SnapshotFixtures {
         .build();
   }
 
-  /** Two data sites and a witness under {@code rpo: zero}. */
+  /** Two data sites and a witness with the defaults: {@code rpo: zero} and failsafe mode. */
   public static FailoverPlan.PlanSettings quorumSetting(ServiceName service) {
     Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
     members.put(new SiteId("site1"), new SiteSettings.Member(false, 100));
@@ -331,13 +332,13 @@ public final class SnapshotFixtures {
         members,
         Set.of(new SiteId("site1"), new SiteId("site2")),
         true,
-        new LeaseTiming(6000 * ms, 500 * ms, 1500 * ms, 0.001, 300 * ms, 4000 * ms),
-        2000 * ms,
+        LeaseProfile.DEFAULT.timing(),
+        LeaseProfile.DEFAULT.electionMax().toNanos(),
         OptionalLong.of(1000 * ms),
         Optional.empty(),
         OptionalLong.empty(),
         Set.of(),
-        OptionalLong.empty());
+        OptionalLong.of(ServiceDefaults.FAILSAFE_TAKEOVER_DELAY.toNanos()));
   }
 
   /** Two sites without a witness. */

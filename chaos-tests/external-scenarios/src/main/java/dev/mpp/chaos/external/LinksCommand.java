@@ -15,7 +15,7 @@ import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.LabNode.Program;
 import dev.mpp.chaos.process.SystemCommands;
 import dev.mpp.chaos.process.UncheckedIo;
-import dev.mpp.node.config.LeaseProfile;
+import dev.mpp.core.settings.LeaseProfile;
 import eu.rekawek.toxiproxy.Proxy;
 import eu.rekawek.toxiproxy.ToxiproxyClient;
 import eu.rekawek.toxiproxy.model.Toxic;

@@ -22,6 +22,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.CheckpointTracker.Spec;
@@ -63,14 +64,7 @@ final class BenchSite {
     members.put(SELF, new SiteSettings.Member(false, 2));
     members.put(PEER, new SiteSettings.Member(false, 1));
     members.put(new SiteId("witness"), new SiteSettings.Member(true, 0));
-    LeaseTiming timing =
-        new LeaseTiming(
-            6_000 * NANOS_PER_MILLI,
-            500 * NANOS_PER_MILLI,
-            1_500 * NANOS_PER_MILLI,
-            0.001,
-            100 * NANOS_PER_MILLI,
-            4_000 * NANOS_PER_MILLI);
+    LeaseTiming timing = LeaseProfile.DEFAULT.timing();
     var edge =
         new Spec("edge:simple:192.0.2.1:179", CheckpointClass.EDGE, FailureThresholds.DEFAULT);
     var external =
@@ -87,7 +81,7 @@ final class BenchSite {
     PoolConfig pool = PoolBenchmark.config(i);
     ServiceName name = new ServiceName("service" + i + ".example.com");
     return SiteSettings.Service.of(
-        name, pool, Map.of(SELF, pool.addresses(), PEER, List.of()), _ -> {});
+        name, pool, Map.of(SELF, pool.addresses(), PEER, List.of()), 3, _ -> {});
   }
 
   /** Advances virtual time until every service has an ACTIVE server and no command is pending. */

@@ -20,8 +20,10 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.settings.FenceHookPolicy;
+import dev.mpp.core.settings.ServiceDefaults;
 import dev.mpp.core.settings.SiteSettings;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -265,8 +267,9 @@ final class SimWorld {
     }
     return SiteSettings.Service.of(
         name,
-        PoolConfig.failover("pool", poolServers),
+        PoolConfig.failover("pool", poolServers).withFailback(Failback.AUTO),
         pools,
+        deployment.memberCount(),
         draft -> {
           draft.rpoZero = rpoZero;
           draft.semiSyncStrict = strict;
@@ -281,7 +284,6 @@ final class SimWorld {
           draft.holdDownNanos = deployment.holdDownNanos();
           draft.siteFailback = deployment.siteFailback();
           draft.pollIntervalNanos = deployment.pollIntervalNanos();
-          draft.retryIntervalNanos = deployment.pollIntervalNanos() / 4;
         });
   }
 
@@ -323,7 +325,7 @@ final class SimWorld {
   long failsafeTakeoverDelayNanos() {
     return scenario.has(Feature.SHORT_TIMERS)
         ? 3_000 * MS
-        : new SiteSettings.ServiceOptions().failsafeTakeoverDelayNanos;
+        : ServiceDefaults.FAILSAFE_TAKEOVER_DELAY.toNanos();
   }
 
   private void reloadAllSites() {

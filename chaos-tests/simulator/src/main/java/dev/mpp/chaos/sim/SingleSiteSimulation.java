@@ -29,8 +29,11 @@ import dev.mpp.core.model.ServerFactsBuilder;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.settings.LeaseProfile;
+import dev.mpp.core.settings.ServiceDefaults;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
@@ -63,8 +66,7 @@ final class SingleSiteSimulation {
   private static final ServiceName SERVICE = new ServiceName("mysql.example.com");
   private static final SiteId SITE = new SiteId("site1");
   private static final GtidSet DATA = GtidSet.parse("0-1-10");
-  private static final LeaseTiming TIMING =
-      new LeaseTiming(6000 * MS, 500 * MS, 1500 * MS, 0.001, 300 * MS, 4000 * MS);
+  private static final LeaseTiming TIMING = LeaseProfile.DEFAULT.timing();
 
   /** How long the dead-man lock remains held after its session becomes unreachable. */
   private static final long LOCK_TIMEOUT_NANOS = 2000 * MS;
@@ -212,9 +214,7 @@ final class SingleSiteSimulation {
       DecisionListener listener) {
     this.selective = scenario.has(Feature.SELECTIVE_EVALUATION);
     this.holdDownNanos =
-        scenario.has(Feature.SHORT_TIMERS)
-            ? 3000 * MS
-            : new SiteSettings.ServiceOptions().holdDownNanos;
+        scenario.has(Feature.SHORT_TIMERS) ? 3000 * MS : ServiceDefaults.HOLD_DOWN.toNanos();
     this.seed = scenario.seed();
     this.listener = listener;
     this.random = new SimRandom(scenario.seed(), "single site");
@@ -228,7 +228,7 @@ final class SingleSiteSimulation {
           new PoolConfig.Member(address, i == 0 ? ServerType.PRIMARY : ServerType.SECONDARY));
       servers.add(new Server(address));
     }
-    fullPool = PoolConfig.failover("p", members);
+    fullPool = createPool(members);
     pool = fullPool;
     verdictChecker = new VerdictChecker(SERVICE, new Reality(), holdDownNanos, bugs);
   }
@@ -359,9 +359,12 @@ final class SingleSiteSimulation {
             SERVICE,
             pool,
             Map.of(SITE, pool.addresses()),
+            1,
             draft -> {
               draft.holdDownNanos = holdDownNanos;
-              draft.managedReplication = true;
+              // The servers of this model have no semi-sync.
+              draft.semiSync = false;
+              draft.rpoZero = false;
             });
     Map<SiteId, SiteSettings.Member> members = Map.of(SITE, new SiteSettings.Member(false, 100));
     SiteSettings settings =
@@ -407,7 +410,7 @@ final class SingleSiteSimulation {
         members.add(new PoolConfig.Member(server.address, type));
       }
     }
-    pool = members.isEmpty() ? fullPool : PoolConfig.failover("p", members);
+    pool = members.isEmpty() ? fullPool : createPool(members);
     lastDisturbanceNanos = nowNanos;
   }
 
@@ -904,5 +907,10 @@ final class SingleSiteSimulation {
             writableCount
                 + " servers are writable: "
                 + Objects.requireNonNull(controller).summary(SERVICE, nowNanos));
+  }
+
+  /** Automatic failback moves the ACTIVE role more often than the default would. */
+  private static PoolConfig createPool(List<PoolConfig.Member> members) {
+    return PoolConfig.failover("p", members).withFailback(Failback.AUTO);
   }
 }

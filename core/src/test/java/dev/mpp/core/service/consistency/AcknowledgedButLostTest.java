@@ -435,7 +435,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   /** Advances time, reports both servers' state and commits all proposals. */
   private void pollBothSites(long millis, String active, FactsBuilder standby) {
     nowNanos += millis * MS;
-    receiveViewOfB(true, ServerState.STANDBY, standby.acknowledging());
+    receiveViewOfB(true, ServerState.STANDBY, standby.from(FIRST_SERVER).acknowledging());
     receiveViewOfWitness();
     poll(activeFacts(active));
     commit();
@@ -580,6 +580,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   /** The only complete server lost its disk and was restored from a backup. */
   @Test
   void doesNotPromoteRestoredBackup() {
+    start(ControllerFixture::shortHoldDown, FIRST_SERVER);
     becomeActive();
     runRounds(1, "0-1-50000", inSyncReplica());
     assertInSync(A);
@@ -597,6 +598,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   /** Simulates last night's backup of a database with few writes. */
   @Test
   void doesNotPromoteBackupMissingFewTransactions() {
+    start(ControllerFixture::shortHoldDown, FIRST_SERVER);
     becomeActive();
     for (int i = 0; i < 200; i++) {
       runRounds(1, "0-1-" + (1_000 + i), inSyncReplica());
@@ -651,7 +653,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
 
   @Test
   void flagsReplicaOfStandbyWithBinlogFilter() {
-    start(draft -> draft.rpoZero = true, FIRST_SERVER, SECOND_SERVER);
+    start(FIRST_SERVER, SECOND_SERVER);
     poll(SECOND_SERVER, replica().from(FIRST_SERVER));
     poll(replica().withBinlogFilter("binlog_ignore_db=a"));
     PersistServerState persisted = takeFirst(PersistServerState.class);
@@ -774,7 +776,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
 
   /** Lets B serve without an in-sync replica and step down at a position that this site has. */
   private void fenceAndReleaseAtB() {
-    becomeStandby(replica("0-1-10"));
+    becomeStandby(replica("0-1-10").acknowledging());
     makeActive(nextOriginOfB(), B);
     nowNanos += 100 * MS;
     receiveViewOfB(true, ServerState.ACTIVE, writable("0-1-10"));
@@ -785,6 +787,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
 
   @Test
   void reportsLossWhenOperatorPromotesBackup() {
+    start(ControllerFixture::shortHoldDown, FIRST_SERVER);
     becomeActive();
     runRounds(1, "0-1-50000", inSyncReplica());
     crashServer();
@@ -1150,7 +1153,7 @@ final class AcknowledgedButLostTest extends ControllerFixture {
   @ParameterizedTest
   @ValueSource(ints = {1, 6})
   void flagsRecentReplicaOfFilteredSource(int secondsSinceFence) {
-    start(draft -> draft.rpoZero = true, FIRST_SERVER, SECOND_SERVER);
+    start(FIRST_SERVER, SECOND_SERVER);
     poll(replica());
     nowNanos += secondsSinceFence * 1000 * MS;
     poll(SECOND_SERVER, replica().from(FIRST_SERVER));

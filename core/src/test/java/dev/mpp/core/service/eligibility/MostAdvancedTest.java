@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class MostAdvancedTest extends ControllerFixture {
   /** Starts three healthy servers, of which the first is ACTIVE. */
   MostAdvancedTest() {
-    start(ControllerFixture::managed, FIRST_SERVER, SECOND_SERVER, THIRD_SERVER);
+    start(ControllerFixture::asynchronous, FIRST_SERVER, SECOND_SERVER, THIRD_SERVER);
     becomeActive();
     for (int i = 0; i < 3; i++) {
       poll(writable("0-1-20").noSource());

@@ -155,12 +155,12 @@ final class UnwritableStandbyTest extends ControllerFixture {
 
   @Test
   void prefersLocalReplicaThatCanWrite() {
-    start(FIRST_SERVER, SECOND_SERVER, THIRD_SERVER);
+    start(ControllerFixture::asynchronous, FIRST_SERVER, SECOND_SERVER, THIRD_SERVER);
     becomeActive();
     for (int i = 0; i < 3; i++) {
       poll(writable());
-      poll(SECOND_SERVER, replica().with(UNABLE));
-      poll(THIRD_SERVER, replica());
+      poll(SECOND_SERVER, replica().from(FIRST_SERVER).with(UNABLE));
+      poll(THIRD_SERVER, replica().from(FIRST_SERVER));
     }
     commands.clear();
     for (int i = 0; i < 5; i++) {

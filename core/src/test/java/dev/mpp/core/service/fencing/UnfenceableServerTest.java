@@ -80,7 +80,14 @@ final class UnfenceableServerTest extends ControllerFixture {
   @Test
   void promotesNoOtherServerWhenActiveFails() {
     Runnable third = () -> poll(THIRD_SERVER, replica());
-    start(FIRST_SERVER, SECOND_SERVER, THIRD_SERVER);
+    start(
+        options -> {
+          asynchronous(options);
+          circular(options);
+        },
+        FIRST_SERVER,
+        SECOND_SERVER,
+        THIRD_SERVER);
     becomeActive();
     for (int i = 0; i < 100; i++) {
       poll(writable());

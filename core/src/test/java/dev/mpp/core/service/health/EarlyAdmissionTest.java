@@ -37,10 +37,8 @@ final class EarlyAdmissionTest extends ControllerFixture {
                 pool.failAt(),
                 autoRecovery),
             settings.services().getFirst().pools(),
-            draft -> {
-              draft.rpoZero = true;
-              draft.semiSync = true;
-            });
+            settings.members().size(),
+            _ -> {});
     settings = settings("", settings.members(), List.of(service));
     controller = SiteFixtures.controller(settings, nowNanos);
     becomeStandby(replica(POSITION));

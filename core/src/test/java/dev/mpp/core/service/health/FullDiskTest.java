@@ -90,16 +90,16 @@ final class FullDiskTest extends ControllerFixture {
 
   @Test
   void failsOverToLocalReplicaWithFreeSpace() {
-    start(FIRST_SERVER, SECOND_SERVER);
+    start(ControllerFixture::asynchronous, FIRST_SERVER, SECOND_SERVER);
     becomeActive();
-    repeat(3, () -> poll(SECOND_SERVER, replica().with(UNABLE)));
+    repeat(3, () -> poll(SECOND_SERVER, replica().from(FIRST_SERVER).with(UNABLE)));
     pollWithVitals(HANGS, 5000, false);
     assertEquals(ServerState.ACTIVE, state());
 
-    poll(SECOND_SERVER, replica());
+    poll(SECOND_SERVER, replica().from(FIRST_SERVER));
     pollWithVitals(HANGS, 1500, false);
     completePendingFences(true);
-    poll(SECOND_SERVER, replica());
+    poll(SECOND_SERVER, replica().from(FIRST_SERVER));
     tick();
     assertEquals(SECOND_SERVER, takeFirst(SiteCommand.PreparePromotion.class).server());
   }

@@ -44,7 +44,7 @@ final class PurgedReplicaTest extends ControllerFixture {
 
   @Test
   void recommendsReseedAndBacksOffRetries() {
-    start(FIRST_SERVER, SECOND_SERVER);
+    start(ControllerFixture::circular, FIRST_SERVER, SECOND_SERVER);
     becomeActive();
     assertTrue(countReplicationStarts(10) <= 15);
     int later = countReplicationStarts(10);

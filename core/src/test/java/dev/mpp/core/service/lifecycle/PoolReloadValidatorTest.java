@@ -75,7 +75,7 @@ final class PoolReloadValidatorTest extends ServiceContextFixture {
   }
 
   private List<OperatorResult> findObstaclesToRemoval() {
-    PoolConfig remaining = ControllerFixture.service(_ -> {}, SECOND_SERVER, THIRD_SERVER).pool();
+    PoolConfig remaining = ControllerFixture.pool(SECOND_SERVER, THIRD_SERVER);
     return validator.findObstacles(Optional.of(remaining), nowNanos);
   }
 }

@@ -47,7 +47,12 @@ final class FailingAddressTest extends ControllerFixture {
   private Optional<State> seenByB = Optional.empty();
 
   private void configure(boolean failback) {
-    start(options -> options.siteFailback = failback, FIRST_SERVER);
+    start(
+        options -> {
+          shortHoldDown(options);
+          options.siteFailback = failback;
+        },
+        FIRST_SERVER);
     dispatch(
         new SiteEvent.AddressProbesConfigured(
             SERVICE, Map.of(A, List.of(HOST_A), B, List.of(HOST_B))));

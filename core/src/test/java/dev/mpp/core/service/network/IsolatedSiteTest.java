@@ -337,9 +337,9 @@ final class IsolatedSiteTest extends ControllerFixture {
   void poolStaysFailUntilCheckpointsSucceedForWholeHoldDown() {
     startAsIsolatedStandby();
     assertEquals(HealthLevel.FAIL, view().status());
-    probeRounds(4, true, true);
+    probeRounds(59, true, true);
     probeRounds(1, false, true);
-    probeRounds(5, true, true);
+    probeRounds(60, true, true);
     assertEquals(HealthLevel.FAIL, view().status());
     probeRounds(1, true, true);
     assertEquals(HealthLevel.OK, view().status());

@@ -155,7 +155,7 @@ final class PairModeControllerTest extends ControllerFixture {
   void rpoBoundCountsWholePartitionDuration() {
     start(
         draft -> {
-          draft.rpoZero = false;
+          asynchronous(draft);
           draft.rpoBound =
               Optional.of(new RpoBound(OptionalLong.of(60_000 * MS), OptionalLong.empty()));
         },

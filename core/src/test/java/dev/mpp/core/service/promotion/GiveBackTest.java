@@ -23,7 +23,7 @@ final class GiveBackTest extends ControllerFixture {
   private static final RelayLogId RELAY_LOG = RelayLogId.parse("1700000000/5/6");
   private static final String FINAL_POSITION = "0-1-20";
   private static final FactsBuilder IN_SYNC =
-      replica("0-1-10").received(FINAL_POSITION).with(RELAY_LOG);
+      replica("0-1-10").received(FINAL_POSITION).acknowledging().with(RELAY_LOG);
 
   @Test
   void releasesLeaseAndLeavesInSyncSetUnchanged() {

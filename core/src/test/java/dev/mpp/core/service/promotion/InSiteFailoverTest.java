@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 /** Tests that the ACTIVE role stays at a site whose replacement server is only temporarily busy. */
 final class InSiteFailoverTest extends ControllerFixture {
   InSiteFailoverTest() {
-    start(FIRST_SERVER, SECOND_SERVER);
+    // No replica is in sync, so rpo: zero would permit no failover.
+    start(ControllerFixture::asynchronous, FIRST_SERVER, SECOND_SERVER);
     becomeActive();
     advanceWithRenewals(3_000);
   }
@@ -63,7 +64,7 @@ final class InSiteFailoverTest extends ControllerFixture {
    */
   private StartReplication loseActiveWhileReplicaIsBusy() {
     poll(writable());
-    repeat(2, () -> poll(SECOND_SERVER, stopped()));
+    repeat(2, () -> poll(SECOND_SERVER, stopped().from(FIRST_SERVER)));
     assertEquals(ServerState.STANDBY, poolServer(SECOND_SERVER).state());
     StartReplication start = takeLast(StartReplication.class);
     assertEquals(SECOND_SERVER, start.server());
@@ -118,16 +119,16 @@ final class InSiteFailoverTest extends ControllerFixture {
   @Test
   void keepsReplicaStoppedWhileItHasErrantTransactions() {
     String errant = "0-1-10,0-7-3";
-    repeat(40, () -> pollBothAndAdvance(writable(), replica(errant)));
+    repeat(40, () -> pollBothAndAdvance(writable(), replica(errant).from(FIRST_SERVER)));
     assertEquals(ServerState.FAILED_ONLINE, poolServer(SECOND_SERVER).state());
     SiteCommand.StopReplication stop = takeFirst(SiteCommand.StopReplication.class);
     assertEquals(SECOND_SERVER, stop.server());
     complete(stop);
     take(StartReplication.class);
 
-    repeat(20, () -> pollBothAndAdvance(writable("0-1-99"), stopped(errant)));
-    assertNo(StartReplication.class, "nothing is merged");
-    pollBothAndAdvance(writable("0-1-99,0-7-3"), stopped(errant));
+    repeat(20, () -> pollBothAndAdvance(writable("0-1-99"), stopped(errant).from(FIRST_SERVER)));
+    assertReplicationNotStarted("nothing is merged");
+    pollBothAndAdvance(writable("0-1-99,0-7-3"), stopped(errant).from(FIRST_SERVER));
     assertEquals(SECOND_SERVER, takeFirst(StartReplication.class).server());
   }
 }

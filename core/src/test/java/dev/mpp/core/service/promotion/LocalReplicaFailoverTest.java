@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.ChangeSource;
 import dev.mpp.core.event.SiteCommand.PreparePromotion;
 import dev.mpp.core.event.SiteCommand.StartReplication;
@@ -47,13 +48,7 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
   }
 
   private void startActiveWithReplica(boolean managed) {
-    start(
-        draft -> {
-          draft.rpoZero = true;
-          draft.managedReplication = managed;
-        },
-        FIRST_SERVER,
-        SECOND_SERVER);
+    start(draft -> draft.managedReplication = managed, FIRST_SERVER, SECOND_SERVER);
     becomeActive();
     repeat(2, () -> poll(SECOND_SERVER, replica().from(FIRST_SERVER)));
     poll(writable("0-1-12"));
@@ -201,7 +196,7 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
 
   @Test
   void forcedTakeoverDoesNotDiscardLocalRelayLog() {
-    start(draft -> draft.rpoZero = true, FIRST_SERVER, SECOND_SERVER);
+    start(FIRST_SERVER, SECOND_SERVER);
     makeActive(nextOriginOfB(), B);
     release(nextOriginOfB());
     completeStartup();
@@ -264,7 +259,7 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
     LeaseEntry.Builder last =
         leaseEntry().toBuilder().vacant().inSyncSites(forced ? Set.of(A, B) : Set.of(A));
     leaseState = LeaseStoreState.EMPTY.withEntries(List.of(last.build()));
-    start(draft -> draft.rpoZero = draft.managedReplication = true, FIRST_SERVER, SECOND_SERVER);
+    start(FIRST_SERVER, SECOND_SERVER);
     completeStartup();
     overrideState(FIRST_SERVER, ServerState.FAILED_ONLINE);
     pollBothFor(40, stopped("0-1-12"), stopped());
@@ -279,7 +274,7 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
   /** The first server accepts writes and crashes before the lease store confirms it as ACTIVE. */
   @Test
   void forcedTakeoverDoesNotCoverLaterWrites() {
-    start(draft -> draft.rpoZero = true, FIRST_SERVER, SECOND_SERVER);
+    start(FIRST_SERVER, SECOND_SERVER);
     makeActive(nextOriginOfB(), B);
     release(nextOriginOfB());
     completeStartup();
@@ -288,7 +283,7 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
     pollBothFor(10, stopped(), stopped());
     complete(preparePromotion());
     takeProposals(LeaseCommand.ConfirmActive.class); // The confirmation is lost.
-    completeAll(StartReplication.class);
+    completeAll(SiteCommand.ChangeSource.class);
     loseActiveServer();
     assertEquals(List.of(), promotionsAfterPoll("0-1-10"));
     assertContains(
@@ -317,13 +312,13 @@ final class LocalReplicaFailoverTest extends ControllerFixture {
     var seenView = new SiteView.ViewId(newest.incarnation(), newest.sequence());
     receiveAssignmentForSecondServer(seenView, replica().from(FIRST_SERVER));
     assertEquals(ServerState.ACTIVE, state());
-    assertNo(StartReplication.class);
+    assertReplicationNotStarted(lastDecision());
   }
 
   /** The server restarted with ACKs enabled in {@code my.cnf}, and the assignment has expired. */
   @Test
   void disablesAcksWhenAssignmentIsStale() {
-    start(draft -> draft.rpoZero = true, FIRST_SERVER, SECOND_SERVER);
+    start(FIRST_SERVER, SECOND_SERVER);
     makeActive(nextOriginOfB(), B);
     completeStartup();
     receiveAssignmentForSecondServer(SiteView.ViewId.NONE, stopped().acknowledging());

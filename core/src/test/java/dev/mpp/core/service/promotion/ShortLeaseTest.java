@@ -1,7 +1,7 @@
 package dev.mpp.core.service.promotion;
 
 import dev.mpp.core.fixture.ControllerFixture;
-import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.settings.LeaseProfile;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -12,7 +12,7 @@ final class ShortLeaseTest extends ControllerFixture {
   /** The promotion must not wait 4 s for a renewal that leaves more time. */
   @Test
   void promotesOnceHalfOfMaximumLockTimeRemains() {
-    timing = new LeaseTiming(4500 * MS, 400 * MS, 1000 * MS, 0.001, 200 * MS, 4000 * MS);
+    timing = LeaseProfile.FAST.timing();
     start(FIRST_SERVER);
     becomeActive();
   }

@@ -64,17 +64,7 @@ final class SemiSyncReplicaSelectionTest extends ControllerFixture {
     var pools =
         Map.of(A, List.of(FIRST_SERVER), B, List.of(REMOTE_SERVER), C, List.of(THIRD_SERVER));
     PoolConfig pool = PoolConfig.failover("p", SiteFixtures.members(List.of(FIRST_SERVER)));
-    var service =
-        SiteSettings.Service.of(
-            SERVICE,
-            pool,
-            pools,
-            draft -> {
-              draft.rpoZero = true;
-              draft.semiSync = true;
-              draft.managedReplication = true;
-              draft.pollIntervalNanos = 1000 * MS;
-            });
+    var service = SiteSettings.Service.of(SERVICE, pool, pools, members.size(), _ -> {});
     controller = SiteFixtures.controller(settings("", members, List.of(service)), nowNanos);
     becomeActive();
   }

@@ -44,27 +44,32 @@ final class DataAtRiskTest {
   private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
   abstract static class TakeoverFixture extends ControllerFixture {
-    /** Starts under {@code rpo: availability} with an optional loss bound. */
+    /** Starts with asynchronous replication and an optional loss bound. */
     final void startWithBound(Optional<RpoBound> bound) {
       start(
           draft -> {
-            draft.rpoZero = false;
+            asynchronous(draft);
             draft.rpoBound = bound;
           },
           FIRST_SERVER);
     }
 
+    /** Describes A's server, which sends ACKs if the service has semi-sync. */
+    final FactsBuilder standby(String gtids) {
+      return settings.service(SERVICE).semiSync() ? replica(gtids).acknowledging() : replica(gtids);
+    }
+
     /** Makes B ACTIVE and lets A observe B's server. */
     void makeBActive(String gtidsOfB, String gtidsOfA) {
-      becomeStandby(replica(gtidsOfA));
+      becomeStandby(standby(gtidsOfA));
       makeActive(nextOriginOfB(), B);
-      advanceOneSecond(gtidsOfB, replica(gtidsOfA));
+      advanceOneSecond(gtidsOfB, standby(gtidsOfA));
       commands.clear();
     }
 
     /** Makes B ACTIVE without A ever observing B's server. */
     void makeBActiveUnobserved(String gtidsOfA) {
-      becomeStandby(replica(gtidsOfA));
+      becomeStandby(standby(gtidsOfA));
       makeActive(nextOriginOfB());
     }
 
@@ -99,7 +104,7 @@ final class DataAtRiskTest {
     boolean claimsWithin(long millis, String gtidsOfA) {
       boolean claimed = false;
       for (long end = nowNanos + millis * MS; nowNanos < end && !claimed; ) {
-        pollAfter(100, replica(gtidsOfA));
+        pollAfter(100, standby(gtidsOfA));
         claimed = commitAndCheckFor(LeaseCommand.Claim.class);
       }
       return claimed;

@@ -59,15 +59,15 @@ public abstract class ServiceContextFixture {
   private static ServiceContext createContext() {
     var service =
         ControllerFixture.service(
-            options -> {
-              options.rpoZero = true;
-              options.semiSync = true;
-            },
-            FIRST_SERVER,
-            SECOND_SERVER,
-            THIRD_SERVER);
+            _ -> {}, ControllerFixture.pool(FIRST_SERVER, SECOND_SERVER, THIRD_SERVER));
     var members =
-        Map.of(A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 50));
+        Map.of(
+            A,
+            new SiteSettings.Member(false, 100),
+            B,
+            new SiteSettings.Member(false, 50),
+            ControllerFixture.W,
+            new SiteSettings.Member(true, 0));
     var settings =
         new SiteSettings(
             A,

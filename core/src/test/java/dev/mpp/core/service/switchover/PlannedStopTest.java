@@ -72,7 +72,7 @@ final class PlannedStopTest extends ControllerFixture {
     assertFalse(mayStop(), "the target may still need the binary log");
     receiveViewOfB("0-1-12");
     apply(takeProposals(LeaseCommand.Handover.class).getFirst());
-    assertNo(SiteCommand.StartReplication.class, "its ACKs would soon be missing");
+    assertReplicationNotStarted("its ACKs would soon be missing");
     assertFalse(mayStop());
     claim(nextOriginOfB());
     apply(

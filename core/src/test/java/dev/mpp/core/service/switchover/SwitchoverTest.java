@@ -14,7 +14,6 @@ import dev.mpp.core.event.OperatorSwitchoverBuilder;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.MakeWritable;
 import dev.mpp.core.event.SiteCommand.PreparePromotion;
-import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.fixture.ControllerFixture;
 import dev.mpp.core.fixture.FactsBuilder;
@@ -340,7 +339,7 @@ final class SwitchoverTest extends ControllerFixture {
     pollAfter(1, stopped());
     commit();
     assertTrue(leaseEntry().holder().isEmpty());
-    complete(takeLast(StartReplication.class), false, "still connecting");
+    complete(takeLast(SiteCommand.ChangeSource.class), false, "still connecting");
     tick(1_400);
     poll(stopped());
     assertFalse(takeClaim());
@@ -361,7 +360,7 @@ final class SwitchoverTest extends ControllerFixture {
     commit();
     assertTrue(leaseEntry().holder().isEmpty());
     long handedOverAtNanos = nowNanos;
-    complete(takeLast(StartReplication.class), false, "still connecting");
+    complete(takeLast(SiteCommand.ChangeSource.class), false, "still connecting");
 
     while (!commitAndCheckFor(LeaseCommand.Claim.class)
         && nowNanos - handedOverAtNanos < 10_000 * MS) {
@@ -376,7 +375,6 @@ final class SwitchoverTest extends ControllerFixture {
 
   @Test
   void connectingToUnreachableTargetDoesNotDelayReclaim() {
-    start(options -> options.managedReplication = true, FIRST_SERVER);
     fenceForSwitchover();
     pollAfter(1, stopped());
     commit();
@@ -455,18 +453,18 @@ final class SwitchoverTest extends ControllerFixture {
   void sourceStartsReplicationOnceAfterHandover() {
     fenceForSwitchover();
     pollAfter(1, stopped().withSemiSyncClients(0));
-    assertNo(StartReplication.class, "it may still go back");
+    assertReplicationNotStarted("it may still go back");
     commit();
     assertTrue(leaseEntry().holder().isEmpty());
     assertFalse(takeLast(SiteCommand.SetSemiSync.class).isEnabling());
-    complete(takeFirst(StartReplication.class), false, "the server was busy");
+    complete(takeFirst(SiteCommand.ChangeSource.class), false, "the server was busy");
     poll(stopped());
 
     claim(nextOriginOfB());
     setInSyncSitesAsB(A, B);
     tick(3_000);
     poll(stopped());
-    assertNo(StartReplication.class, "its relay log may hold what b's clients were told");
+    assertReplicationNotStarted("its relay log may hold what b's clients were told");
   }
 
   /**
@@ -790,6 +788,7 @@ final class SwitchoverTest extends ControllerFixture {
 
   @Test
   void skipsFailbackWhenOwnServerCouldNotReplicateFromTarget() {
+    startWithSiteFailback();
     startSteadyState();
     apply(new LeaseCommand.SetPreferredSite(nextOriginOfB(), SERVICE, Optional.of(B), "ann", ""));
     dispatch(
@@ -801,12 +800,22 @@ final class SwitchoverTest extends ControllerFixture {
 
   @Test
   void waitsForBothHoldDownsAfterFailbackTargetRestarts() {
+    startWithSiteFailback();
     startSteadyState();
     apply(new LeaseCommand.SetPreferredSite(nextOriginOfB(), SERVICE, Optional.of(B), "ann", ""));
     assertEquals(Optional.empty(), awaitSwitchover(7));
     incarnationOfB++;
     assertEquals(Optional.empty(), awaitSwitchover(9));
     assertEquals(B, awaitSwitchover(5).orElseThrow().target());
+  }
+
+  private void startWithSiteFailback() {
+    start(
+        options -> {
+          shortHoldDown(options);
+          options.siteFailback = true;
+        },
+        FIRST_SERVER);
   }
 
   private Optional<SwitchoverEntry> awaitSwitchover(int seconds) {

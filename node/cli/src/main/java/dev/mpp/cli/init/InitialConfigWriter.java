@@ -4,7 +4,7 @@ import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.HostName;
-import dev.mpp.node.config.LeaseProfile;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.check.DiscoveredServer;

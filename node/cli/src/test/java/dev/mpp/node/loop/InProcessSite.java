@@ -101,7 +101,6 @@ public final class InProcessSite implements AutoCloseable {
         - name: mysql.eraser.test
           rpo: availability
           semi-sync: false
-          server-failback: manual
           poll: {interval: 200ms, retry-interval: 40ms}
           mysql: {user: mpp, password-env: PATH}
           MORE

@@ -1,6 +1,7 @@
 package dev.mpp.node.config;
 
 import dev.mpp.access.AccessToken;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.node.config.DefaultValue.Literal;
 import dev.mpp.node.config.yaml.Durations;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package dev.mpp.node.config;
 
+import dev.mpp.core.settings.LeaseProfile;
 import java.time.Duration;
 
 /**

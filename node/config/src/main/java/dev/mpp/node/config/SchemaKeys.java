@@ -1,5 +1,9 @@
 package dev.mpp.node.config;
 
+import dev.mpp.core.model.FailureThresholds;
+import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.settings.LeaseProfile;
+import dev.mpp.core.settings.ServiceDefaults;
 import dev.mpp.node.config.ConfigSchema.Key;
 import dev.mpp.node.config.ConfigSchema.Restart;
 import dev.mpp.node.config.DefaultValue.Derived;
@@ -15,7 +19,6 @@ import dev.mpp.node.config.ValueType.SomeOf;
 import dev.mpp.node.config.ValueType.Structure;
 import dev.mpp.node.config.ValueType.Unit;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /** Declares every key of {@code mpp.yml}, in the order of the configuration reference. */
@@ -392,31 +395,31 @@ final class SchemaKeys {
         key(
             "lease.duration",
             new Range(Unit.DURATION, "1s", "5m"),
-            new Literal("6s", Map.of("fast", "4500ms", "wan", "12s")),
+            Literal.ofProfiles(LeaseProfile::leaseDuration),
             Restart.YES,
             "how long the lease remains valid without renewal"),
         key(
             "lease.renew",
             new Range(Unit.DURATION, "50ms", "1m"),
-            new Literal("500ms", Map.of("fast", "400ms", "wan", "1s")),
+            Literal.ofProfiles(LeaseProfile::renewInterval),
             Restart.YES,
             "the interval between lease renewals"),
         key(
             "lease.fence-budget",
             new Range(Unit.DURATION, "100ms", "2m"),
-            new Literal("1500ms", Map.of("fast", "1s", "wan", "3s")),
+            Literal.ofProfiles(LeaseProfile::fenceBudget),
             Restart.YES,
             "how long before its lease expires the ACTIVE site starts fencing its server"),
         key(
             "lease.drift",
             new Range(Unit.DECIMAL, "0", "0.1"),
-            new Literal("0.001"),
+            new Literal(String.valueOf(LeaseProfile.DRIFT)),
             Restart.YES,
             "the maximum difference between the clock rates of two hosts; 0.001 is 0.1%"),
         key(
             "lease.stagger",
             new Range(Unit.DURATION, "0ms", "10s"),
-            new Literal("300ms", Map.of("fast", "200ms", "wan", "600ms")),
+            Literal.ofProfiles(LeaseProfile::claimStagger),
             Restart.YES,
             "the delay between the lease claims of successive failover candidates"),
         key(
@@ -429,32 +432,32 @@ final class SchemaKeys {
         key(
             "election.min",
             new Range(Unit.DURATION, "100ms", "1m"),
-            new Literal("1s", Map.of("fast", "500ms", "wan", "2s")),
+            Literal.ofProfiles(LeaseProfile::electionMin),
             Restart.YES,
             "the minimum Raft election timeout"),
         key(
             "election.max",
             new Range(Unit.DURATION, "100ms", "1m"),
-            new Literal("2s", Map.of("fast", "1s", "wan", "4s")),
+            Literal.ofProfiles(LeaseProfile::electionMax),
             Restart.YES,
             "the maximum Raft election timeout"),
         key(
             "dead-man.timeout",
             new Range(Unit.WHOLE_SECONDS, "1s", "1m"),
-            new Literal("2s", Map.of("wan", "4s")),
+            Literal.ofProfiles(LeaseProfile::deadManTimeout),
             Restart.YES,
             "how long a server may be without contact from MPP before its dead-man"
                 + " switch makes it read-only"),
         key(
             "dead-man.period",
             new Range(Unit.DURATION, "1s", "10s"),
-            new Literal("1s"),
+            Literal.of(LeaseProfile.DEAD_MAN_PERIOD),
             Restart.YES,
             "the interval between dead-man switch checks"),
         key(
             "dead-man.kill-budget",
             new Range(Unit.DURATION, "100ms", "1m"),
-            new Literal("1s"),
+            Literal.of(LeaseProfile.DEAD_MAN_KILL_BUDGET),
             Restart.YES,
             "the time allowed for the dead-man switch to stop writes"));
   }
@@ -507,7 +510,7 @@ final class SchemaKeys {
         key(
             "services[].poll.interval",
             new Range(Unit.DURATION, "100ms", "10m"),
-            new Literal("1s"),
+            Literal.of(ServiceDefaults.POLL_INTERVAL),
             Restart.NO,
             "the interval between polls of a healthy server"),
         key(
@@ -525,7 +528,7 @@ final class SchemaKeys {
         key(
             "services[].poll.fast-crash-detection",
             Format.FLAG,
-            new Literal("true"),
+            Literal.of(ServiceDefaults.FAST_CRASH_DETECTION),
             Restart.NO,
             "whether failed polls are repeated without delay when the ACTIVE server refuses connections"
                 + " and its replicas have disconnected; applies only under `rpo: zero` while a replica is in sync"),
@@ -539,7 +542,7 @@ final class SchemaKeys {
         key(
             "services[].hold-down",
             new Range(Unit.DURATION, "0ms", "24h"),
-            new Literal("60s"),
+            Literal.of(ServiceDefaults.HOLD_DOWN),
             Restart.NO,
             "how long a server must stay healthy before it recovers automatically"),
         key(
@@ -557,7 +560,7 @@ final class SchemaKeys {
         key(
             "services[].server-failback",
             oneOf("manual", "auto", "hostile"),
-            new Literal("manual"),
+            Literal.of(RoleRule.DEFAULT.failback()),
             Restart.NO,
             "how a recovered PRIMARY server takes over from an ACTIVE SECONDARY server:"
                 + " on operator request (`manual`), by a planned switchover (`auto`), or"
@@ -565,7 +568,7 @@ final class SchemaKeys {
         key(
             "services[].site-failback",
             oneOf("manual", "auto"),
-            new Literal("manual"),
+            new Literal(ServiceDefaults.SITE_FAILBACK ? "auto" : "manual"),
             Restart.NO,
             "with `auto`, MPP switches back to the preferred site once that site has"
                 + " been ready for `hold-down`"),
@@ -579,21 +582,21 @@ final class SchemaKeys {
         key(
             "services[].switchover-pause",
             new Range(Unit.DURATION, "2s", "20s"),
-            new Literal("3s"),
+            Literal.of(ServiceDefaults.SWITCHOVER_PAUSE),
             Restart.NO,
             "the maximum write pause before a switchover between sites is rolled back;"
                 + " the target's replication lag may be at most this value minus 1s"),
         key(
             "services[].switchover-drain",
             new Range(Unit.DURATION, "0s", "30s"),
-            new Literal("3s"),
+            Literal.of(ServiceDefaults.SWITCHOVER_DRAIN),
             Restart.NO,
             "how long a planned switchover waits for proxies and client libraries to finish"
                 + " their open transactions; `0s` disables the drain phase"),
         key(
             "services[].failure-thresholds",
             Format.FAILURE_THRESHOLDS,
-            new Literal("1,2,3,4"),
+            new Literal(FailureThresholds.DEFAULT.toString()),
             Restart.NO,
             "the numbers of consecutive failed polls at which a server becomes OK_INFO,"
                 + " OK_WARN, OK_CRITICAL and FAIL"),
@@ -606,7 +609,7 @@ final class SchemaKeys {
         key(
             "services[].lag-limit",
             new Range(Unit.DURATION, "1s", "24h"),
-            new Literal("30s"),
+            Literal.of(ServiceDefaults.LAG_LIMIT),
             Restart.NO,
             "the replication lag above which replication is considered failed"),
         key(
@@ -639,7 +642,7 @@ final class SchemaKeys {
         key(
             "services[].heartbeat.on-stall",
             oneOf("auto", "warn", "fail"),
-            new Literal("auto"),
+            Literal.of(ServiceDefaults.STALL_POLICY),
             Restart.NO,
             "the effect of stalled or rejected commits on the ACTIVE server: `warn` only reports"
                 + " them, `auto` also fails over from a hung disk under `rpo: zero`"
@@ -648,7 +651,7 @@ final class SchemaKeys {
         key(
             "services[].require-reachability",
             oneOf("global", "wan", "lan", "none"),
-            new Literal("global"),
+            Literal.of(ServiceDefaults.REQUIRED_REACH),
             Restart.PAIR,
             "the reachability that the ACTIVE site requires, as measured by its"
                 + " checkpoints. Below this level, the site switches over to a site that meets"
@@ -656,7 +659,7 @@ final class SchemaKeys {
         key(
             "services[].checkpoint-policy",
             oneOf("reach", "classic"),
-            new Literal("reach"),
+            new Literal(ServiceDefaults.CLASSIC_CHECKPOINT_POLICY ? "classic" : "reach"),
             Restart.PAIR,
             "when failed checkpoints take a site's servers out of service. With `reach`,"
                 + " this happens when the site cannot reach the other sites and is below"
@@ -671,7 +674,7 @@ final class SchemaKeys {
         key(
             "services[].semi-sync-strict",
             Format.FLAG,
-            new Literal("false"),
+            Literal.of(ServiceDefaults.SEMI_SYNC_STRICT),
             Restart.NO,
             "prevents fallback to asynchronous replication: without a semi-sync replica,"
                 + " the ACTIVE server is read-only (docs/how-to/configure-replication.md#enable-strict-mode)"),
@@ -686,7 +689,7 @@ final class SchemaKeys {
         key(
             "services[].failsafe-takeover-delay",
             new Range(Unit.DURATION, "0s", "1h"),
-            new Literal("60s"),
+            Literal.of(ServiceDefaults.FAILSAFE_TAKEOVER_DELAY),
             Restart.NO,
             "how long a standby site waits for the ACTIVE site's node while failsafe heartbeats"
                 + " arrive, before it takes over"),

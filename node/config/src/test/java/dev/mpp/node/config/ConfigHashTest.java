@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.node.config.DefaultValue.Literal;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package dev.mpp.node.leasestore;
 
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.tls.MutualTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,13 +58,13 @@ public record LeaseStoreConfig(
       Duration leadershipRequestInterval,
       Duration leaseDuration) {
     /**
-     * An election timeout of 1 to 2 s, a proposal timeout of 1 s and at most one leadership request
-     * every 5 s.
+     * The election timeouts of the default profile, a proposal timeout of 1 s and at most one
+     * leadership request every 5 s.
      */
     public static final Timings DEFAULT =
         new Timings(
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(2),
+            LeaseProfile.DEFAULT.electionMin(),
+            LeaseProfile.DEFAULT.electionMax(),
             Duration.ofSeconds(1),
             Duration.ofSeconds(5),
             Duration.ZERO);

@@ -63,7 +63,8 @@ public final class ServiceWiring {
     for (ServiceConfig s : config.services()) {
       s.findSite(config.site())
           .ifPresentOrElse(
-              localSite -> services.add(serviceSettings(s, localSite.pool())),
+              localSite ->
+                  services.add(serviceSettings(s, localSite.pool(), config.sites().size())),
               () -> observed.add(s.name()));
     }
 
@@ -171,13 +172,15 @@ public final class ServiceWiring {
             : OptionalLong.empty());
   }
 
-  private static SiteSettings.Service serviceSettings(ServiceConfig s, PoolConfig pool) {
+  private static SiteSettings.Service serviceSettings(
+      ServiceConfig s, PoolConfig pool, int nodeCount) {
     Map<SiteId, List<ServerAddress>> pools = new LinkedHashMap<>();
     s.sites().forEach(site -> pools.put(site.site(), site.servers()));
     return SiteSettings.Service.of(
         s.name(),
         pool,
         pools,
+        nodeCount,
         draft -> {
           draft.rpoZero = s.rpo() == ServiceConfig.Rpo.ZERO;
           draft.semiSync = s.semiSync();

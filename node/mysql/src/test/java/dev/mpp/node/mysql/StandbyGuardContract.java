@@ -9,11 +9,11 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseCommand;
 import dev.mpp.core.lease.LeaseStoreState;
-import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.core.site.CheckpointTracker;
 import dev.mpp.core.site.SiteController;
@@ -49,13 +49,7 @@ abstract class StandbyGuardContract extends RealServerTestBase {
             LOCAL_SITE,
             "run-1",
             "test",
-            new LeaseTiming(
-                6000 * NANOS_PER_MILLI,
-                500 * NANOS_PER_MILLI,
-                1500 * NANOS_PER_MILLI,
-                0.001,
-                300 * NANOS_PER_MILLI,
-                4000 * NANOS_PER_MILLI),
+            LeaseProfile.DEFAULT.timing(),
             Map.of(
                 LOCAL_SITE,
                 new SiteSettings.Member(false, 2),
@@ -66,11 +60,8 @@ abstract class StandbyGuardContract extends RealServerTestBase {
                     SERVICE,
                     pool,
                     Map.of(LOCAL_SITE, List.of(server.delegate.address()), REMOTE_SITE, List.of()),
-                    draft -> {
-                      draft.holdDownNanos = 5000 * NANOS_PER_MILLI;
-                      draft.pollIntervalNanos = 1000 * NANOS_PER_MILLI;
-                      draft.retryIntervalNanos = 200 * NANOS_PER_MILLI;
-                    }))),
+                    2,
+                    _ -> {}))),
         new CheckpointTracker(List.of(), true),
         Map.of(),
         Map.of(),

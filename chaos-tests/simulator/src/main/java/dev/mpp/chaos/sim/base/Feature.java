@@ -1,9 +1,10 @@
 package dev.mpp.chaos.sim.base;
 
 /**
- * An optional part of a simulation. A run without features uses the shipped defaults, one server
- * per site, and the common crashes, partitions and operator commands. {@link Scenario} combines
- * features.
+ * An optional part of a simulation. A run without features has one server per site, and the common
+ * crashes, partitions and operator commands. It uses the shipped defaults, with two exceptions:
+ * failsafe mode needs {@link #FAILSAFE}, and {@code server-failback} is {@code auto}. {@link
+ * Scenario} combines features.
  */
 public enum Feature {
   RPO_AVAILABILITY("rpo-availability", Kind.SETTING, 5, "rpo: availability"),

@@ -1,8 +1,9 @@
 package dev.mpp.chaos.sim.base;
 
 import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.settings.LeaseProfile;
 import dev.mpp.core.settings.RpoBound;
-import dev.mpp.core.settings.SiteSettings;
+import dev.mpp.core.settings.ServiceDefaults;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -47,10 +48,6 @@ public record SimDeployment(
     long probeIntervalNanos,
     long probeTimeoutNanos) {
   private static final long MS = 1_000_000L;
-  private static final double DRIFT = 0.001;
-  private static final LeaseTiming FAST_LEASE = lease(4000, 400, 1000, 200, 3500);
-  private static final LeaseTiming DEFAULT_LEASE = lease(6000, 500, 1500, 300, 4000);
-  private static final LeaseTiming WAN_LEASE = lease(12_000, 1000, 3000, 600, 6000);
   private static final long DEFAULT_PROBE_INTERVAL_NANOS = 2000 * MS;
   private static final long DEFAULT_PROBE_TIMEOUT_NANOS = 4000 * MS;
 
@@ -77,7 +74,6 @@ public record SimDeployment(
     }
     int mostServers = sites == 1 ? 4 : managed ? 3 : 2;
     boolean shortTimers = scenario.has(Feature.SHORT_TIMERS);
-    var defaults = new SiteSettings.ServiceOptions();
     return new SimDeployment(
         dataSites,
         sites - dataSites,
@@ -88,11 +84,11 @@ public record SimDeployment(
         managed,
         scenario.has(Feature.RPO_BOUNDED) ? Optional.of(randomRpoBound(random)) : Optional.empty(),
         scenario.has(Feature.LEASE_PROFILE)
-            ? random.pick(List.of(FAST_LEASE, WAN_LEASE))
-            : DEFAULT_LEASE,
-        bugs.isEnabled(InjectedBug.CLOCK_DRIFT) ? 0.33 : DRIFT,
-        shortTimers && random.oneIn(3) ? 500 * MS : defaults.pollIntervalNanos,
-        shortTimers ? random.pick(List.of(3000, 8000)) * MS : defaults.holdDownNanos,
+            ? random.pick(List.of(LeaseProfile.FAST, LeaseProfile.WAN)).timing()
+            : LeaseProfile.DEFAULT.timing(),
+        bugs.isEnabled(InjectedBug.CLOCK_DRIFT) ? 0.33 : LeaseProfile.DRIFT,
+        shortTimers && random.oneIn(3) ? 500 * MS : ServiceDefaults.POLL_INTERVAL.toNanos(),
+        shortTimers ? random.pick(List.of(3000, 8000)) * MS : ServiceDefaults.HOLD_DOWN.toNanos(),
         random.nanosBetweenMillis(20, 300),
         scenario.has(Feature.LATE_COMMITS) ? random.pick(List.of(4, 4, 40)) : 0,
         scenario.has(Feature.FAILING_STATEMENTS) ? random.pick(List.of(4, 30)) : 0,
@@ -134,9 +130,9 @@ public record SimDeployment(
         true,
         dataSites * serversPerPool > 2 || dataSites == 1,
         Optional.empty(),
-        DEFAULT_LEASE,
-        DRIFT,
-        1000 * MS,
+        LeaseProfile.DEFAULT.timing(),
+        LeaseProfile.DRIFT,
+        ServiceDefaults.POLL_INTERVAL.toNanos(),
         holdDownNanos,
         100 * MS,
         0,
@@ -148,26 +144,12 @@ public record SimDeployment(
         500 * MS);
   }
 
-  private static LeaseTiming lease(
-      long durationMillis,
-      long renewMillis,
-      long fenceMillis,
-      long staggerMillis,
-      long deadManMillis) {
-    return new LeaseTiming(
-        durationMillis * MS,
-        renewMillis * MS,
-        fenceMillis * MS,
-        DRIFT,
-        staggerMillis * MS,
-        deadManMillis * MS);
-  }
-
   /**
-   * Returns the dead-man lock's timeout: the dead-man duration minus one second each for the event
-   * period and for killing sessions.
+   * Returns the dead-man lock's timeout: the dead-man duration minus the event period and the kill
+   * budget.
    */
   public long lockTimeoutNanos() {
-    return timing.deadManWorstCaseNanos() - 2000 * MS;
+    return timing.deadManWorstCaseNanos()
+        - LeaseProfile.DEAD_MAN_PERIOD.plus(LeaseProfile.DEAD_MAN_KILL_BUDGET).toNanos();
   }
 }

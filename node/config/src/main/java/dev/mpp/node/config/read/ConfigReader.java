@@ -12,6 +12,7 @@ import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.reachability.CheckpointMethod;
 import dev.mpp.core.reachability.CheckpointSpec;
 import dev.mpp.core.settings.RpoBound;
+import dev.mpp.core.settings.ServiceDefaults;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
 import dev.mpp.node.config.CheckpointSpecResolver;
@@ -217,51 +218,25 @@ final class ConfigReader {
     Duration interval = poll.get(Duration.class, "interval");
     Duration maxTimeout = Duration.ofSeconds(4);
     Duration scaledTimeout = interval.multipliedBy(7).dividedBy(10);
-    poll.setDefault("retry-interval", interval.dividedBy(4));
+    poll.setDefault("retry-interval", ServiceDefaults.retryInterval(interval));
     poll.setDefault(
         "timeout", scaledTimeout.compareTo(maxTimeout) < 0 ? scaledTimeout : maxTimeout);
 
     boolean cluster = service.get(String.class, "logic").equals("cluster");
-    service.setDefault("semi-sync", !cluster);
     Optional<RoleRule> active = service.find(RoleRule.class, "active");
     RoleRule roles =
         cluster
             ? active.orElse(new RoleRule.Cluster(1, 1))
             : new RoleRule.Failover(service.get(Failback.class, "server-failback"));
-    if (cluster) {
-      service.setDefault("rpo", ServiceConfig.Rpo.AVAILABILITY);
-    }
     List<ServiceConfig.ServiceSite> sites =
         service.entries("sites").stream()
             .flatMap(entry -> readServiceSite(entry, service, roles).stream())
             .toList();
     service.usedLocally = sites.stream().anyMatch(entry -> isLocalSite(entry.site().name()));
 
-    // Two servers in circular replication need neither reconfiguration nor a replication account.
-    boolean atMostTwoServers =
-        sites.stream().mapToInt(entry -> entry.pool().servers().size()).sum() <= 2;
-    boolean unmanagedByDefault =
-        cluster || (atMostTwoServers && !service.has("replication-account"));
-    service.setDefault("replication", unmanagedByDefault ? "circular" : "managed");
-    // If MPP stops, the dead-man switch kills the only replica's session, and commits would block.
-    boolean selectsSemiSyncReplica =
-        !atMostTwoServers
-            && service.get(Boolean.class, "semi-sync")
-            && service.get(String.class, "replication").equals("managed");
-    if (sites.size() == 1
-        && sites.getFirst().pool().servers().size() > 1
-        && !selectsSemiSyncReplica) {
-      service.setDefault("rpo", ServiceConfig.Rpo.AVAILABILITY);
-    }
-    // A permit needs the ACKs of another site, and a lease store with a quorum (R28).
-    service.setDefault(
-        "failsafe",
-        !cluster
-            && siteCount >= 3
-            && sites.size() >= 2
-            && !service.isBlock("rpo")
-            && service.get(ServiceConfig.Rpo.class, "rpo") == ServiceConfig.Rpo.ZERO
-            && service.get(Boolean.class, "semi-sync"));
+    int serverCount = sites.stream().mapToInt(entry -> entry.pool().servers().size()).sum();
+    applyTopologyDefaults(
+        service, new ServiceDefaults(roles.kind(), siteCount, sites.size(), serverCount));
     boolean managed = service.get(String.class, "replication").equals("managed");
     Optional<MySqlConfig.Replication> account = Optional.empty();
     if (service.has("replication-account")) {
@@ -273,6 +248,25 @@ final class ConfigReader {
     overrides.put("sites", sites);
     overrides.put("replication-account", account);
     return service.toRecord(ServiceConfig.class, overrides);
+  }
+
+  /** Sets the defaults that depend on the topology. Each may also depend on the keys before it. */
+  private static void applyTopologyDefaults(ConfigBlock service, ServiceDefaults defaults) {
+    service.setDefault("semi-sync", defaults.usesSemiSync());
+    boolean semiSync = service.get(Boolean.class, "semi-sync");
+    service.setDefault(
+        "replication",
+        defaults.managesReplication(service.has("replication-account")) ? "managed" : "circular");
+    boolean managed = service.get(String.class, "replication").equals("managed");
+    service.setDefault(
+        "rpo",
+        defaults.hasRpoZero(semiSync, managed)
+            ? ServiceConfig.Rpo.ZERO
+            : ServiceConfig.Rpo.AVAILABILITY);
+    boolean rpoZero =
+        !service.isBlock("rpo")
+            && service.get(ServiceConfig.Rpo.class, "rpo") == ServiceConfig.Rpo.ZERO;
+    service.setDefault("failsafe", defaults.usesFailsafe(rpoZero, semiSync));
   }
 
   private boolean isLocalSite(String site) {

@@ -226,8 +226,10 @@ final class Story {
     LabSite active = beginChapter("a reseed");
     LabSite standby = lab.peer(active);
     DatabaseServer recipient = deployment.server(standby);
-    // Only a real copy brings these rows back.
-    recipient.runWithoutBinlog("DELETE FROM store.product;");
+    // Only a real copy brings this row to the standby.
+    deployment
+        .server(active)
+        .runWithoutBinlog("INSERT INTO store.imported VALUES (1, 'unlogged');");
     long startNanos = System.nanoTime();
     String[] reseed =
         deployment.asAdministrator(

@@ -14,4 +14,5 @@ SOURCE log-repair.sql;
 SOURCE monitoring.sql;
 SOURCE readiness.sql;
 SOURCE read-only-bypass.sql;
+SOURCE persisted-settings.sql;
 SOURCE application-events.sql;

@@ -180,6 +180,17 @@ BEGIN
   ORDER BY a.User, a.Host LIMIT 3000;
 END */;;
 
+-- For the readiness check: the application's procedures that a fence does not stop.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_bypassing_procedures()
+READS SQL DATA
+SQL SECURITY DEFINER
+COMMENT 'MPP: procedures that can write on a read-only server'
+BEGIN
+  IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_bypassing_procedures'); END IF;
+  SOURCE bypassing-procedures.sql;
+  ;
+END */;;
+
 -- For the checks: the unlocked accounts that can change, lock or hide objects of this schema, and anonymous
 -- accounts, which can log in under any user name. grantee: the account or role that has the privilege.
 -- is_administrator: the account can also change read_only. has_session: its user has a TCP session that is

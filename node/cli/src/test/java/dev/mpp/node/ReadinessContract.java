@@ -5,6 +5,7 @@ import static dev.mpp.TextAssertions.assertNotContains;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.TestProcesses;
@@ -220,6 +221,31 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
     eventually(() -> mpp("journal --kind privilege").assertOutContains("from shop@%"));
     eventually(() -> mpp("status").assertOutContains("MPP revoked READ_ONLY ADMIN"));
     eventually(() -> assertNotContains(mpp("ready").out(), "ERROR"));
+  }
+
+  @Test
+  void removesPersistedReadOnlyOffUnlessPaused() throws Exception {
+    assumeFalse(active instanceof MariaDbProcess, "MariaDB has no SET PERSIST");
+    String persisted = "performance_schema.persisted_variables";
+    mpp("pause --reason test").assertExit(0);
+    active.execute("SET PERSIST read_only = OFF");
+    standby.execute("SET PERSIST_ONLY super_read_only = OFF");
+    eventually(
+        () ->
+            mpp("ready")
+                .assertOutContains(
+                    "ERROR READ_ONLY_AT_BOOT",
+                    "RESET PERSIST read_only",
+                    "RESET PERSIST super_read_only"));
+    assertEquals(1, active.countRows(persisted));
+
+    mpp("resume").assertExit(0);
+    awaitOk();
+    assertEquals(0, active.countRows(persisted) + standby.countRows(persisted));
+    eventually(
+        () ->
+            mpp("journal --kind safety-check")
+                .assertOutContains("removed the persisted value read_only=OFF on " + active));
   }
 
   /** The account's first write makes the server errant, so that its polls fail. */

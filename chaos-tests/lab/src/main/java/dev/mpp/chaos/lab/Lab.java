@@ -212,6 +212,7 @@ public final class Lab implements Deployment {
     nodes.forEach((site, node) -> node.configure(topology.renderConfig(site)));
     startCheckpointTargets();
     inParallel(dataSites(), this::startSiteServers);
+    servers.forEach((site, all) -> all.forEach(server -> server.announceOptionFile(node(site))));
     if (topology.layout().documented()) {
       new GuidedInstallation(this).run();
     }

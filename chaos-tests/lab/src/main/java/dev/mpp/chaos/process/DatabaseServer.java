@@ -123,6 +123,16 @@ public final class DatabaseServer extends RestartableProcess {
     return host.folder().resolve("mysql");
   }
 
+  /**
+   * Tells the node which file makes this server start read-only, as {@code mpp config install}
+   * does.
+   */
+  public void announceOptionFile(LabNode node) {
+    String record = "mysql/%s_%d/.after-adoption-path".formatted(address(), port);
+    LabDirectory.write(
+        node.configFile().resolveSibling(record), optionFile().toAbsolutePath() + "\n");
+  }
+
   private Path optionFile() {
     return host.folder().resolve(flavor.label() + ".cnf");
   }

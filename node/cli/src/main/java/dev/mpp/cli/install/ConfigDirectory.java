@@ -108,6 +108,24 @@ final class ConfigDirectory {
     }
   }
 
+  /** Adds the creation or update of one of the command's own records, which the node may read. */
+  void planRecord(String name, String text) throws IOException {
+    Path file = directory.resolve(name);
+    planDirectory(Objects.requireNonNull(file.getParent()));
+    if (!Files.exists(file) || !Files.readString(file).equals(text)) {
+      byte[] content = text.getBytes(StandardCharsets.UTF_8);
+      plan.addUnreported(() -> InstallPlan.write(file, content, Ownership.ofCurrentUser(0644)));
+    }
+  }
+
+  /** Adds the deletion of a record, if it exists. */
+  void planRecordDeletion(String name) {
+    Path file = directory.resolve(name);
+    if (Files.exists(file)) {
+      plan.addUnreported(() -> Files.delete(file));
+    }
+  }
+
   /** Returns whether the file will be written. */
   private boolean planContent(String name, Path source, boolean force) throws IOException {
     Path file = directory.resolve(name);

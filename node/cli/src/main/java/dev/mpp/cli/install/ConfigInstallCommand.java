@@ -7,9 +7,9 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.init.OptionFileFragment;
 import dev.mpp.cli.install.FragmentInstaller.Mode;
-import dev.mpp.cli.install.InstallPlan.Ownership;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.node.DataDirectory;
 import dev.mpp.node.config.BundleLayout;
 import dev.mpp.node.config.MppConfig;
@@ -199,8 +199,9 @@ public final class ConfigInstallCommand extends Subcommand {
               "there is no user %s: install MPP's package, or run useradd --system --user-group %1$s"
                   .formatted(userName));
     }
-    new ConfigDirectory(directory(), user.orElse(new NodeUser(0, List.of(0))), plan)
-        .planFiles(bundleFiles, force);
+    ConfigDirectory configDirectory =
+        new ConfigDirectory(directory(), user.orElse(new NodeUser(0, List.of(0))), plan);
+    configDirectory.planFiles(bundleFiles, force);
 
     Map<String, Path> files = ConfigDirectory.listStandardFiles(directory());
     files.putAll(bundleFiles);
@@ -213,7 +214,7 @@ public final class ConfigInstallCommand extends Subcommand {
         new SystemdUnits(plan).planNodeUnit(directory(), userName, !Files.exists(configFile));
       }
     }
-    planServers(readFragments(files), config);
+    planServers(configDirectory, readFragments(files), config);
   }
 
   /** Returns the bundle's files, keyed by their path within the configuration directory. */
@@ -320,13 +321,18 @@ public final class ConfigInstallCommand extends Subcommand {
   }
 
   private void planServers(
-      Map<ServerAddress, Map<OptionFileFragment, String>> fragments, Optional<MppConfig> config)
+      ConfigDirectory configDirectory,
+      Map<ServerAddress, Map<OptionFileFragment, String>> fragments,
+      Optional<MppConfig> config)
       throws IOException {
     if (config.isEmpty() && fragments.isEmpty()) {
       throw CliFailure.usage("nothing is installed in " + directory() + ": name a bundle");
     }
     // The fragments of a removed server stay in the directory.
     fragments.keySet().removeIf(s -> config.isPresent() && findService(config.get(), s).isEmpty());
+    config.stream()
+        .flatMap(c -> listPoolMembers(c).stream())
+        .forEach(s -> fragments.computeIfAbsent(s, _ -> new EnumMap<>(OptionFileFragment.class)));
     List<ServerAddress> local = selectLocalServers(List.copyOf(fragments.keySet()));
     if (local.isEmpty() && config.isEmpty()) {
       plan.problems.add(
@@ -357,7 +363,13 @@ public final class ConfigInstallCommand extends Subcommand {
                 ? hasNodeRun
                 : bundle.isEmpty()
                     && Files.exists(directory().resolve(BundleLayout.pendingMarkerOf(server)));
-        planServer(server, entry.getValue(), service, findMode(service, modes), needsMode);
+        planServer(
+            configDirectory,
+            server,
+            entry.getValue(),
+            service,
+            findMode(service, modes),
+            needsMode);
       } else if (bundle.isPresent()
           && LocalHost.findLocalAddresses(server.host()).isEmpty()
           && isNewOrChanged(server, entry.getValue())) {
@@ -366,6 +378,14 @@ public final class ConfigInstallCommand extends Subcommand {
                 .formatted(server, directory().resolve(BundleLayout.directoryOf(server))));
       }
     }
+  }
+
+  /** Returns the servers of this site that must start read-only once MPP manages them. */
+  private static List<ServerAddress> listPoolMembers(MppConfig config) {
+    return config.services().stream()
+        .filter(service -> service.kind().usesFencing())
+        .flatMap(service -> service.serversAt(config.site()).stream())
+        .toList();
   }
 
   /** Returns whether this run brings fragments that the server's own host cannot have yet. */
@@ -405,7 +425,7 @@ public final class ConfigInstallCommand extends Subcommand {
       }
       if (!known.contains(selected.getLast())) {
         throw CliFailure.usage(
-            "--server %s has no my.cnf fragments here; these servers have: %s"
+            "--server %s is not a server of this site or bundle; these servers are: %s"
                 .formatted(text, known));
       }
     }
@@ -434,6 +454,7 @@ public final class ConfigInstallCommand extends Subcommand {
   }
 
   private void planServer(
+      ConfigDirectory configDirectory,
       ServerAddress server,
       Map<OptionFileFragment, String> fragments,
       Optional<ServiceConfig> service,
@@ -460,6 +481,23 @@ public final class ConfigInstallCommand extends Subcommand {
     if (optionDirectory.isEmpty()) {
       return;
     }
+    if (service.filter(s -> s.kind().usesFencing() && s.servers().contains(server)).isPresent()) {
+      String bundled = fragments.getOrDefault(OptionFileFragment.AFTER_ADOPTION, "");
+      Optional<Boolean> mariaDb =
+          program.isPresent()
+              ? Optional.of(sources.isServerGroup().test("mariadb"))
+              : AfterAdoptionFragment.isForMariaDb(bundled).or(() -> askNodeForFlavor(server));
+      if (mariaDb.isEmpty()) {
+        plan.problems.add(
+            "cannot tell whether %s is MariaDB or MySQL: run the command again once mpp status on this host shows the server"
+                .formatted(server));
+        return;
+      }
+      fragments.put(
+          OptionFileFragment.AFTER_ADOPTION,
+          AfterAdoptionFragment.derive(
+              server, mariaDb.get(), service.get().semiSync(), bundled, options));
+    }
     FragmentInstaller installer =
         new FragmentInstaller(
             plan,
@@ -483,7 +521,14 @@ public final class ConfigInstallCommand extends Subcommand {
     if (!installer.needsAfterAdoptionFragment()) {
       return;
     }
-    planPendingMarker(server, !afterAdoption);
+    configDirectory.planRecord(
+        BundleLayout.fragmentLocationOf(server),
+        installer.fileOf(OptionFileFragment.AFTER_ADOPTION) + "\n");
+    if (afterAdoption) {
+      configDirectory.planRecordDeletion(BundleLayout.pendingMarkerOf(server));
+    } else {
+      configDirectory.planRecord(BundleLayout.pendingMarkerOf(server), "");
+    }
     boolean lacksMode = needsMode && mode == Mode.UNKNOWN && !monitoringOnly;
     String reason =
         service.isPresent()
@@ -531,14 +576,16 @@ public final class ConfigInstallCommand extends Subcommand {
     }
   }
 
-  private void planPendingMarker(ServerAddress server, boolean isPending) {
-    Path marker = directory().resolve(BundleLayout.pendingMarkerOf(server));
-    if (isPending != Files.exists(marker)) {
-      plan.addUnreported(
-          isPending
-              ? () -> InstallPlan.write(marker, new byte[0], Ownership.ofCurrentUser(0644))
-              : () -> Files.delete(marker));
-    }
+  /** Returns whether the local node has polled a MariaDB server at the address. */
+  private Optional<Boolean> askNodeForFlavor(ServerAddress server) {
+    return cli().findLocalStatus().stream()
+        .flatMap(status -> status.getLocal().getPoolsList().stream())
+        .flatMap(pool -> pool.getServersList().stream())
+        .filter(view -> view.getHost().equals(server.host()) && view.getPort() == server.port())
+        .map(view -> view.getFacts().getVersion())
+        .filter(version -> !version.isEmpty())
+        .map(version -> ServerVersion.parse(version).mariaDb())
+        .findFirst();
   }
 
   private Optional<String> findUnit(ServerAddress server, Optional<ServerProcess> process)

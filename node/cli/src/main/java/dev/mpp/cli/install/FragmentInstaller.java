@@ -71,7 +71,9 @@ final class FragmentInstaller {
 
   /** Adds the changes, and returns whether the after-adoption fragment exists afterwards. */
   boolean planFiles(Mode mode) throws IOException {
-    planFile(OptionFileFragment.BASE);
+    if (fragments.containsKey(OptionFileFragment.BASE)) {
+      planFile(OptionFileFragment.BASE);
+    }
     Path file = fileOf(OptionFileFragment.AFTER_ADOPTION);
     if (mode == Mode.MANAGED && needsAfterAdoptionFragment()) {
       planFile(OptionFileFragment.AFTER_ADOPTION);
@@ -154,7 +156,7 @@ final class FragmentInstaller {
     return line.matches("\\s*[A-Za-z].*");
   }
 
-  private static List<Option> listOptions(String text) {
+  static List<Option> listOptions(String text) {
     return text.lines().filter(FragmentInstaller::isOption).map(l -> Option.parse(l, l)).toList();
   }
 

@@ -108,7 +108,7 @@ abstract class CheckAndPrepareContract extends RealServerTestBase {
     db.restartWith(options);
     MppCliFixture cli = new MppCliFixture(dir, db, unprepared);
     db.executeUnlogged("INSERT INTO mpp.canary (service, epoch, site) VALUES ('s', 1, 'paris')");
-    assertFindings(cli.check(db).assertOutContains("no restart is needed"), "WARNING", checks);
+    assertFindings(cli.check(db).assertOutContains("no restart is needed"), "NOT_CHECKED", checks);
 
     db.executeUnlogged("UPDATE mpp.canary SET at = at - INTERVAL 1 DAY");
     assertFindings(cli.check(db).assertExit(1), "ERROR", checks);

@@ -11,6 +11,7 @@ import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ServerProfileBuilder;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.FragmentState;
 import dev.mpp.node.mysql.check.RequirementsBuilder;
 import dev.mpp.node.mysql.check.SchemaDowngradeException;
 import dev.mpp.node.mysql.check.ServerCheck;
@@ -175,7 +176,8 @@ abstract class SchemaVersionContract extends RealServerTestBase {
             MANAGER,
             Optional.empty(),
             Map.of(),
-            Optional::empty);
+            Optional::empty,
+            FragmentState.INSTALLED);
     var profile =
         ServerProfileBuilder.builder()
             .service(new ServiceName("db.example.com"))

@@ -13,9 +13,17 @@ public final class BundleLayout {
 
   /**
    * Returns the empty file that {@code mpp config install} leaves until it has installed the
-   * server's after-adoption fragment. The node cannot see the server's option files.
+   * server's after-adoption fragment.
    */
   public static String pendingMarkerOf(ServerAddress server) {
     return directoryOf(server) + "/.after-adoption-pending";
+  }
+
+  /**
+   * Returns the file in which {@code mpp config install} records the absolute path of the server's
+   * after-adoption fragment. The node cannot find the server's option directory by itself.
+   */
+  public static String fragmentLocationOf(ServerAddress server) {
+    return directoryOf(server) + "/.after-adoption-path";
   }
 }

@@ -15,11 +15,11 @@ import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.admin.KeptFiles;
-import dev.mpp.node.config.BundleLayout;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.FragmentState;
 import dev.mpp.node.mysql.check.ServerInspector;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.ServerTraitsReader;
@@ -29,7 +29,6 @@ import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.scheduling.PeriodicWorker;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -105,6 +104,9 @@ public final class ServerProfileCollector extends PeriodicWorker {
      */
     long costNanos;
 
+    /** The state of the after-adoption fragment at the last inspection. */
+    FragmentState fragment = FragmentState.UNKNOWN;
+
     String problem = "";
     @Nullable ServerProfile lastProfile;
 
@@ -131,6 +133,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
 
   private final ServerProfileRegistry profiles;
   private final ReadOnlyAdminRevoker revoker;
+  private final PersistedReadOnlyResetter persistedReadOnly;
   private final Consumer<ServerProfile> onProfileChanged;
 
   /** The blocked sites last posted to the controller, for each service that is ACTIVE here. */
@@ -164,6 +167,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     this.postponeUntilNanos = node.nanos();
     this.profiles = profiles;
     this.revoker = new ReadOnlyAdminRevoker(node, profiles);
+    this.persistedReadOnly = new PersistedReadOnlyResetter(node);
     this.onProfileChanged = onProfileChanged;
   }
 
@@ -276,8 +280,13 @@ public final class ServerProfileCollector extends PeriodicWorker {
           inspected.problem.isEmpty()
               && inspected.lastProfile != null
               && inspected.lastProfile.predatesRoleChange(polled);
+      // The status recovers as soon as mpp config install has run.
+      boolean fragmentInstalled =
+          inspected.fragment == FragmentState.MISSING
+              && readFragmentState(inspected) != FragmentState.MISSING;
       if (nowNanos - inspected.dueNanos >= 0
           || roleChanged
+          || fragmentInstalled
           || (recheckDue && inspected.costNanos * INTERVAL_TO_COST_RATIO < MIN_INTERVAL_NANOS)) {
         inspected.dueNanos = Math.min(inspected.dueNanos, nowNanos);
         dueServers.add(inspected);
@@ -294,8 +303,9 @@ public final class ServerProfileCollector extends PeriodicWorker {
   }
 
   /**
-   * Revokes {@code READ_ONLY ADMIN} on a server that answers but fails its polls, and is therefore
-   * not inspected. A former ACTIVE server is in that state as soon as an application writes on it.
+   * Revokes {@code READ_ONLY ADMIN}, or removes a persisted {@code read_only=OFF}, on a server that
+   * answers but fails its polls, and is therefore not inspected. A former ACTIVE server is in that
+   * state as soon as an application writes on it.
    */
   private void revokeOnFailedServer(InspectedServer inspected, ServerView polled, long nowNanos) {
     boolean acceptsLogins =
@@ -313,6 +323,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     try {
       ServerSession session = inspected.logins.open();
       try {
+        persistedReadOnly.reset(session, inspected.service);
         profile = revoker.checkAndRevoke(session, profile, inspected.inspector.bypassCheck());
       } finally {
         session.session().quit();
@@ -408,6 +419,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
   /** Inspects the server, schedules its next inspection and publishes the profile if it changed. */
   private void inspectAndPublish(InspectedServer inspected) {
     long startNanos = node.nanos();
+    inspected.fragment = readFragmentState(inspected);
     Optional<ServerProfile> result = readProfile(inspected);
     long endNanos = node.nanos();
     inspected.costNanos = Math.min(inspected.lastDurationNanos, endNanos - startNanos);
@@ -458,10 +470,11 @@ public final class ServerProfileCollector extends PeriodicWorker {
         NodeSnapshot snapshot = node.requireSnapshot();
         // An observed server need not be prepared, and gets no logins besides MPP's own.
         if (!snapshot.isObserveOnly(snapshot.service(inspected.service))) {
+          persistedReadOnly.reset(session, inspected.service);
           profile =
               inspected.inspector.inspect(session, profile, expectations(inspected), node.nanos());
           profile = revoker.revoke(session, profile, inspected.inspector.bypassCheck());
-          profile = addRejoinNotes(addPendingFragment(profile), inspected);
+          profile = addRejoinNotes(profile, inspected);
         }
         inspected.problem = "";
         return Optional.of(profile.withMeasurement(ServerProfile.BEHIND, inspected.behind ? 1 : 0));
@@ -496,21 +509,6 @@ public final class ServerProfileCollector extends PeriodicWorker {
     Instant now = Instant.ofEpochMilli(node.time().wallMillis());
     findings.addAll(new KeptFiles(node.config().dataDir()).describe(site, now));
     return profile.withFindings(findings);
-  }
-
-  /** Warns if {@code mpp config install} has not run here since the service became managed. */
-  private ServerProfile addPendingFragment(ServerProfile profile) {
-    String marker = BundleLayout.pendingMarkerOf(profile.address());
-    if (configFile.filter(file -> Files.exists(file.resolveSibling(marker))).isEmpty()) {
-      return profile;
-    }
-    Finding pending =
-        Finding.warning(
-            new CheckId("READ_ONLY_AT_BOOT"),
-            "zz-mpp-after-adoption.cnf is not installed, so the server can restart writable after a failover",
-            "run mpp config install on the server's host");
-    return profile.withFindings(
-        Stream.concat(Stream.of(pending), profile.findings().stream()).toList());
   }
 
   /**
@@ -554,7 +552,14 @@ public final class ServerProfileCollector extends PeriodicWorker {
         inspected.mppCredentials,
         server.replicationAccount(),
         replicas,
-        () -> findCurrentLease(inspected.service));
+        () -> findCurrentLease(inspected.service),
+        inspected.fragment);
+  }
+
+  private FragmentState readFragmentState(InspectedServer inspected) {
+    return configFile
+        .map(file -> FragmentStateReader.read(file, inspected.address))
+        .orElse(FragmentState.UNKNOWN);
   }
 
   private Optional<ServerInspector.LeaseSummary> findCurrentLease(ServiceName service) {

@@ -12,6 +12,7 @@ import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.ServerProfileBuilder;
+import dev.mpp.node.mysql.check.FragmentState;
 import dev.mpp.node.mysql.check.RequirementsBuilder;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerInspector;
@@ -118,7 +119,12 @@ abstract class ClockStepContract extends RealServerTestBase {
             .build();
     var expected =
         new ServerInspector.Expectations(
-            requirements, MANAGER, Optional.empty(), channels, Optional::empty);
+            requirements,
+            MANAGER,
+            Optional.empty(),
+            channels,
+            Optional::empty,
+            FragmentState.INSTALLED);
     var profile =
         ServerProfileBuilder.builder()
             .service(new ServiceName("db.example.com"))

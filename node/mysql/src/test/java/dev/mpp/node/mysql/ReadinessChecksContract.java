@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.check.Severity;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
@@ -16,6 +17,7 @@ import dev.mpp.core.readiness.ServerProfileBuilder;
 import dev.mpp.node.mysql.account.ChannelCertificates;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
+import dev.mpp.node.mysql.check.FragmentState;
 import dev.mpp.node.mysql.check.ReadOnlyAdminGrants;
 import dev.mpp.node.mysql.check.ReadOnlyAdminGrants.Grantee;
 import dev.mpp.node.mysql.check.ReadOnlyBypassCheck;
@@ -27,6 +29,7 @@ import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.sql.StoredProcedures;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -49,6 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The readiness checks of one real server, run with MPP's own account. */
 abstract class ReadinessChecksContract extends RealServerTestBase {
   private static final ServerAddress REMOTE_REPLICA = new ServerAddress("10.2.0.1", 3306);
+  private static final String MARK_ADOPTED =
+      "INSERT INTO mpp.canary (service, epoch, site) VALUES ('orders', 7, 'a')";
 
   private ServerProcess db;
   private ServerInspector inspector;
@@ -56,6 +61,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   private ChannelOptions channel;
   private List<String> adminAccounts;
   private Map<String, String> accounts;
+  private FragmentState fragment;
 
   @BeforeAll
   void startServer() throws Exception {
@@ -67,6 +73,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
     inspector = new ServerInspector();
     adminAccounts = List.of();
     accounts = Map.of();
+    fragment = FragmentState.INSTALLED;
     replicateAs("repl", "repl");
   }
 
@@ -95,21 +102,26 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
   }
 
   private ServerProfile inspectProfile() throws Exception {
+    return inspectProfile(db);
+  }
+
+  private ServerProfile inspectProfile(ServerProcess server) throws Exception {
     var expected =
         new ServerInspector.Expectations(
             requirements(),
             MANAGER,
             replication,
             Map.of(REMOTE_REPLICA, channel),
-            () -> Optional.of(new ServerInspector.LeaseSummary("orders", 7, false)));
+            () -> Optional.of(new ServerInspector.LeaseSummary("orders", 7, false)),
+            fragment);
     var profile =
         ServerProfileBuilder.builder()
             .service(new ServiceName("db.example.com"))
-            .address(db.address())
+            .address(server.address())
             .version("")
             .sections(Map.of(ServerProfile.Kind.ACCOUNT, accounts))
             .build();
-    try (ServerSession session = ServerSession.open(db.address(), MANAGER, DEFAULT_TIMEOUT)) {
+    try (ServerSession session = ServerSession.open(server.address(), MANAGER, DEFAULT_TIMEOUT)) {
       return inspector.inspect(session, profile, expected, System.nanoTime());
     }
   }
@@ -168,7 +180,7 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
 
   @Test
   void reportsCanaryEpochAheadOfLease() throws Exception {
-    db.executeLocally("INSERT INTO mpp.canary (service, epoch, site) VALUES ('orders', 7, 'a')");
+    db.executeLocally(MARK_ADOPTED);
     assertEquals(List.of(), blockers());
     String undo = "UPDATE mpp.canary SET epoch = 7 WHERE service = 'orders'";
     assertBlockedUntilUndone("UPDATE mpp.canary SET epoch = ~0", undo, "refuse a promotion", undo);
@@ -252,6 +264,85 @@ abstract class ReadinessChecksContract extends RealServerTestBase {
         "SET GLOBAL sync_binlog = 1, GLOBAL innodb_flush_log_at_trx_commit = 1",
         "SET GLOBAL sync_binlog = 1",
         "innodb_flush_log_at_trx_commit is 2");
+  }
+
+  @Test
+  void reportsWritableStartAsErrorAndUnknownStartAsNotChecked() throws Exception {
+    ServerProcess server = startPrepared(4);
+    assertEquals(Severity.PASSED, checkStart(server, FragmentState.MISSING), "not adopted yet");
+    server.executeLocally(MARK_ADOPTED);
+    server.restart();
+    assertEquals(Severity.PASSED, checkStart(server, FragmentState.UNKNOWN));
+    assertEquals(Severity.ERROR, checkStart(server, FragmentState.MISSING));
+
+    server.execute("SET GLOBAL read_only = 0");
+    assertEquals(Severity.NOT_CHECKED, checkStart(server, FragmentState.UNKNOWN));
+    assertEquals(Severity.PASSED, checkStart(server, FragmentState.INSTALLED));
+
+    server.restartWith("--read-only=0", "--loose-super-read-only=0");
+    server.executeUnlogged("UPDATE mpp.canary SET at = NOW() - INTERVAL 1 DAY");
+    assertEquals(Severity.ERROR, checkStart(server, FragmentState.UNKNOWN));
+    server.executeUnlogged("UPDATE mpp.canary SET at = NOW()");
+    assertEquals(
+        Severity.NOT_CHECKED, checkStart(server, FragmentState.UNKNOWN), "adopted while running");
+  }
+
+  private Severity checkStart(ServerProcess server, FragmentState state) throws Exception {
+    fragment = state;
+    return inspectProfile(server).findings().stream()
+        .filter(finding -> finding.check().name().equals("READ_ONLY_AT_BOOT"))
+        .map(Finding::severity)
+        .findFirst()
+        .orElse(Severity.PASSED);
+  }
+
+  @Test
+  void reportsPersistedValuesThatWeakenNextStart() throws Exception {
+    assumeTrue(!mariaDb, "MariaDB has no SET PERSIST");
+    db.executeLocally(MARK_ADOPTED);
+    closeLater(() -> db.executeLocally("DELETE FROM mpp.canary"));
+    for (String name :
+        List.of("read_only", "super_read_only", "event_scheduler", "skip_replica_start")) {
+      String reset = "RESET PERSIST " + name;
+      assertBlockedUntilUndone("SET PERSIST_ONLY " + name + " = 0", reset, reset);
+    }
+  }
+
+  @Test
+  void resetsOnlyPersistedValuesThatTurnReadOnlyOff() throws Exception {
+    assumeTrue(!mariaDb, "MariaDB has no SET PERSIST");
+    closeLater(() -> db.execute("RESET PERSIST"));
+    Connection manager = closeLater(db.connectAs(MANAGER));
+    db.execute("SET PERSIST_ONLY read_only = 'off', super_read_only = 0");
+    assertEquals(
+        List.of("read_only", "super_read_only"), StoredProcedures.resetPersistedReadOnly(manager));
+
+    db.execute("SET PERSIST_ONLY read_only = FALSE, super_read_only = ON, max_error_count = 0");
+    assertEquals(List.of("read_only"), StoredProcedures.resetPersistedReadOnly(manager));
+    assertEquals(List.of(), StoredProcedures.resetPersistedReadOnly(manager));
+    assertEquals(
+        "max_error_count,super_read_only",
+        db.queryValue(
+            "SELECT GROUP_CONCAT(VARIABLE_NAME ORDER BY 1) FROM performance_schema.persisted_variables"));
+    assertTrue(db.isFenced());
+  }
+
+  @Test
+  void warnsAboutProcedureThatWritesOnReadOnlyServer() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    db.executeLocally(
+        "CREATE DEFINER = root@localhost PROCEDURE app.count_call() UPDATE app.locks SET v = v + 1;"
+            + " GRANT EXECUTE ON PROCEDURE app.count_call TO app@'%'");
+    closeLater(() -> db.executeLocally("DROP PROCEDURE app.count_call"));
+    Connection app = closeLater(db.connectAsApp());
+    String call = "BEGIN; CALL app.count_call(); ROLLBACK";
+    Rows.query(app, call);
+    assertContains(inspect().toString(), "WARNING", "DEFINERS", "app.count_call");
+
+    db.executeLocally("ALTER PROCEDURE app.count_call SQL SECURITY INVOKER");
+    assertEquals(
+        1290, assertThrows(SQLException.class, () -> Rows.query(app, call)).getErrorCode());
+    assertEquals(List.of(), inspect());
   }
 
   @Test

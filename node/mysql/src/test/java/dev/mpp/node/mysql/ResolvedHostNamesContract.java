@@ -8,6 +8,7 @@ import dev.mpp.core.model.ServiceKind;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.readiness.ServerProfileBuilder;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.FragmentState;
 import dev.mpp.node.mysql.check.PreparationExecutor;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerInspector;
@@ -171,7 +172,12 @@ abstract class ResolvedHostNamesContract extends RealServerTestBase {
             false);
     var expected =
         new ServerInspector.Expectations(
-            requirements, MANAGER, Optional.empty(), Map.of(), Optional::empty);
+            requirements,
+            MANAGER,
+            Optional.empty(),
+            Map.of(),
+            Optional::empty,
+            FragmentState.INSTALLED);
     var profile =
         ServerProfileBuilder.builder()
             .service(new ServiceName("db.example.com"))

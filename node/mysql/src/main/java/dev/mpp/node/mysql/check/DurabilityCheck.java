@@ -9,7 +9,10 @@ import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import java.sql.SQLException;
 import java.util.Set;
 
-/** Reports durability and binary log settings that are wrong now, or would be after a restart. */
+/**
+ * Reports durability and binary log settings that are wrong now, or would be after a restart, and a
+ * managed server that would not start read-only.
+ */
 final class DurabilityCheck implements Check {
   /** Excludes the settings that MPP changes with the role, and those that every poll checks. */
   private static final Set<String> READINESS_SETTINGS =
@@ -23,6 +26,13 @@ final class DurabilityCheck implements Check {
           "log_slave_updates",
           "log_replica_updates");
 
+  /**
+   * Only the persisted values of these settings count. Every poll checks the scheduler, and {@code
+   * skip_replica_start} is off until the first restart after the adoption.
+   */
+  private static final Set<String> STARTUP_SETTINGS =
+      Set.of("event_scheduler", "skip_replica_start");
+
   @Override
   public CheckId id() {
     return CheckId.SETTINGS;
@@ -31,6 +41,13 @@ final class DurabilityCheck implements Check {
   @Override
   public void run(CheckContext context, Requirements requirements) throws SQLException {
     ServerSettings settings = new ServerSettings(context, requirements);
+    if (settings.isManaged()) {
+      FragmentState fragment = context.requireInspection().expected().fragment();
+      context.add(ReadOnlyStartRule.evaluate(context, settings, fragment));
+      settings.all().stream()
+          .filter(s -> STARTUP_SETTINGS.contains(s.name()) && settings.isOverriddenByPersist(s))
+          .forEach(setting -> context.add(describePersisted(setting)));
+    }
     // MPP raises MariaDB's 1 to 3 when it enables semi-sync, so a 1 was set afterwards.
     boolean mariaDbSource =
         context.isMariaDb()
@@ -62,13 +79,16 @@ final class DurabilityCheck implements Check {
                         + setting.optionLine()
                         + " in the option file, and restart the server"));
       } else if (settings.isOverriddenByPersist(setting)) {
-        context.add(
-            Finding.error(
-                name,
-                "SET PERSIST changes %s at the next restart: %s"
-                    .formatted(setting.name(), setting.consequence()),
-                "RESET PERSIST " + setting.name()));
+        context.add(describePersisted(setting));
       }
     }
+  }
+
+  private static Finding describePersisted(Setting setting) {
+    return Finding.error(
+        new CheckId(setting.name()),
+        "SET PERSIST changes %s at the next restart: %s"
+            .formatted(setting.name(), setting.consequence()),
+        "RESET PERSIST " + setting.name());
   }
 }

@@ -2,7 +2,6 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
-import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
@@ -12,10 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Reports accounts and definer procedures, other than MPP's, that can bypass a fence. */
+/** Reports accounts, other than MPP's, that can bypass a fence. */
 final class FenceBypassCheck implements Check {
   private static final CheckId BYPASS = new CheckId("BYPASS");
-  private static final CheckId DEFINERS = new CheckId("DEFINERS");
 
   /** Selects accounts and roles with READ ONLY ADMIN, directly or through a role. */
   private static final String MARIADB_BYPASS_HOLDERS_CTE =
@@ -32,17 +30,6 @@ final class FenceBypassCheck implements Check {
         SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y'
         UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
         UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN holder ON FROM_USER = User AND FROM_HOST = Host)
-      """;
-
-  /**
-   * Only procedures are listed. Functions, triggers and views are refused together with the
-   * statement that uses them.
-   */
-  private static final String BYPASS_PROCEDURES_QUERY =
-      """
-      SELECT CONCAT(db, '.', name) FROM mysql.proc JOIN holder ON definer = CONCAT(User, '@', Host)
-      WHERE type IN ('PROCEDURE', 'PACKAGE BODY') AND security_type = 'DEFINER'
-        AND db NOT IN ('mpp', 'sys', 'mysql') ORDER BY 1\
       """;
 
   @Override
@@ -109,19 +96,6 @@ final class FenceBypassCheck implements Check {
                   + "; for any other account, run REVOKE "
                   + String.join(", ", bypassPrivileges)
                   + " ON *.* FROM … (affects new sessions only)"));
-    }
-    List<String> procedures =
-        context.isMariaDb()
-            ? Rows.queryColumn(context.connection(), holders + BYPASS_PROCEDURES_QUERY)
-            : List.of();
-    if (!procedures.isEmpty()) {
-      context.add(
-          Finding.warning(
-              DEFINERS,
-              "these procedures can write on a fenced server with their definers' privileges: "
-                  + PlainText.sanitizeLine(String.join(", ", procedures), 400),
-              "ALTER PROCEDURE … SQL SECURITY INVOKER, use a definer without READ ONLY"
-                  + " ADMIN, or list the calling accounts in fence.block-accounts"));
     }
   }
 }

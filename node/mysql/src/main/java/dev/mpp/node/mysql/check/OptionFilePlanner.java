@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Finds the lines that a server's option file appears to lack. Changes nothing. */
 public final class OptionFilePlanner {
@@ -24,6 +25,26 @@ public final class OptionFilePlanner {
           ServerSettings settings = new ServerSettings(context, requirements);
           return poolMemberOptions(settings, ParallelApplyPlan.of(context, settings), requirements);
         });
+  }
+
+  /** Returns the header of the option file section that a server of the flavor reads. */
+  public static String sectionOf(boolean mariaDb) {
+    return mariaDb ? "[mariadb]" : "[mysqld]";
+  }
+
+  /** Returns the lines that make a pool member start read-only and without replication. */
+  public static List<String> listLinesOnceManaged(boolean mariaDb, boolean semiSync) {
+    return ServerSettings.optionLinesOnceManaged(mariaDb, semiSync);
+  }
+
+  /**
+   * Returns the line that shortens a managed server's replication timeout, unless it is short
+   * enough.
+   *
+   * @param configured the timeout in the server's own options, or an empty string
+   */
+  public static Optional<String> findNetTimeoutLine(boolean mariaDb, String configured) {
+    return ServerSettings.netTimeoutOptionLine(mariaDb, configured, false);
   }
 
   static List<OptionFileLine> poolMemberOptions(

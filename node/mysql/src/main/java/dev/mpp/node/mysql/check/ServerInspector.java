@@ -34,13 +34,15 @@ public final class ServerInspector {
    * @param replicas the other servers of the service, with the options they would replicate with
    * @param lease returns the current lease; empty if the node has no quorum, or if the service has
    *     never had an ACTIVE server
+   * @param fragment the state of the option file that makes the server start read-only
    */
   public record Expectations(
       ServerCheck.Requirements requirements,
       Credentials manager,
       Optional<ReplicationAccount> replication,
       Map<ServerAddress, ChannelOptions> replicas,
-      Supplier<Optional<LeaseSummary>> lease) {}
+      Supplier<Optional<LeaseSummary>> lease,
+      FragmentState fragment) {}
 
   /**
    * What the contents of MPP's tables must agree with.

@@ -231,7 +231,7 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
 
   /** Returns the header of the option file section that the server reads. */
   public String optionFileSection() {
-    return dialect.choose("[mariadb]", "[mysqld]");
+    return OptionFilePlanner.sectionOf(isMariaDb());
   }
 
   boolean isEncrypted() throws SQLException {

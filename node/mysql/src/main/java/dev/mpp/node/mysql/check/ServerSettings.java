@@ -449,8 +449,8 @@ final class ServerSettings {
    *
    * @param semiSync whether the service uses semi-sync
    */
-  List<String> optionLinesOnceManaged(boolean semiSync) {
-    return !dialect.mariaDb()
+  static List<String> optionLinesOnceManaged(boolean mariaDb, boolean semiSync) {
+    return !mariaDb
         ? List.of("super_read_only=1", "skip_replica_start=ON")
         : semiSync
             ? List.of(
@@ -465,11 +465,27 @@ final class ServerSettings {
    * without MPP's heartbeat commits.
    */
   Optional<String> netTimeoutOptionLine() {
-    String name = dialect.choose("slave_net_timeout", "replica_net_timeout");
-    long seconds = value(name).matches("\\d{1,18}") ? Long.parseLong(value(name)) : Long.MAX_VALUE;
-    return seconds > MAX_NET_TIMEOUT_SECONDS || origin(name).equals("SQL")
-        ? Optional.of(name + "=" + Math.min(seconds, MAX_NET_TIMEOUT_SECONDS))
+    String name = netTimeoutVariable(dialect.mariaDb());
+    return netTimeoutOptionLine(dialect.mariaDb(), value(name), origin(name).equals("SQL"));
+  }
+
+  /** Like {@link #netTimeoutOptionLine()}, for a given value. An empty value means the default. */
+  static Optional<String> netTimeoutOptionLine(
+      boolean mariaDb, String value, boolean wasSetAtRuntime) {
+    long seconds = value.matches("\\d{1,18}") ? Long.parseLong(value) : Long.MAX_VALUE;
+    return seconds > MAX_NET_TIMEOUT_SECONDS || wasSetAtRuntime
+        ? Optional.of(
+            netTimeoutVariable(mariaDb) + "=" + Math.min(seconds, MAX_NET_TIMEOUT_SECONDS))
         : Optional.empty();
+  }
+
+  private static String netTimeoutVariable(boolean mariaDb) {
+    return mariaDb ? "slave_net_timeout" : "replica_net_timeout";
+  }
+
+  /** Returns {@link #optionLinesOnceManaged(boolean, boolean)} for this server. */
+  List<String> optionLinesOnceManaged(boolean semiSync) {
+    return optionLinesOnceManaged(dialect.mariaDb(), semiSync);
   }
 
   /**

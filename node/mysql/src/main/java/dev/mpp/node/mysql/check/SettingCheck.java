@@ -6,14 +6,11 @@ import dev.mpp.core.check.Finding.Fix;
 import dev.mpp.core.check.Severity;
 import dev.mpp.node.mysql.check.ServerCheck.Requirements;
 import dev.mpp.node.mysql.check.ServerSettings.Setting;
-import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import java.sql.SQLException;
-import java.util.List;
 
 /** Compares a server's variables with the requirements in {@link ServerSettings}. */
 final class SettingCheck implements Check {
-  private static final CheckId READ_ONLY_AT_BOOT = new CheckId("READ_ONLY_AT_BOOT");
   private static final CheckId THREAD_POOL = new CheckId("THREAD_POOL");
 
   @Override
@@ -32,7 +29,7 @@ final class SettingCheck implements Check {
     for (Setting setting : settings.all()) {
       checkSetting(context, settings, setting);
     }
-    context.add(checkReadOnlyAtBoot(context, settings));
+    context.add(ReadOnlyStartRule.evaluate(context, settings, FragmentState.UNKNOWN));
     BinlogRetention.findWarnings(settings).forEach(context::add);
     if (requirements.semiSync()
         && settings.value("thread_handling").equals("pool-of-threads")
@@ -115,60 +112,11 @@ final class SettingCheck implements Check {
   static Finding reportStartupOption(
       CheckContext context, CheckId check, String problem, String optionLine) throws SQLException {
     return StoredProcedures.hasRunSinceLastPromotion(context.connection(), context.isMariaDb())
-        ? Finding.warning(
+        ? Finding.notChecked(
             check,
             "the server started without %s, which is normal until its first restart after the adoption"
                 .formatted(optionLine),
             "mpp config install on the server's host adds the line to my.cnf if it is missing; no restart is needed")
         : Finding.error(check, problem, "set " + optionLine + " in my.cnf");
-  }
-
-  /**
-   * Determines whether the server starts read-only. MPP changes the flags at runtime, so their
-   * origin matters more than their value. Clearing {@code read_only} also clears {@code
-   * super_read_only}, so both origins are considered.
-   */
-  private static Finding checkReadOnlyAtBoot(CheckContext context, ServerSettings settings)
-      throws SQLException {
-    String variable = context.dialect().readOnlyVariable();
-    String origin = settings.origin(variable);
-    List<String> persistedOff =
-        settings.unsafePersistedVariables().stream()
-            .filter(name -> name.endsWith("read_only"))
-            .toList();
-    if (!persistedOff.isEmpty()) {
-      return new Finding(
-          settings.isManaged() ? Severity.ERROR : Severity.WARNING,
-          READ_ONLY_AT_BOOT,
-          "SET PERSIST disabled a read-only flag and overrides "
-              + variable
-              + " in my.cnf: a crash could cause split brain",
-          "RESET PERSIST " + persistedOff.getFirst());
-    } else if (origin.equals("SQL")) {
-      return Finding.notChecked(
-          READ_ONLY_AT_BOOT,
-          variable + " was set at runtime (normally by MPP), so the startup value is unknown",
-          "make sure that my.cnf has " + variable + "=1");
-    } else if (settings.readOnlyFlag() == ReadOnlyFlag.ON
-        && (context.isMariaDb() || settings.value("super_read_only").equals("ON"))) {
-      return Finding.passed(READ_ONLY_AT_BOOT, variable + " has been ON since the server started");
-    } else if (settings.origin("read_only").equals("SQL") && !origin.equals("COMPILED")) {
-      return Finding.passed(
-          READ_ONLY_AT_BOOT,
-          variable + " is set in my.cnf; the server was made writable later (normally by MPP)");
-    }
-    return settings.isManaged()
-        ? reportStartupOption(
-            context,
-            READ_ONLY_AT_BOOT,
-            "the server booted writable: a crash could cause split brain",
-            variable + "=1")
-        : Finding.warning(
-            READ_ONLY_AT_BOOT,
-            "the server boots writable, which is correct until MPP manages it; after"
-                + " that, a crash could cause split brain",
-            "set "
-                + variable
-                + "=1 in my.cnf once MPP has adopted the primary (not in observe mode)");
   }
 }

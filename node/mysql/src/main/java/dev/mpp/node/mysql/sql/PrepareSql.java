@@ -106,6 +106,11 @@ public final class PrepareSql {
     return new PackagedScript("schema/read-only-admin-grantees.sql", true).assemble();
   }
 
+  /** Returns MariaDB's query for the names of the procedures that bypass {@code read_only}. */
+  public static String bypassingProceduresQuery() {
+    return new PackagedScript("schema/bypassing-procedures.sql", true).assemble();
+  }
+
   /** Returns a copy that allows replication only from the given servers. */
   public PrepareSql withAllowedSources(Set<ServerAddress> servers) {
     Map<String, String> newValues = new HashMap<>(values);

@@ -106,6 +106,16 @@ public final class StoredProcedures {
   }
 
   /**
+   * Removes the {@code SET PERSIST} values that would make a MySQL server start writable.
+   *
+   * @return the names of the variables; none if the schema lacks the procedure
+   */
+  public static List<String> resetPersistedReadOnly(Connection connection) throws SQLException {
+    return ServerError.NO_PROCEDURE_OR_SCHEMA.defaultOnError(
+        List.of(), () -> Rows.queryColumn(connection, "CALL mpp.reset_persisted_read_only()"));
+  }
+
+  /**
    * Returns whether MPP has ever had an ACTIVE server with this data. Until then a server must
    * resume its role by itself after a restart.
    */

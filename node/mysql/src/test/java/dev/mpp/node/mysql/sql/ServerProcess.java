@@ -596,6 +596,13 @@ public abstract class ServerProcess implements AutoCloseable {
     restart();
   }
 
+  /** Restarts the server with an option file, which alone decides whether it starts read-only. */
+  public void restartWithOptionFile(Path file) throws Exception {
+    command.removeIf(o -> o.matches("--((super-)?read-only=1|skip-(slave|replica)-start)"));
+    command.replaceAll(o -> o.equals("--no-defaults") ? "--defaults-file=" + file : o);
+    restart();
+  }
+
   /** Restarts the server so that replication starts automatically. */
   public void restartReplicating() throws Exception {
     kill();

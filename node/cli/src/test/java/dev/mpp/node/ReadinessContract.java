@@ -224,6 +224,51 @@ abstract class ReadinessContract extends LoopbackSitesTestBase {
   }
 
   @Test
+  void commandsExplainRevokedPrivilegeAndTheirRemedyRestoresIt() throws Exception {
+    assumeTrue(active instanceof MariaDbProcess, "no account bypasses super_read_only");
+    String privileged =
+        "information_schema.USER_PRIVILEGES WHERE GRANTEE LIKE '_dba_@%' AND PRIVILEGE_TYPE = 'READ_ONLY ADMIN'";
+    active.execute(
+        "CREATE USER dba@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO dba@'%' WITH GRANT OPTION");
+    eventually(() -> assertEquals(1, standby.countRows(privileged)));
+    try (var _ = active.connect("dba", "x")) {
+      mpp("ready"); // Starts an inspection.
+      eventually(
+          () -> assertEquals(0, active.countRows(privileged) + standby.countRows(privileged)));
+    }
+    active.executeLocally("DROP PROCEDURE mpp.describe_server");
+    standby.executeLocally("DROP PROCEDURE mpp.describe_server");
+
+    String grant = "GRANT READ_ONLY ADMIN ON *.* TO 'dba'@'%'";
+    for (String command :
+        List.of(
+            "mysql prepare " + active,
+            "mysql prepare " + standby,
+            "mysql rotate-password",
+            "rejoin " + standby + " --reseed --yes")) {
+      assertContains(
+          runAsDba(command).combinedOutput(),
+          "MPP revokes READ_ONLY ADMIN",
+          "add dba@% to readiness.admin-accounts",
+          grant);
+    }
+
+    String listed = "    readiness: {admin-accounts: [\"dba@%\"]}\n    hold-down:";
+    Files.writeString(configFile, Files.readString(configFile).replace("    hold-down:", listed));
+    List.of("a", "b").forEach(site -> cliAt(site).run("reload").assertExit(0));
+    active.execute(grant);
+    eventually(() -> assertEquals(1, standby.countRows(privileged)));
+    runAsDba("mysql prepare --all").assertExit(0);
+  }
+
+  private CliResult runAsDba(String command) throws IOException {
+    Path password = TestProcesses.writeSecret(dir.resolve("dba"), "x\n");
+    return cliAt(activeSite)
+        .run(command + " --config %s --admin dba --admin-password-file %s", configFile, password)
+        .unwrapped();
+  }
+
+  @Test
   void removesPersistedReadOnlyOffUnlessPaused() throws Exception {
     assumeFalse(active instanceof MariaDbProcess, "MariaDB has no SET PERSIST");
     String persisted = "performance_schema.persisted_variables";

@@ -133,7 +133,12 @@ final class ProfileDeployment {
     for (String site : bundles.values()) {
       Path config = bundle("hosts/" + site + "/mpp.yml");
       // A MEMORY table makes the service DEGRADED until the operator accepts the finding.
-      addServiceSetting(config, "readiness: {ignore: [ENGINE]}");
+      String text = UncheckedIo.read(config);
+      if (text.contains("readiness: {")) {
+        LabDirectory.write(config, text.replace("readiness: {", "readiness: {ignore: [ENGINE], "));
+      } else {
+        addServiceSetting(config, "readiness: {ignore: [ENGINE]}");
+      }
       Stream.of(serviceSettings).forEach(setting -> addServiceSetting(config, setting));
     }
     installConfig(NODES, host -> "'" + bundle("hosts/" + bundles.get(host)) + "'");

@@ -5,6 +5,7 @@ import static dev.mpp.node.admin.EventCursor.LENGTH_OFFSET;
 
 import dev.mpp.node.admin.RevertRefusal.Kind;
 import dev.mpp.node.mysql.ErrantGtidSet;
+import dev.mpp.node.mysql.check.RevokedPrivilegeAdvice;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MaintenanceAllowance;
 import dev.mpp.node.mysql.sql.Rows;
@@ -87,8 +88,12 @@ final class RowReverter {
           throw refused;
         }
       }
+      String advice = RevokedPrivilegeAdvice.describeFor(server, e);
       throw new IOException(
-          "nothing was reverted: " + e.getMessage() + "; if this persists, add --reseed", e);
+          "nothing was reverted: "
+              + e.getMessage()
+              + (advice.isEmpty() ? "; if this persists, add --reseed" : advice),
+          e);
     }
   }
 

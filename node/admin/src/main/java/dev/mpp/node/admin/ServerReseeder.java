@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ApplicationTable;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
+import dev.mpp.node.mysql.check.RevokedPrivilegeAdvice;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -373,11 +374,14 @@ public record ServerReseeder(
   static void requirePrivilege(ServerSession session, String privilege) throws IOException {
     if (!session.query(connection -> Privileges.currentUserHasAny(connection, privilege))) {
       throw new IOException(
-          "%s: the specified account lacks %s ON *.*, which %s requires"
+          "%s: the specified account lacks %s ON *.*, which %s requires%s"
               .formatted(
                   session.address(),
                   session.dialect().choose(privilege, privilege.replace(' ', '_')),
-                  session.dialect().choose("the copy", "CLONE")));
+                  session.dialect().choose("the copy", "CLONE"),
+                  privilege.equals("READ ONLY ADMIN")
+                      ? RevokedPrivilegeAdvice.describe(session)
+                      : ""));
     }
   }
 

@@ -449,6 +449,15 @@ public final class InitialConfigWriter {
           "    auto-rejoin: {user: %s, password-file: %s}"
               .formatted(HostBundles.REJOIN_USER, HostBundles.REJOIN_PASSWORD_FILE));
     }
+    if (!topology.primary().adminAccounts.isEmpty()) {
+      attributeTo("--admin");
+      writeComment(
+          "    These accounts keep READ_ONLY ADMIN and can write on a fenced server, so no"
+              + " application may use them (docs/concepts/status.md#accounts-that-bypass-read_only).");
+      List<String> names =
+          topology.primary().adminAccounts.stream().map(YamlQuoting::scalar).toList();
+      writeLine("    readiness: {admin-accounts: [" + String.join(", ", names) + "]}");
+    }
     if (!topology.outsideChannels().isEmpty()) {
       attributeTo("--outside-channel");
       List<String> names = topology.outsideChannels().stream().map(YamlQuoting::scalar).toList();

@@ -58,6 +58,9 @@ final class SurveyedServer {
   /** The channels given with {@code --outside-channel} that the server has. */
   List<String> outsideChannels = List.of();
 
+  /** On a service's primary: the accounts to list in {@code readiness.admin-accounts}. */
+  List<String> adminAccounts = List.of();
+
   /** Creates an inspected server. */
   SurveyedServer(ServerSession session, DiscoveredServer details) {
     addresses.add(session.address());

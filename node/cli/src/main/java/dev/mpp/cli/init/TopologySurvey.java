@@ -90,6 +90,7 @@ public record TopologySurvey(
         prepared &=
             new SurveyedTopologyCheck(discovery, topology, sites, findings, allowedUntestedSeries)
                 .run();
+        topology.primary().adminAccounts = AdministratorSurvey.selectAccounts(topology, findings);
         if (allowsAutoRejoin && topology.supportsRpoZero(sites)) {
           topology.members().stream()
               .gather(

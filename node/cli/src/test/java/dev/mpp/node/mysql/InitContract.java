@@ -354,6 +354,35 @@ abstract class InitContract extends RealServerTestBase {
   }
 
   @Test
+  void listsAdminAccountUnlessApplicationMayUseIt() throws Exception {
+    assumeTrue(mariaDb, "no account bypasses super_read_only");
+    startChain(2, true);
+    Files.writeString(dir.resolve("dba"), "x\n");
+    primary.execute("CREATE USER dba@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO dba@'%'");
+    await(
+        "the replica has dba",
+        () -> replica.countRows("mysql.user WHERE User = 'dba' AND Super_priv = 'Y'") == 1);
+    assertAdminAccounts("dba", List.of(), "only administrators can write");
+
+    primary.execute("CREATE USER shop@'%'; GRANT INSERT ON app.* TO shop@'%'");
+    await("the replica has shop", () -> replica.countRows("mysql.db WHERE User = 'shop'") == 1);
+    assertAdminAccounts("dba", List.of("dba@%"), "dba@% is listed in readiness.admin-accounts");
+    assertAdminAccounts("looker", List.of(), "Wrote the bundles");
+    try (var _ = replica.connect("dba", "x")) {
+      assertAdminAccounts("dba", List.of(), "on " + replica + ", a client at");
+    }
+    primary.execute("GRANT INSERT ON app.t TO dba@'%'");
+    assertAdminAccounts("dba", List.of(), "write privileges on an application schema");
+  }
+
+  private void assertAdminAccounts(String admin, List<String> expected, String output)
+      throws Exception {
+    CliResult result = initAs(admin, "--force --from " + primary).unwrapped();
+    assertEquals(expected, loadBundle("site1").services().getFirst().readiness().adminAccounts());
+    result.assertOutContains(output);
+  }
+
+  @Test
   void rejectsWrongInputsByOptionBeforeWriting() throws Exception {
     startChain(2, true);
     String sites = "--site rome=%s --site paris=%s --from %1$s".formatted(replica, primary);

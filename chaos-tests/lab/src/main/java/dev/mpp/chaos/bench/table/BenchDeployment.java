@@ -143,8 +143,12 @@ final class BenchDeployment implements AutoCloseable {
     for (Host host : SITES) {
       SystemCommands.run("cp", "-aT", bundles + "/operator", lab.file(host, ".mpp").toString());
     }
+    // The benchmarks' own sessions use root, so mpp init may not have listed that account.
     String exemption = flavor().pick("    readiness: {admin-accounts: [\"root@%\"]}\n", "");
-    editConfig(text -> text.replace("    rpo:", exemption + "    rpo:") + "dashboard: true\n");
+    editConfig(
+        text ->
+            text.replaceAll(" +readiness: .*\n", "").replace("    rpo:", exemption + "    rpo:")
+                + "dashboard: true\n");
     run("mpp mysql prepare --all" + ADMIN, 1);
     NAMES.keySet().forEach(host -> startNode(host, build.program(""), " --bootstrap"));
     await("the nodes observe", () -> hasStatus(3 * services));

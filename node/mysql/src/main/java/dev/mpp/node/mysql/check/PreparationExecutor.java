@@ -83,7 +83,9 @@ public final class PreparationExecutor {
       String where = " (at: " + line + ")";
       String retryHint =
           "; MPP is currently fencing or promoting this server: run the command again";
-      throw server.wrapFailure(e, where + (ServerError.READ_ONLY.matches(e) ? retryHint : ""));
+      // MariaDB's read_only does not stop an administrator, so a retry would not help there.
+      boolean wasFenced = !server.isMariaDb() && ServerError.READ_ONLY.matches(e);
+      throw server.wrapFailure(e, where + (wasFenced ? retryHint : ""));
     }
   }
 

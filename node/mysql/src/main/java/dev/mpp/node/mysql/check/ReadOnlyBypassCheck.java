@@ -257,8 +257,8 @@ public final class ReadOnlyBypassCheck implements Check {
     return identified;
   }
 
-  private static List<Map<String, String>> readClientRows(Connection connection)
-      throws SQLException {
+  /** Returns the TCP sessions, except those of replicas and mpp commands. */
+  static List<Map<String, String>> readClientRows(Connection connection) throws SQLException {
     return Rows.queryRows(connection, SESSIONS).stream()
         .filter(row -> !Rows.isOn(row, "is_exempt"))
         .toList();

@@ -412,9 +412,13 @@ public record ServerSession(ServerAddress address, JdbcSession session, Dialect 
     return wrapFailure(e, "");
   }
 
-  /** Wraps an SQL error, with the server's address before its message and the suffix after it. */
+  /**
+   * Wraps an SQL error, with the server's address before its message and the suffix after it. May
+   * query the server to explain a missing privilege.
+   */
   public IOException wrapFailure(SQLException e, String suffix) {
-    return new IOException(address + ": " + e.getMessage() + suffix, e);
+    String advice = RevokedPrivilegeAdvice.describeFor(this, e);
+    return new IOException(address + ": " + e.getMessage() + suffix + advice, e);
   }
 
   /**

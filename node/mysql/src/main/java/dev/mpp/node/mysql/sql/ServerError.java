@@ -29,6 +29,11 @@ public enum ServerError {
   DENIED(1044, 1142, 1143, 1227, 1370),
   /** ER_SPECIFIC_ACCESS_DENIED_ERROR. */
   NO_PRIVILEGE(1227),
+  /**
+   * ER_ACCESS_DENIED_ERROR or ER_ACCESS_DENIED_NO_PASSWORD_ERROR, which an open session gets if it
+   * grants a global privilege that it lacks.
+   */
+  GRANT_DENIED(1045, 1698),
   /** ER_UNKNOWN_SYSTEM_VARIABLE: a plugin is not loaded, or has another name. */
   UNKNOWN_VARIABLE(1193),
   /** ER_PARSE_ERROR: the statement has another name in this version. */

@@ -9,6 +9,7 @@ import static java.util.stream.Collectors.joining;
 import dev.mpp.chaos.lab.ServiceEndpoints;
 import dev.mpp.chaos.operations.OperationsLab.Host;
 import dev.mpp.chaos.operations.OperationsLab.Invocation;
+import dev.mpp.chaos.process.ChildProcess;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.LabConsole;
 import dev.mpp.chaos.process.LabDirectory;
@@ -34,6 +35,9 @@ final class RegionDeployment {
   static final Duration ROUND_TRIP = Duration.ofMillis(80);
   static final String SERVICE = "db.example.com";
   static final String ADMIN = " --admin root" + ADMIN_PASSWORD;
+
+  /** The options of {@code mpp init} that put all four sites into their regions. */
+  static final String TWO_REGIONS = "--region a=a1,a2 --region b=b1,b2";
 
   private static final int STATUS_OK = 0;
   private static final int STATUS_OBSERVING = 3;
@@ -218,6 +222,10 @@ final class RegionDeployment {
   void powerOn(Site site) {
     server(site).start();
     startNode(site);
+  }
+
+  ChildProcess nodeProcess(Site site) {
+    return nodes.get(site.host).process();
   }
 
   void killNode(Site site) {

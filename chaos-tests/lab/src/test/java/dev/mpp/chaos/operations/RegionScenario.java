@@ -77,24 +77,64 @@ final class RegionScenario implements AutoCloseable {
 
   /** Returns the median duration of the client's next commits, in milliseconds. */
   double measureCommitMillis() {
-    int first = writer.acks().size();
-    await("the client has committed", () -> writer.acks().size() >= first + LATENCY_SAMPLES);
-    return writer.acks().subList(first, first + LATENCY_SAMPLES).stream()
+    return awaitCommits(LATENCY_SAMPLES).stream()
         .mapToDouble(ack -> (ack.doneNanos() - ack.sentNanos()) / 1e6)
         .sorted()
         .toArray()[LATENCY_SAMPLES / 2];
   }
 
-  /** Switches over to the other region, and measures the commits from 15 s later on. */
-  double measureCommitMillisAfterSwitchover() {
+  /** Returns the client's next acknowledged commits, all of which it sends after this call. */
+  private List<AcknowledgedWrite> awaitCommits(int count) {
+    int first = writer.acks().size() + 1;
+    await("the client has committed", () -> writer.acks().size() >= first + count);
+    return writer.acks().subList(first, first + count);
+  }
+
+  /**
+   * Checks that a commit waits for the neighbour's ACK and for nothing in the other region: while
+   * no packet passes between the regions, commits succeed without a fallback from semi-sync.
+   */
+  void commitWithoutDistantRegion() {
+    Site active = awaitProtectedWriter();
+    long startNanos = awaitWrites();
+    long unacknowledged = countCommitsWithoutAck(active);
+    active.region().forEach(site -> cutFromRegion(site, active.distant()));
+
+    Set<RowKey> rows = new HashSet<>();
+    awaitCommits(LATENCY_SAMPLES).forEach(ack -> rows.add(ack.row()));
+    assertEquals(unacknowledged, countCommitsWithoutAck(active), "commits without an ACK");
+    assertTrue(deployment.isOnlySemiSyncReplica(active.neighbour()), "the neighbour sends ACKs");
+    await("the neighbour has the commits", () -> findRowsOn(active.neighbour(), rows).equals(rows));
+    for (Site site : active.distant().region()) {
+      assertEquals(Set.of(), findRowsOn(site, rows), "commits that reached " + site);
+    }
+    assertNoFailedWriteSince(startNanos);
+
+    deployment.lab().reconnect();
+    for (Site site : active.distant().region()) {
+      await(site + " catches up", () -> findRowsOn(site, rows).equals(rows));
+    }
+    log("%s acknowledged %d commits without the other region", active, rows.size());
+  }
+
+  private long countCommitsWithoutAck(Site active) {
+    DatabaseServer server = deployment.server(active);
+    assertTrue(
+        server.queryReturns(server.flavor().semiSyncStatusSql("master_status"), "ON"),
+        "commits wait for an ACK");
+    return Long.parseLong(
+        server.queryValue(server.flavor().semiSyncStatusSql("master_no_tx")).orElseThrow());
+  }
+
+  /** Switches over to the other region, and waits until the new ACTIVE server is protected. */
+  void switchOverToOtherRegion() {
     Site target = awaitProtectedWriter().distant();
+    deployment.awaitOk();
     deployment.runCommand(
         target, "mpp switchover %s --to %s --reason test".formatted(SERVICE, target), 0);
-    Waits.pause(SETTLE_TIME);
-    double millis = measureCommitMillis();
-    assertEquals(target, deployment.awaitWriter());
+    assertEquals(target, awaitProtectedWriter());
+    awaitWrites();
     assertNothingLost(target);
-    return millis;
   }
 
   void crashActiveServer(int times) {
@@ -128,9 +168,7 @@ final class RegionScenario implements AutoCloseable {
     deployment.lab().reconnect();
     assertEquals(active, awaitProtectedWriter());
     awaitWrites();
-    assertEquals(
-        List.of(),
-        writer.failures().stream().filter(failure -> failure.sentNanos() >= startNanos).toList());
+    assertNoFailedWriteSince(startNanos);
     List<AcknowledgedWrite> acks =
         writer.acks().stream().filter(ack -> ack.sentNanos() >= startNanos).toList();
     assertTrue(acks.stream().allMatch(ack -> ack.server().equals(active.host.address)));
@@ -321,6 +359,12 @@ final class RegionScenario implements AutoCloseable {
     Set<RowKey> found = new HashSet<>(network.runInside(() -> queries.rows(RUN_ID)));
     found.retainAll(wanted);
     return found;
+  }
+
+  private void assertNoFailedWriteSince(long startNanos) {
+    assertEquals(
+        List.of(),
+        writer.failures().stream().filter(failure -> failure.sentNanos() >= startNanos).toList());
   }
 
   private void assertNothingLost(Site active) {

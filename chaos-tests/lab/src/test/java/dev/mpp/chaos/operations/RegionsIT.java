@@ -1,7 +1,6 @@
 package dev.mpp.chaos.operations;
 
 import static dev.mpp.chaos.operations.RegionScenario.log;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.chaos.operations.RegionDeployment.Site;
@@ -10,12 +9,10 @@ import dev.mpp.servers.InstalledServer;
 import dev.mpp.servers.InstalledServer.Vendor;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RegionsIT {
 
   private enum Part {
-    /** Compares commits with those of one region, and of two distant sites without regions. */
+    /** Commits do not wait for the distant region. {@link RegionLatencyIT} measures them. */
     LATENCY,
     CRASHES,
     PARTITION,
@@ -45,8 +42,6 @@ class RegionsIT {
   }
 
   private static final int CRASHES = Integer.getInteger("regions.crashes", 10);
-  private static final double MAX_EXTRA_MILLIS = 2;
-  private static final double MIN_SPEEDUP = 10;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
@@ -66,23 +61,24 @@ class RegionsIT {
         SystemCommands.tryRun("unshare", "--net", "true").isPresent(),
         "creating network namespaces requires root");
     Set<Part> parts = selectedParts();
-    List<Double> regionMillis = new ArrayList<>();
-    deploy(
+    RegionDeployment.run(
+        directory.resolve("lab"),
         installed,
         List.of(Site.values()),
-        "--region a=a1,a2 --region b=b1,b2",
-        scenario -> parts.forEach(part -> runPart(part, scenario, regionMillis)));
-    if (parts.contains(Part.LATENCY)) {
-      compareLatency(installed, regionMillis.getFirst(), regionMillis.getLast());
-    }
+        RegionDeployment.TWO_REGIONS,
+        deployment -> {
+          try (var scenario = new RegionScenario(deployment)) {
+            parts.forEach(part -> runPart(part, scenario));
+          }
+        });
   }
 
-  private static void runPart(Part part, RegionScenario scenario, List<Double> commitMillis) {
+  private static void runPart(Part part, RegionScenario scenario) {
     switch (part) {
       case LATENCY -> {
-        var _ = scenario.awaitProtectedWriter();
-        commitMillis.add(scenario.measureCommitMillis());
-        commitMillis.add(scenario.measureCommitMillisAfterSwitchover());
+        scenario.commitWithoutDistantRegion();
+        scenario.switchOverToOtherRegion();
+        scenario.commitWithoutDistantRegion();
       }
       case CRASHES -> scenario.crashActiveServer(CRASHES);
       case PARTITION -> scenario.partitionRegions();
@@ -91,42 +87,6 @@ class RegionsIT {
       case SPLIT_BRAIN_WITHOUT_NODES -> scenario.takeOverFromPartitionedRegion(true);
     }
     log("%s has ended", part);
-  }
-
-  private void compareLatency(InstalledServer installed, double inA, double inB) {
-    double local = measureWithoutRegions(installed, Site.A2);
-    double distant = measureWithoutRegions(installed, Site.B1);
-    log(
-        "median commit on %s: region A alone %.2f ms; regions %.2f ms, after the switchover %.2f ms;"
-            + " two distant sites %.2f ms (%.0f times as long)",
-        installed.version(), local, inA, inB, distant, distant / inA);
-    assertTrue(inA <= local + MAX_EXTRA_MILLIS, "commits in region A");
-    assertTrue(inB <= local + MAX_EXTRA_MILLIS, "commits after the switchover");
-    assertTrue(distant >= MIN_SPEEDUP * inA, "the gain over two distant sites");
-  }
-
-  private double measureWithoutRegions(InstalledServer installed, Site standby) {
-    List<Double> millis = new ArrayList<>();
-    deploy(
-        installed,
-        List.of(Site.A1, standby),
-        "",
-        scenario -> millis.add(scenario.measureCommitMillis()));
-    return millis.getFirst();
-  }
-
-  private void deploy(
-      InstalledServer installed, List<Site> sites, String options, Consumer<RegionScenario> test) {
-    RegionDeployment.run(
-        directory.resolve("lab"),
-        installed,
-        sites,
-        options,
-        deployment -> {
-          try (var scenario = new RegionScenario(deployment)) {
-            test.accept(scenario);
-          }
-        });
   }
 
   private static Set<Part> selectedParts() {

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dregions.parts=latency,loss} selects {@linkplain Part parts}. The measured values are in
  * the lines of the output that begin with RESULT.
  */
-@Tag("nightly")
 @Tag("safety-deadline")
 @Timeout(2400)
 class RegionsIT {

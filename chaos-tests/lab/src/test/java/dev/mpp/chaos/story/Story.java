@@ -95,8 +95,8 @@ final class Story {
 
   /** Waits until the previous chapter has left the service OK, and returns the ACTIVE site. */
   private LabSite beginChapter(String title) {
+    checker.awaitSteadyState();
     LabSite active = deployment.awaitOk();
-    checker.awaitAgreementInDns();
     checker.awaitCommits();
     deployment.assertNodesAreRunning();
     lab.console().log("CHAPTER: " + title);
@@ -110,7 +110,7 @@ final class Story {
     long startNanos = System.nanoTime();
     boolean needsRestart = new StoryInstallation(deployment).adopt();
     assertEquals(lab.dataSites().getFirst(), deployment.awaitOk());
-    checker.awaitAgreementInDns();
+    checker.awaitSteadyState();
     checker.verifyServedBy(lab.dataSites().getFirst(), startNanos);
     assertEquals(List.of(), checker.listFailuresSince(startNanos), "failures during the adoption");
     checker.followDns();

@@ -117,9 +117,12 @@ final class StoryChecker implements AutoCloseable {
                     findings.roleChanges()));
   }
 
-  /** Waits until both name servers return the address of the only writable server. */
-  void awaitAgreementInDns() {
+  /** Waits until both name servers return the only writable server, and its standby sends ACKs. */
+  void awaitSteadyState() {
     deployment.await("both name servers agree", () -> workload.activeServer().isPresent());
+    deployment.await(
+        "the standby acknowledges commits",
+        () -> workload.activeServer().filter(workload::areReplicasInSync).isPresent());
   }
 
   /** Requires the server of a site to have every commit that was acknowledged before this call. */

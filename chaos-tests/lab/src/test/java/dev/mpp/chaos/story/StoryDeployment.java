@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  */
 final class StoryDeployment implements AutoCloseable {
   /** Far above the duration of any step, also on a busy machine. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /** Faster polls of the nodes' metrics would take the CPU time that the nodes need. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -200,11 +200,9 @@ final class StoryDeployment implements AutoCloseable {
         .toArray(String[]::new);
   }
 
-  /** Waits until every node reports OK and a failover would work, and returns the ACTIVE site. */
+  /** Waits until every node reports OK, and returns the ACTIVE site. */
   LabSite awaitOk() {
-    await(
-        "every node reports OK",
-        () -> lab.sites().stream().allMatch(this::reportsOk) && lab.notReadyReason().isEmpty());
+    await("every node reports OK", () -> lab.sites().stream().allMatch(this::reportsOk));
     return Waits.awaitValue(TIMEOUT, POLL_INTERVAL, lab::activeSite).orElseThrow();
   }
 

@@ -48,7 +48,9 @@ final class StoryInstallation {
     if (needsRestart) {
       deployment.restartServer(lab.peer(first));
     }
-    deployment.await("the nodes have a leader", () -> lab.agreedLeader().isPresent());
+    deployment.await(
+        "the nodes answer", () -> lab.sites().stream().allMatch(s -> lab.metrics(s).isPresent()));
+    // The nodes refuse the command until their first election.
     deployment.await(
         "the service is managed",
         () -> deployment.tryToRun(first, "service", "manage", "--reason=adopted").exitCode() == 0);

@@ -88,7 +88,6 @@ class RaftConsistencyIT {
 
   /** With plain Ratis 3.3.0, the lagging member applies renewals that no majority ever stored. */
   @Test
-  @Tag("nightly")
   void formerLeaderDoesNotReplicateEntriesThatSnapshotReplaced() {
     start(5, 50);
     SiteId former = leader();
@@ -118,7 +117,7 @@ class RaftConsistencyIT {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
-  @Tag("nightly")
+  @Tag("soak")
   void membersApplySameHistoryUnderManyFaults(int size) throws IOException {
     runRandomFaults(size, Long.getLong("raft.seed", new Random().nextLong()), 8);
   }

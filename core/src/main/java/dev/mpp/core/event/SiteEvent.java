@@ -14,6 +14,7 @@ import dev.mpp.core.model.HoldPurpose;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.PersistentServerState;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -216,6 +217,8 @@ public sealed interface SiteEvent {
    *     empty if none
    * @param applierWork what the applier is still working on, in which case a retry may succeed;
    *     otherwise empty
+   * @param restart present for a MariaDB server that was the last writer when it restarted, and has
+   *     not been promoted since
    */
   @Buildable
   record PrepareDone(
@@ -226,7 +229,8 @@ public sealed interface SiteEvent {
       Optional<GtidSet> executed,
       String detail,
       @Initializer(source = Buildable.class, value = "EMPTY") String killedClients,
-      @Initializer(source = Buildable.class, value = "EMPTY") String applierWork)
+      @Initializer(source = Buildable.class, value = "EMPTY") String applierWork,
+      Optional<RestartPosition> restart)
       implements ServiceEvent {}
 
   /**

@@ -17,8 +17,9 @@ import java.util.stream.Collectors;
  *                       or of the replica it replicates from
  * GTID_REUSE            the ACTIVE server has far fewer transactions   declaration, or promotion
  *                       than before, commits without logging, or is
- *                       promoted with out-of-order transactions; its
- *                       site reports this until all sites know
+ *                       promoted with out-of-order transactions or
+ *                       with writes from after its crash; its site
+ *                       reports this until all sites know
  * REPLICATION_DELAY     a poll shows a configured replication delay    a poll without it
  * FORCED_RECOVERY       a poll shows forced InnoDB recovery            declaration, or promotion
  * BINLOG_GAP            a MariaDB replica applies without logging,     declaration, or promotion

@@ -54,6 +54,14 @@ public record MariaDbGtidSet(Map<Stream, Long> lastSequences, List<GtidGap> gaps
     }
 
     /**
+     * Returns whether the position has the first GTID of the range or a later one of its stream.
+     */
+    public boolean isReachedBy(GtidSet position) {
+      return position instanceof MariaDbGtidSet set
+          && set.lastSequences.getOrDefault(stream, 0L) >= from;
+    }
+
+    /**
      * Formats the range. A promotion skips a million numbers, so of a longer range only the last
      * transaction is known to exist.
      */
@@ -158,6 +166,15 @@ public record MariaDbGtidSet(Map<Stream, Long> lastSequences, List<GtidGap> gaps
       }
     }
     return null;
+  }
+
+  /** Returns the domain's highest sequence number, or 0 if the set has none. */
+  public long lastSequenceIn(long domain) {
+    return lastSequences.entrySet().stream()
+        .filter(last -> last.getKey().domain() == domain)
+        .mapToLong(Map.Entry::getValue)
+        .max()
+        .orElse(0);
   }
 
   /** Returns the sum of each domain's highest sequence number. */

@@ -54,6 +54,11 @@ public record PersistentServerState(
     unnotifiedServers = List.copyOf(unnotifiedServers);
   }
 
+  /** Returns whether the state records reused GTIDs, for this server or for remote servers. */
+  public boolean recordsGtidReuse() {
+    return risks.containsKey(ConsistencyRisk.GTID_REUSE) || !unnotifiedServers.isEmpty();
+  }
+
   /**
    * Returns a copy with the consistency risks and harmless GTIDs replaced.
    *

@@ -10,6 +10,7 @@ import dev.mpp.core.service.consistency.ActivePositionTracker;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataAtRiskEstimator;
 import dev.mpp.core.service.consistency.DataLossPolicy;
+import dev.mpp.core.service.consistency.GtidReuseDetector;
 import dev.mpp.core.service.consistency.InSyncSetState;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.LossReporter;
@@ -112,6 +113,7 @@ final class ServiceComponents {
   final FencingCoordinator fencing;
   final FormerWriterFencer formerWriterFencer;
   final UnloggedWriteInspector unloggedWrites;
+  final GtidReuseDetector gtidReuse;
   final HoldDownController holdDown;
   final PollResultHandler pollHandler;
   final CrashDetector crashDetector;
@@ -221,6 +223,7 @@ final class ServiceComponents {
     var riskRecorder =
         new PromotionRiskRecorder(context, unsentWrites, lossEstimator, lossReporter);
     unloggedWrites = new UnloggedWriteInspector(context, unsentWrites);
+    gtidReuse = new GtidReuseDetector(context, riskTracker);
     giveBack = new GiveBackController(context, promotionState, riskTracker, poolDriver);
     promotionCoordinator =
         new PromotionCoordinator(
@@ -235,6 +238,7 @@ final class ServiceComponents {
             discovery,
             permitExpiry,
             unloggedWrites,
+            gtidReuse,
             giveBack,
             promotionQueue,
             poolDriver,

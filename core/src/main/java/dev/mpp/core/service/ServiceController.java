@@ -465,6 +465,7 @@ public final class ServiceController implements RunningService {
     components.writeEvidence.update(step);
     components.positionTracker.update(step);
     components.unloggedWrites.update(step);
+    components.gtidReuse.update(step);
     components.riskTracker.exchangeRiskNotifications(step);
     components.lossReporter.update(step);
   }

@@ -313,7 +313,15 @@ final class SiteControllerTest extends ControllerFixture {
       long id = takeFirst(PreparePromotion.class).commandId();
       dispatch(
           new SiteEvent.PrepareDone(
-              SERVICE, FIRST_SERVER, id, false, Optional.empty(), "not yet", "", activity));
+              SERVICE,
+              FIRST_SERVER,
+              id,
+              false,
+              Optional.empty(),
+              "not yet",
+              "",
+              activity,
+              Optional.empty()));
       assertNo(PreparePromotion.class, "an attempt that failed at once is not repeated at once");
       advanceWithRenewals(200);
     }
@@ -336,7 +344,15 @@ final class SiteControllerTest extends ControllerFixture {
     String activity = "applies what it received";
     dispatch(
         new SiteEvent.PrepareDone(
-            SERVICE, FIRST_SERVER, id, false, Optional.empty(), "not yet", "", activity));
+            SERVICE,
+            FIRST_SERVER,
+            id,
+            false,
+            Optional.empty(),
+            "not yet",
+            "",
+            activity,
+            Optional.empty()));
     poll(stopped("0-1-5").received("0-1-9"));
     receiveViewOfB(true, ServerState.STANDBY, stopped("0-1-8"));
     receiveViewOfB(false, ServerState.STANDBY, stopped("0-1-9"));

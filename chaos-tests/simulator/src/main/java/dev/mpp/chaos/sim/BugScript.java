@@ -68,6 +68,7 @@ final class BugScript {
           case REUSED_GTIDS ->
               script ->
                   new SimDurabilityFaults(script.world).restartActiveBeforeReplicas(script.active);
+          case RESTART_WRITES_UNSEEN -> BugScript::writeAfterRestartDuringPause;
           case UNKNOWN_IS_OUTAGE, STALE_PROMISE, NEEDLESS_UNKNOWN -> BugScript::isolateStandbySite;
           case STALE_WRITER -> BugScript::crashSettledActive;
           case ENDLESS_WAIT -> BugScript::crashActiveAndStayPaused;
@@ -109,6 +110,26 @@ final class BugScript {
               .anyMatch(server -> server != active && server.log.total() > active.acked);
         });
     world.faults.crash(active);
+  }
+
+  /**
+   * An administrator's writes take the GTIDs that a crash has truncated. The pause makes MPP
+   * promote the same server again, and a second crash then tests whether a replica takes over
+   * without them.
+   */
+  void writeAfterRestartDuringPause() {
+    SimOperator operator = new SimOperator(world);
+    operator.pause(activeSite, active.service, true);
+    world.advance(2_000 * MS);
+    crashBeforeAckArrives();
+    world.advance(random.nanosBetweenMillis(500, 8_000));
+    world.faults.boot(active);
+    active.writeAfterRestart(1 + random.nextInt(4));
+    world.advance(30_000 * MS + world.deployment.holdDownNanos());
+    operator.pause(activeSite, active.service, false);
+    world.advance(30_000 * MS);
+    world.faults.crashFor(active, () -> 20_000 * MS);
+    world.advance(30_000 * MS);
   }
 
   private void killAndIsolateActiveNode() {

@@ -328,7 +328,15 @@ final class SimCommandExecutor {
     String failureReason = ok ? "" : "the applier is slow";
     String busy = !ok && server.isApplyingLargeTransaction() ? "is applying its relay log" : "";
     return new SiteEvent.PrepareDone(
-        p.service(), p.server(), p.commandId(), ok, executedGtids, failureReason, "", busy);
+        p.service(),
+        p.server(),
+        p.commandId(),
+        ok,
+        executedGtids,
+        failureReason,
+        "",
+        busy,
+        server.restartPosition());
   }
 
   /**

@@ -13,10 +13,12 @@ import dev.mpp.core.model.CommitProbe;
 import dev.mpp.core.model.ConsistencyRisk;
 import dev.mpp.core.model.DeadManStatus;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.RelayLogId;
 import dev.mpp.core.model.ReplicationIntegrity;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.ReplicationStatus.ErrorKind;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.SemiSyncStatus;
 import dev.mpp.core.model.SemiSyncStatusBuilder;
@@ -248,6 +250,12 @@ final class SimServer {
    */
   private boolean hasAmbiguousGtids;
 
+  /** What an administrator last wrote between a restart and a promotion, or null. */
+  private @Nullable WritePeriod restartWrites;
+
+  /** Whether those writes are in the current binary log file, and no promotion follows them. */
+  private boolean showsRestartWrites;
+
   private boolean binlogDisabled;
 
   /** Whether clients have written without the binary log since the last promotion. */
@@ -401,6 +409,7 @@ final class SimServer {
     resumedWritable = false;
     bootCount++;
     releasedCommits = 0;
+    showsRestartWrites = false;
     binlogDisabled = false;
     busyUntilNanos = 0;
     ackSessionSource = null;
@@ -705,6 +714,23 @@ final class SimServer {
     }
   }
 
+  /** Writes on the restarted, read-only server, as the event of an administrator does. */
+  void writeAfterRestart(int transactions) {
+    restartWrites = new WritePeriod(world.nextWritePeriod(), id, log.lastSequence() + 1);
+    showsRestartWrites = true;
+    log.add(restartWrites, transactions);
+    applied = log.total();
+    acked = applied;
+  }
+
+  /** Returns what the preparation of a promotion reports about writes since the restart. */
+  Optional<RestartPosition> restartPosition() {
+    return Optional.ofNullable(restartWrites)
+        .filter(_ -> showsRestartWrites && !world.bugs.isEnabled(InjectedBug.RESTART_WRITES_UNSEEN))
+        .map(writes -> Map.of(new MariaDbGtidSet.Stream(0, id), writes.firstSequence() - 1))
+        .map(kept -> new RestartPosition(id, new MariaDbGtidSet(kept)));
+  }
+
   /** Returns whether {@code mpp.binlog_failure} has a valid row, which the fence writes. */
   boolean hasRecordedUnloggedWrites() {
     return wroteUnlogged && readOnly;
@@ -985,6 +1011,12 @@ final class SimServer {
     writeGtidJump(inEpoch);
     nextWriteNanos = world.time.now() + random.nanosBetweenMillis(0, 30);
     service.notifyChecker(this);
+    if (restartWrites != null) {
+      // Clients can now read these rows, so every later ACTIVE server must have them.
+      int period = restartWrites.number();
+      world.checker.recordAcknowledged(
+          this, period, log.countInPeriod(period, applied), world.time.now());
+    }
     scheduleDeadManEvent(lockUntilNanos);
   }
 
@@ -1063,6 +1095,7 @@ final class SimServer {
     service.catchUp();
     failsafe.replaceLog(failsafe.executed);
     log.truncate(applied);
+    showsRestartWrites = false;
     long next = log.lastSequence() + 1;
     if (world.bugs.isEnabled(InjectedBug.REUSED_GTIDS)) {
       writePeriod = new WritePeriod(world.nextWritePeriod(), id, next);
@@ -1458,7 +1491,10 @@ final class SimServer {
       return;
     }
     int period = from.log.periodAt(position - 1);
-    long gapTransactions = world.bugs.isEnabled(InjectedBug.REUSED_GTIDS) ? 0 : 1;
+    boolean hasNoGap =
+        world.bugs.isEnabled(InjectedBug.REUSED_GTIDS)
+            || (from.restartWrites != null && from.restartWrites.number() == period);
+    long gapTransactions = hasNoGap ? 0 : 1;
     if (period != log.periodAt(log.total() - 1)
         && from.log.countInPeriod(period, position) > gapTransactions) {
       firstMissingRows.put(period, 0L);

@@ -84,6 +84,15 @@ final class DurabilitySimulationTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1,2", "1,3", "2,1", "2,2", "3,1", "3,2", "5,1"})
+  void promotesNoReplicaThatLacksWritesUnderReusedGtids(int sites, int servers) {
+    deploy(sites, servers);
+    new BugScript(world, active).writeAfterRestartDuringPause();
+    assertTrue(trace().contains("after its restart, and its crash recovery"), this::trace);
+    runUntil(120, () -> service.writer().isPresent());
+  }
+
+  @ParameterizedTest
   @CsvSource({"3,1", "2,2"})
   void provesThatPartitionLeftOnlyUnacknowledgedTransactions(int sites, int servers) {
     deploy(sites, servers);

@@ -148,6 +148,27 @@ public final class ConsistencyRiskTracker {
   }
 
   /**
+   * Marks the given servers of any site as affected by GTIDs that the local writer has reused. They
+   * must not be in the in-sync set.
+   */
+  void markAffectedByReusedGtids(
+      LocalServerState writer, Set<ServerAddress> servers, String cause, StepContext step) {
+    localPool.addresses().stream()
+        .filter(servers::contains)
+        .forEach(address -> markGtidsReused(address, cause, step));
+    List<ServerAddress> before = persistentStates.get(writer.address).unnotifiedServers();
+    updateUnnotifiedServers(
+        writer, address -> servers.contains(address) || before.contains(address), step);
+    for (ServerAddress address : persistentStates.get(writer.address).unnotifiedServers()) {
+      if (!before.contains(address)) {
+        unnotifiedServers.add(address);
+        String message = "it " + ConsistencyRisk.GTID_REUSE.describe(cause);
+        journal.append(step, JournalKind.CONSISTENCY, address, "MAY LACK ROWS", message);
+      }
+    }
+  }
+
+  /**
    * Updates this site's outstanding risk notifications and applies those that other sites publish
    * for local servers.
    */

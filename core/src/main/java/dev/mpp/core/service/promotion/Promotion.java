@@ -14,6 +14,7 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.FailoverPhase;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLogId;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -203,6 +204,7 @@ public final class Promotion {
   private boolean formerWriterFenced;
   private String applierWork = "";
   private Optional<GtidSet> executed = Optional.empty();
+  private Optional<RestartPosition> restart = Optional.empty();
   private @Nullable DataAtRisk risk;
   private long firstInSyncSequence;
   private long lastInSyncSequence;
@@ -347,6 +349,11 @@ public final class Promotion {
     return executed;
   }
 
+  /** See {@link SiteEvent.PrepareDone#restart}. */
+  Optional<RestartPosition> restart() {
+    return restart;
+  }
+
   /**
    * Returns whether the statement that makes the server writable, or arms it, may have been sent.
    */
@@ -459,6 +466,7 @@ public final class Promotion {
     if (result.ok() || (wasLastWriter && result.executed().isPresent())) {
       prepared = true;
       executed = result.executed();
+      restart = result.restart();
       GtidSet required = requiredPosition.orElse(null);
       if (required != null && executed.filter(position -> position.contains(required)).isEmpty()) {
         String missing = executed.map(required::formatMissingFrom).orElse(required.toString());

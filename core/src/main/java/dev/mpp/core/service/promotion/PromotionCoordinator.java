@@ -18,6 +18,7 @@ import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.consistency.ConsistencyRiskTracker;
 import dev.mpp.core.service.consistency.DataLossPolicy;
+import dev.mpp.core.service.consistency.GtidReuseDetector;
 import dev.mpp.core.service.consistency.InitialActiveElection;
 import dev.mpp.core.service.consistency.UnloggedWriteInspector;
 import dev.mpp.core.service.consistency.UnloggedWriteRule;
@@ -76,6 +77,7 @@ public final class PromotionCoordinator implements FenceListener {
   private final WriterDiscovery discovery;
   private final FormerWriterMonitor formerWriter;
   private final UnloggedWriteInspector unloggedWrites;
+  private final GtidReuseDetector gtidReuse;
   private final GiveBackController giveBack;
   private final PromotionQueue promotionQueue;
   private final PoolDriver poolDriver;
@@ -102,6 +104,7 @@ public final class PromotionCoordinator implements FenceListener {
       WriterDiscovery discovery,
       FormerWriterMonitor formerWriter,
       UnloggedWriteInspector unloggedWrites,
+      GtidReuseDetector gtidReuse,
       GiveBackController giveBack,
       PromotionQueue promotionQueue,
       PoolDriver poolDriver,
@@ -126,6 +129,7 @@ public final class PromotionCoordinator implements FenceListener {
     this.discovery = discovery;
     this.formerWriter = formerWriter;
     this.unloggedWrites = unloggedWrites;
+    this.gtidReuse = gtidReuse;
     this.giveBack = giveBack;
     this.promotionQueue = promotionQueue;
     this.poolDriver = poolDriver;
@@ -177,6 +181,10 @@ public final class PromotionCoordinator implements FenceListener {
       }
       giveBack.giveBackIfFaster(current, step);
       awaitFormerWriter(current, step);
+      if (current.stage() == Promotion.Stage.FRESH && current.executed().isPresent()) {
+        // Not earlier: until the replicas have left the in-sync set, one of them can take over.
+        gtidReuse.beforePromotion(server, current.restart(), current.executed().get(), step);
+      }
       current.advance(step);
       if (server.writability.isMakeWritableInFlight()) {
         // Whatever the command's result, the server may acknowledge commits from now on.

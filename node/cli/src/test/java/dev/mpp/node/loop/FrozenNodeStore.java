@@ -87,9 +87,11 @@ public final class FrozenNodeStore {
     ServerAddress second = configured.serversAt(config.site()).getLast();
     try (NodeStore store = open(config)) {
       var states = new ServerStatePersistence(store, new SystemTime());
-      states.saveServerState(
-          new SiteCommand.PersistServerState(service, first, mariaDbState(first, second)));
-      states.saveServerState(new SiteCommand.PersistServerState(service, second, mySqlState()));
+      var _ =
+          states.saveServerState(
+              new SiteCommand.PersistServerState(service, first, mariaDbState(first, second)));
+      var _ =
+          states.saveServerState(new SiteCommand.PersistServerState(service, second, mySqlState()));
       states.saveOverride(new SiteCommand.PersistOverride(service, first, operatorOverride()));
       states.saveOverride(new SiteCommand.PersistOverride(service, second, reseedOverride()));
       states.saveClusterHistory(new SiteCommand.PersistClusterHistory(service, clusterHistory()));

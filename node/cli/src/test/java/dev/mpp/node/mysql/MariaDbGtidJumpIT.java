@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.cli.CliResult;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ReplicationStatus;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -182,6 +183,42 @@ class MariaDbGtidJumpIT extends RealServerPairTestBase {
         .assertExit(1)
         .assertOutContains(reason);
     assertEquals(writes, first.countRows("app.t WHERE v = 77"));
+  }
+
+  /** The adoption has recorded an empty gap for the idle domain 5. */
+  @Test
+  void preparationReportsWritesOfLastWriterBetweenItsRestartAndItsPromotion() throws Exception {
+    first.execute("SET gtid_domain_id = 5; INSERT INTO app.t (v) VALUES (5)");
+    first.execute(
+        "INSERT INTO mpp.canary (service, epoch, site, gaps) VALUES ('old', 1, 'a', '5-2>1-1')");
+    crashWithUnacknowledgedTail();
+    long kept = highestSequenceNumber(first.binlogGtids()) - 1;
+    assertEquals("[]", findWritesSinceRestart());
+    first.execute("INSERT INTO app.t (v) VALUES (77); INSERT INTO app.t (v) VALUES (78)");
+    String writes = "[0-1-%d..%d]".formatted(kept + 1, kept + 2);
+    assertEquals(writes, findWritesSinceRestart());
+    assertEquals(Optional.empty(), secondManaged.preparePromotion().restart());
+
+    RestartPosition restart = firstManaged.preparePromotion().restart().orElseThrow();
+    firstManaged.holdDeadManLock();
+    await(
+        "it is writable again", () -> firstManaged.perform(promoteCommand(2), seconds(10)).isOk());
+    assertEquals(
+        writes,
+        restart.findWritesBeforePromotion(firstManaged.executedGtids()).orElseThrow().toString());
+    fence(firstManaged);
+    assertEquals(Optional.empty(), firstManaged.preparePromotion().restart());
+    first.execute("FLUSH LOCAL BINARY LOGS; INSERT INTO app.t (v) VALUES (79)");
+    assertEquals(Optional.empty(), firstManaged.preparePromotion().restart(), "it only rotated");
+  }
+
+  private String findWritesSinceRestart() {
+    MySqlServer.CommandResult prepared = firstManaged.preparePromotion();
+    return prepared
+        .restart()
+        .orElseThrow()
+        .findWrites(prepared.executed().orElseThrow())
+        .toString();
   }
 
   @Test

@@ -55,6 +55,7 @@ public final class CommandExecutor implements AutoCloseable {
   private final Map<Map.Entry<ServiceName, ServerAddress>, MySqlServer> remoteServers =
       new ConcurrentHashMap<>();
   private final ServerStatePersistence persistence;
+  private final RiskStorageGate riskStorage = new RiskStorageGate();
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("command-", 0).factory());
 
@@ -144,7 +145,10 @@ public final class CommandExecutor implements AutoCloseable {
                 request.firstActive(),
                 request.requiresSemiSync());
         executeAndPost(
-            sequenceCommand(request.server(), makeWritable, request.budgetNanos()),
+            riskStorage.guard(
+                request.service(),
+                request.budgetNanos(),
+                sequenceCommand(request.server(), makeWritable, request.budgetNanos())),
             result -> toWritableEvent(request, result));
       }
       case SiteCommand.AdoptServer request -> {
@@ -281,7 +285,8 @@ public final class CommandExecutor implements AutoCloseable {
       case SiteCommand.ForceTakeover request ->
           leaseStore.forceTakeover(request.service(), request.requestedBy(), request.reason());
       case SiteCommand.PersistOverride request -> persistence.saveOverride(request);
-      case SiteCommand.PersistServerState request -> persistence.saveServerState(request);
+      case SiteCommand.PersistServerState request ->
+          riskStorage.onWrite(request, persistence.saveServerState(request));
       case SiteCommand.PersistClusterHistory request -> persistence.saveClusterHistory(request);
       case SiteCommand.ExitProcess _, SiteCommand.CancelRestart _ ->
           throw new IllegalArgumentException("command must be handled by the process: " + command);
@@ -462,7 +467,8 @@ public final class CommandExecutor implements AutoCloseable {
         result.executed(),
         result.detail(),
         result.killedBlockers(),
-        result.applierActivity());
+        result.applierActivity(),
+        result.restart());
   }
 
   private static SiteEvent toWritableEvent(SiteCommand.MakeWritable request, CommandResult result) {

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -65,12 +66,11 @@ public record ServerStatePersistence(NodeStore store, SystemTime time) {
             .orElseGet(() -> store.deleteOverride(command.service(), command.server()));
   }
 
-  /** Never blocks. */
-  void saveServerState(SiteCommand.PersistServerState command) {
-    var unused =
-        store.put(
-            serverStateKey(command.service(), command.server()),
-            PersistentStateCodec.encode(command.state()));
+  /** Never blocks. The future completes when the state is on disk. */
+  CompletableFuture<Void> saveServerState(SiteCommand.PersistServerState command) {
+    return store.put(
+        serverStateKey(command.service(), command.server()),
+        PersistentStateCodec.encode(command.state()));
   }
 
   /** Never blocks. */

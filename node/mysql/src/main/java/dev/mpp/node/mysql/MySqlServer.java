@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteEvent.ChangeDone;
 import dev.mpp.core.model.CommitPacing;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PollFailure;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServerFacts;
 import io.soabase.recordbuilder.core.RecordBuilder.Initializer;
@@ -76,6 +77,8 @@ public interface MySqlServer extends AutoCloseable {
    * @param releasedBeforeFence for a fence, the count of commits without an ACK before the fence
    *     ended the waiting commits; empty if it ended none
    * @param hasUnloggedWrites see {@link ServerCommand.ReadFinalPosition}
+   * @param restart for {@link ServerCommand.PreparePromotion}, where a MariaDB server restarted, if
+   *     it was the last writer then and has not been promoted since
    */
   @Buildable
   record CommandResult(
@@ -87,7 +90,8 @@ public interface MySqlServer extends AutoCloseable {
       String unapplied,
       String applierActivity,
       @Initializer(source = OptionalLong.class, value = "empty") OptionalLong releasedBeforeFence,
-      @Initializer(source = Buildable.class, value = "FALSE") boolean hasUnloggedWrites)
+      @Initializer(source = Buildable.class, value = "FALSE") boolean hasUnloggedWrites,
+      Optional<RestartPosition> restart)
       implements CommandResultBuilder.With {
 
     /** Translates the outcome of a fence command for the controller. */

@@ -109,6 +109,7 @@ public enum InjectedBug {
   EARLY_DNS("R9", "a site publishes its server before the lease store confirms the promotion"),
   REUSED_GTIDS(
       "R11", "promotion leaves no GTID gap, so the GTIDs of truncated transactions are reused"),
+  RESTART_WRITES_UNSEEN("R11", "a restarted server hides that it wrote before its promotion"),
   LONG_TTL("R10", "a DNS answer is valid for a minute, regardless of the remaining lease time"),
   STALE_WRITE_CHECK("R36", "/check/rw repeats its last UP while the node cannot tell"),
   STALE_READ_CHECK("R36", "/check/ro repeats its last UP while the node cannot tell"),
@@ -219,6 +220,7 @@ public enum InjectedBug {
       case TRUNCATION_UNSEEN -> "truncation-unseen";
       case EARLY_DNS -> "early-dns";
       case REUSED_GTIDS -> "reused-gtids";
+      case RESTART_WRITES_UNSEEN -> "restart-writes-unseen";
       case LONG_TTL -> "long-ttl";
       case STALE_WRITE_CHECK -> "stale-write-check";
       case STALE_READ_CHECK -> "stale-read-check";

@@ -4,6 +4,7 @@ import dev.mpp.core.check.Finding;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.node.mysql.CommandResultBuilder;
 import dev.mpp.node.mysql.MySqlServer.CommandResult;
 import dev.mpp.node.mysql.ServerCommand;
@@ -16,6 +17,7 @@ import dev.mpp.node.mysql.sql.StoredProcedures;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.GtidGapReader;
 import dev.mpp.node.mysql.statements.ReplicationChannel;
+import dev.mpp.node.mysql.statements.ReusedGtidCheck;
 import dev.mpp.node.mysql.statements.SemiSyncVariables;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -167,6 +169,7 @@ final class ServerPromoter {
           .unapplied(result.unapplied())
           .applierActivity(applierActivity)
           .executed(result.executed())
+          .restart(result.restart())
           .build();
     }
   }
@@ -426,9 +429,11 @@ final class ServerPromoter {
       Connection connection, boolean ok, String unapplied, String detail) throws SQLException {
     CommandResult.Outcome outcome = ok ? CommandResult.Outcome.DONE : CommandResult.Outcome.FAILED;
     GtidSet executed = context.dialect().readExecutedGtids(connection);
+    Optional<RestartPosition> restart = Optional.empty();
     if (executed instanceof MariaDbGtidSet logged) {
       // Use the same form as polls, with which this set is compared.
       executed = GtidGapReader.read(connection).applyTo(logged);
+      restart = ReusedGtidCheck.readRestartOfLastWriter(connection);
     }
     return CommandResultBuilder.builder()
         .outcome(outcome)
@@ -438,6 +443,7 @@ final class ServerPromoter {
         .unapplied(unapplied)
         .applierActivity("")
         .executed(Optional.of(executed))
+        .restart(restart)
         .build();
   }
 

@@ -1,32 +1,60 @@
 package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.MariaDbGtidSet.Stream;
+import dev.mpp.core.model.RestartPosition;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.StoredProcedures;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
  * Detects a former ACTIVE MariaDB server that has written different transactions under GTIDs that
- * the ACTIVE server has. Crash recovery truncates commits that a replica may have received, and a
+ * another server has. Crash recovery truncates commits that a replica may have received, and a
  * write after the restart, such as that of an administrator's event, takes the next free number. No
  * comparison of positions shows this. Methods block.
  */
 public final class ReusedGtidCheck {
   private static final String STATE_QUERY =
       """
-      SELECT @@global.server_id AS id, @@global.gtid_binlog_state AS logged,
-        @@global.gtid_slave_pos AS replicated, VARIABLE_VALUE AS bytes_since_start
-      FROM information_schema.GLOBAL_STATUS
+      SELECT @@global.server_id AS id, @@global.gtid_domain_id AS domain,
+        @@global.gtid_binlog_state AS logged, @@global.gtid_slave_pos AS replicated\
+      """;
+
+  private static final String BYTES_QUERY =
+      """
+      SELECT VARIABLE_VALUE AS bytes_since_start FROM information_schema.GLOBAL_STATUS
       WHERE VARIABLE_NAME = 'Binlog_bytes_written' AND EXISTS (SELECT 1 FROM mpp.armed)\
       """;
+
+  /**
+   * A server's GTID state.
+   *
+   * @param own the stream in which its promotions leave their gaps
+   */
+  private record State(Stream own, MariaDbGtidSet logged, MariaDbGtidSet replicated) {
+    static State read(Connection connection) throws SQLException {
+      Map<String, String> row = Rows.queryRow(connection, STATE_QUERY);
+      return new State(
+          new Stream(Rows.number(row, "domain"), Rows.number(row, "id")),
+          parse(Rows.text(row, "logged")),
+          parse(Rows.text(row, "replicated")));
+    }
+
+    /** Returns whether the server wrote the last transaction of its domain in that position. */
+    boolean wroteLastOf(MariaDbGtidSet position) {
+      return position.lastSequences().getOrDefault(own, -1L)
+          == position.lastSequenceIn(own.domain());
+    }
+
+    RestartPosition restartedAt(MariaDbGtidSet atStart) {
+      return new RestartPosition(own.serverId(), parse(atStart + "," + replicated));
+    }
+  }
 
   private ReusedGtidCheck() {}
 
@@ -36,77 +64,73 @@ public final class ReusedGtidCheck {
    */
   public static Optional<String> findReason(Connection connection, GtidSet activeGtids)
       throws SQLException {
-    if (!(activeGtids instanceof MariaDbGtidSet active)) {
+    if (!(activeGtids instanceof MariaDbGtidSet)) {
       return Optional.empty();
     }
-    Map<String, String> state =
-        ServerError.UNPREPARED.defaultOnError(
-            Map.of(), () -> Rows.queryRow(connection, STATE_QUERY));
-    List<Stream> ownStreams = state.isEmpty() ? List.of() : findStreamsNotReplicated(state);
-    if (ownStreams.isEmpty()) {
-      return Optional.empty();
+    State state = State.read(connection);
+    if (state.restartedAt(parse("")).findWrites(state.logged()).isEmpty()) {
+      return Optional.empty(); // Its last transactions all arrived by replication.
     }
-    Optional<String> atStart =
-        readPositionAtStart(connection, Rows.number(state, "bytes_since_start"));
-    if (atStart.isEmpty() || hasBeenActiveSince(connection, atStart.get())) {
-      return Optional.empty();
-    }
-    Map<Stream, Long> logged = parse(Rows.text(state, "logged"));
-    for (Stream stream : ownStreams) {
-      long first = lastSequenceIn(atStart.get(), stream.domain()) + 1;
-      if (logged.getOrDefault(stream, 0L) >= first
-          && active.lastSequences().getOrDefault(stream, 0L) >= first) {
-        return Optional.of(
-            ("it wrote %d-%d-%d after its restart, and the ACTIVE server may have a different"
-                    + " transaction with that GTID")
-                .formatted(stream.domain(), stream.serverId(), first));
-      }
-    }
-    return Optional.empty();
+    return readPositionAtStart(connection, state).stream()
+        .flatMap(atStart -> state.restartedAt(atStart).findWrites(state.logged()).stream())
+        .filter(writes -> writes.isReachedBy(activeGtids))
+        .findFirst()
+        .map(
+            writes ->
+                ("it wrote %d-%d-%d after its restart, and the ACTIVE server may have a different"
+                        + " transaction with that GTID")
+                    .formatted(writes.stream().domain(), state.own().serverId(), writes.from()));
   }
 
-  /** Returns the server's own streams whose last transaction did not arrive by replication. */
-  private static List<Stream> findStreamsNotReplicated(Map<String, String> state) {
-    String replicated = Rows.text(state, "replicated");
-    return parse(Rows.text(state, "logged")).entrySet().stream()
-        .filter(last -> last.getValue() > lastSequenceIn(replicated, last.getKey().domain()))
-        .map(Map.Entry::getKey)
-        .filter(stream -> stream.serverId() == Rows.number(state, "id"))
-        .filter(stream -> !HeartbeatGtids.isHeartbeat(stream))
-        .toList();
+  /**
+   * Returns where a MariaDB server restarted, if it was the last writer then and has not been
+   * promoted since. Call this before its promotion, which ends the evidence.
+   */
+  public static Optional<RestartPosition> readRestartOfLastWriter(Connection connection)
+      throws SQLException {
+    State state = State.read(connection);
+    // A failover to a replica must not wait for the slower queries.
+    return state.wroteLastOf(state.logged())
+        ? readPositionAtStart(connection, state).filter(state::wroteLastOf).map(state::restartedAt)
+        : Optional.empty();
   }
 
   /**
    * Returns the position at the beginning of the current binary log file, if that file has all that
-   * the server has logged since its start.
+   * a former ACTIVE server has logged since its start, and no promotion is among it.
    */
-  private static Optional<String> readPositionAtStart(Connection connection, long bytesSinceStart)
+  private static Optional<MariaDbGtidSet> readPositionAtStart(Connection connection, State state)
       throws SQLException {
+    Map<String, String> written =
+        ServerError.UNPREPARED.defaultOnError(
+            Map.of(), () -> Rows.queryRow(connection, BYTES_QUERY));
+    if (written.isEmpty()) {
+      return Optional.empty();
+    }
     boolean canCallShowStatus = StoredProcedures.listCallable(connection).contains("show_status");
     Map<String, String> log = Dialect.of(true).readBinlogStatus(connection, canCallShowStatus);
-    return log.isEmpty() || bytesSinceStart > Rows.number(log, "Position")
+    if (log.isEmpty() || Rows.number(written, "bytes_since_start") > Rows.number(log, "Position")) {
+      return Optional.empty();
+    }
+    MariaDbGtidSet atStart =
+        parse(Rows.queryValue(connection, "SELECT BINLOG_GTID_POS(?, 4)", Rows.text(log, "File")));
+    return atStart.isEmpty() || hasBeenActiveSince(connection, state.own().domain(), atStart)
         ? Optional.empty()
-        : Optional.of(
-            Rows.queryValue(connection, "SELECT BINLOG_GTID_POS(?, 4)", Rows.text(log, "File")));
+        : Optional.of(atStart);
   }
 
-  /** Every promotion and adoption records a gap. */
-  private static boolean hasBeenActiveSince(Connection connection, String position)
-      throws SQLException {
-    return position.isEmpty()
-        || GtidGapReader.read(connection).gaps().stream()
-            .anyMatch(gap -> gap.nextSequence() > lastSequenceIn(position, gap.domain()));
+  /**
+   * Every promotion and adoption records a gap in the server's domain. The gap that an adoption
+   * records for an idle domain stays above that domain's position, and so proves nothing.
+   */
+  private static boolean hasBeenActiveSince(
+      Connection connection, long domain, MariaDbGtidSet position) throws SQLException {
+    return GtidGapReader.read(connection).gaps().stream()
+        .anyMatch(
+            gap -> gap.domain() == domain && gap.nextSequence() > position.lastSequenceIn(domain));
   }
 
-  private static long lastSequenceIn(String gtids, long domain) {
-    return parse(gtids).entrySet().stream()
-        .filter(last -> last.getKey().domain() == domain)
-        .mapToLong(Map.Entry::getValue)
-        .max()
-        .orElse(0);
-  }
-
-  private static Map<Stream, Long> parse(String gtids) {
-    return GtidSet.parse(gtids) instanceof MariaDbGtidSet set ? set.lastSequences() : Map.of();
+  private static MariaDbGtidSet parse(String gtids) {
+    return GtidSet.parse(gtids) instanceof MariaDbGtidSet set ? set : new MariaDbGtidSet(Map.of());
   }
 }

@@ -430,7 +430,8 @@ final class ServerPromoter {
     CommandResult.Outcome outcome = ok ? CommandResult.Outcome.DONE : CommandResult.Outcome.FAILED;
     GtidSet executed = context.dialect().readExecutedGtids(connection);
     Optional<RestartPosition> restart = Optional.empty();
-    if (executed instanceof MariaDbGtidSet logged) {
+    // An empty set has MariaDB's type on both flavors.
+    if (context.dialect().mariaDb() && executed instanceof MariaDbGtidSet logged) {
       // Use the same form as polls, with which this set is compared.
       executed = GtidGapReader.read(connection).applyTo(logged);
       restart = ReusedGtidCheck.readRestartOfLastWriter(connection);

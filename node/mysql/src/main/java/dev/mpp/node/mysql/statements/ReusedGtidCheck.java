@@ -64,7 +64,7 @@ public final class ReusedGtidCheck {
    */
   public static Optional<String> findReason(Connection connection, GtidSet activeGtids)
       throws SQLException {
-    if (!(activeGtids instanceof MariaDbGtidSet)) {
+    if (activeGtids.isEmpty() || !(activeGtids instanceof MariaDbGtidSet)) {
       return Optional.empty();
     }
     State state = State.read(connection);

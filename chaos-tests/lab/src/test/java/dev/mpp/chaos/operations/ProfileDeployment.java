@@ -9,6 +9,7 @@ import dev.mpp.chaos.lab.LabPorts;
 import dev.mpp.chaos.lab.ScrapedMetrics;
 import dev.mpp.chaos.operations.OperationsLab.Host;
 import dev.mpp.chaos.operations.OperationsLab.Invocation;
+import dev.mpp.chaos.process.ChildProcess;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.LabConsole;
 import dev.mpp.chaos.process.LabDirectory;
@@ -194,8 +195,12 @@ final class ProfileDeployment {
     nodes.put(host, lab.start(host, command, nodeProgram));
   }
 
+  ChildProcess nodeOf(Host host) {
+    return nodes.get(host).process();
+  }
+
   void killNode(Host host) {
-    nodes.get(host).process().kill();
+    nodeOf(host).kill();
   }
 
   /** Starts a node that has run before. */

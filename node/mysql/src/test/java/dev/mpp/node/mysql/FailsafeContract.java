@@ -202,13 +202,20 @@ abstract class FailsafeContract extends RealServerTestBase {
     assertFalse(showsUnloggedWritesToSuccessor(), "a void record blocks no takeover");
   }
 
-  /** MySQL offers no proof that the server was idle. */
+  /**
+   * MySQL offers no proof that the server was idle. On MariaDB, the proof errs on the safe side: it
+   * is missing if the event runs late, or if InnoDB starts a transaction in the background.
+   */
   @Test
   void disabledBinlogBlocksNothingIfClientsOnlyRead() throws Exception {
     assumeTrue(mariaDb);
     // Opening a table for the first time counts as a transaction, so the client also reads before.
     String read = "SELECT COUNT(*) FROM app.t";
-    assertFalse(blocksTakeoverAfterBinlogFailure(read, read));
+    for (int attempt = 1; blocksTakeoverAfterBinlogFailure(read, read); attempt++) {
+      assertTrue(attempt < 4, "no attempt has proved that the server was idle");
+      disconnectReplicas();
+      enableFailsafe();
+    }
     assertFalse(showsUnloggedWritesToSuccessor(), "after the restart");
   }
 

@@ -138,12 +138,11 @@ final class CancellingClients implements AutoCloseable {
     private boolean runInDriver(String sql) {
       try {
         if (connection == null) {
-          String driver = cancel == Cancel.ABORT ? "mariadb" : "mysql";
+          String url =
+              cancel == Cancel.ABORT ? "jdbc:mariadb://%s?sslMode=disable" : "jdbc:mysql://%s";
           connection =
               DriverManager.getConnection(
-                  "jdbc:%s://%s/demo".formatted(driver, server.address()),
-                  "app",
-                  server.secret("app"));
+                  url.formatted(server.address()), "app", server.secret("app"));
         }
         execute(connection, sql);
         return true;

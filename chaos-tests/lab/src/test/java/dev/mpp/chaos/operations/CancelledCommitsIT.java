@@ -11,7 +11,6 @@ import dev.mpp.chaos.process.Waits;
 import dev.mpp.servers.InstalledServer.Vendor;
 import dev.mpp.servers.ServerProfile;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -33,6 +32,11 @@ class CancelledCommitsIT {
   /** The number of partitions, and of freezes. */
   private static final int ROUNDS = Integer.getInteger("cancel.rounds", 3);
 
+  private static final Duration BUSY_PAUSE = Duration.ofMillis(5);
+
+  /** With this pause, the clients send their inserts to a server that is already frozen. */
+  private static final Duration QUIET_PAUSE = Duration.ofMillis(1_500);
+
   private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(45);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -48,8 +52,7 @@ class CancelledCommitsIT {
         deployment -> injectFaults(deployment, threadHandling));
   }
 
-  private static void injectFaults(ProfileDeployment deployment, String threadHandling)
-      throws SQLException {
+  private static void injectFaults(ProfileDeployment deployment, String threadHandling) {
     // The adoption restarts both servers.
     deployment.servers().both().forEach(s -> s.appendOptions("thread_handling=" + threadHandling));
     deployment.adoptCompletely();
@@ -57,20 +60,23 @@ class CancelledCommitsIT {
       assertEquals(threadHandling, server.queryValue("SELECT @@thread_handling").orElseThrow());
     }
     for (int round = 0; round < ROUNDS; round++) {
-      // Each site gets both kinds of fault.
-      injectFault(deployment, Host.SITE1, round % 2 == 1);
-      injectFault(deployment, Host.SITE2_SERVER, round % 2 == 0);
+      injectFault(deployment, false, BUSY_PAUSE);
     }
-    deployment.stopAndCheckClients(deployment.servers().site1(), deployment.servers().site2());
+    // A frozen server is still writable for a moment after it resumes, but acknowledges nothing.
+    deployment.clients().assertNoSplitBrain();
+    for (int round = 0; round < ROUNDS; round++) {
+      injectFault(deployment, true, round % 2 == 0 ? QUIET_PAUSE : BUSY_PAUSE);
+    }
   }
 
-  private static void injectFault(ProfileDeployment deployment, Host host, boolean freezes) {
+  private static void injectFault(ProfileDeployment deployment, boolean freezes, Duration pause) {
+    Host host = deployment.servers().site1().isWritable() ? Host.SITE1 : Host.SITE2_SERVER;
     List<DatabaseServer> servers = deployment.servers().both();
     DatabaseServer active = host == Host.SITE1 ? servers.getFirst() : servers.getLast();
     DatabaseServer standby = host == Host.SITE1 ? servers.getLast() : servers.getFirst();
     List<ChildProcess> frozen =
         freezes ? List.of(active.running().orElseThrow(), deployment.nodeOf(host)) : List.of();
-    var clients = new CancellingClients(deployment.lab().clientNetwork(), active);
+    var clients = new CancellingClients(deployment.lab().clientNetwork(), active, pause);
     try (clients) {
       await("every cancelling client writes", clients::haveAllWritten);
       frozen.forEach(ChildProcess::freeze);

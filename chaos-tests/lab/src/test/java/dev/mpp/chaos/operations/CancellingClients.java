@@ -31,11 +31,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class CancellingClients implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 1;
+  private static final Duration LOGIN_PAUSE = Duration.ofMillis(200);
   private static final AtomicLong RUN_IDS = new AtomicLong(1_000);
 
-  /** With the long pause, a client sends its insert to a server that is already frozen. */
-  private static final List<Duration> PAUSES =
-      List.of(Duration.ofMillis(50), Duration.ofMillis(1_500));
+  /**
+   * A cancel releases only the leader of a commit group, and the other members then see success.
+   * These clients must therefore outnumber all other writers.
+   */
+  private static final int CLIENTS_PER_KIND = 3;
 
   enum Cancel {
     /** Connector/J's query timeout. */
@@ -43,7 +46,9 @@ final class CancellingClients implements AutoCloseable {
     /** {@link Connection#abort} in MariaDB's driver. */
     ABORT,
     /** Ctrl-C in the {@code mariadb} client. */
-    INTERRUPT
+    INTERRUPT,
+    /** A bystander without a timeout. */
+    NONE
   }
 
   private final DatabaseServer server;
@@ -52,11 +57,11 @@ final class CancellingClients implements AutoCloseable {
   private final Set<Cancel> usedCancels = ConcurrentHashMap.newKeySet();
   private final List<RepeatingTask> clients = new ArrayList<>();
 
-  /** Starts two clients for each kind of cancel. They stay with this server. */
-  CancellingClients(NetworkContext network, DatabaseServer server) {
+  /** Starts the clients, which stay with this server, and pause for this time between inserts. */
+  CancellingClients(NetworkContext network, DatabaseServer server, Duration pause) {
     this.server = server;
     for (Cancel cancel : Cancel.values()) {
-      for (Duration pause : PAUSES) {
+      for (int i = 0; i < CLIENTS_PER_KIND; i++) {
         var client = new Client(clients.size(), cancel, pause);
         clients.add(
             network.runInside(
@@ -117,7 +122,7 @@ final class CancellingClients implements AutoCloseable {
       if (cancel == Cancel.INTERRUPT ? runInConsole(sql) : runInDriver(sql)) {
         acknowledged.add(new RowKey(id, sequence));
       }
-      Waits.pause(pause);
+      Waits.pause(connection == null && pause.compareTo(LOGIN_PAUSE) < 0 ? LOGIN_PAUSE : pause);
     }
 
     private boolean runInConsole(String sql) {

@@ -65,23 +65,24 @@ class RegionLatencyIT {
   }
 
   private void measureRegions(RegionDeployment deployment, RegionScenario scenario) {
-    Site active = scenario.awaitProtectedWriter();
+    var _ = scenario.awaitProtectedWriter();
     record("two regions", scenario);
+    scenario.switchOverToOtherRegion();
+    Site active = scenario.awaitProtectedWriter();
+    record("two regions, after a switchover", scenario);
 
-    // The difference is what the other region's servers take from the shared cores and disk.
+    // The difference is what the other region's servers take from the shared cores and disk. This
+    // comes last, because a server that was paused cannot take over during its hold-down.
     List<ChildProcess> distantServers =
         active.distant().region().stream()
             .map(site -> deployment.server(site).running().orElseThrow())
             .toList();
     distantServers.forEach(ChildProcess::freeze);
     try {
-      record("two regions, the other region's servers paused", scenario);
+      record("the same, with the other region's servers paused", scenario);
     } finally {
       distantServers.forEach(ChildProcess::thaw);
     }
-
-    scenario.switchOverToOtherRegion();
-    record("two regions, after a switchover", scenario);
   }
 
   private void record(String name, RegionScenario scenario) {

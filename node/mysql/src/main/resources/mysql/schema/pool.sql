@@ -14,5 +14,6 @@ SOURCE log-repair.sql;
 SOURCE monitoring.sql;
 SOURCE readiness.sql;
 SOURCE read-only-bypass.sql;
+SOURCE administrator-roles.sql;
 SOURCE persisted-settings.sql;
 SOURCE application-events.sql;

@@ -30,7 +30,8 @@ END */;;
 
 -- Revokes READ ONLY ADMIN from one account, or from a role or PUBLIC if p_host is empty. The statement is not
 -- logged, so it is never an errant transaction, and never reaches a replica that lacks the account. The name in
--- the statement comes from the grant table, not from the caller.
+-- the statement comes from the grant table, not from the caller. An application also loses the privilege in its
+-- administrator role, but the local root never does.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.revoke_read_only_admin(
   IN p_user VARBINARY(512), IN p_host VARBINARY(1020))
 MODIFIES SQL DATA
@@ -40,7 +41,11 @@ BEGIN
   DECLARE grantee TEXT CHARACTER SET utf8mb4;
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('revoke_read_only_admin'); END IF;
   IF p_host <> '' AND (p_user IN ('${manager.user}', 'mppfence', 'mpp_stop', 'mpp_probe')
-      OR (p_user = 'root' AND p_host IN ('localhost', '127.0.0.1', '::1'))) THEN
+      OR (p_user = 'root' AND p_host IN ('localhost', '127.0.0.1', '::1')))
+      OR (p_host = '' AND EXISTS (SELECT 1 FROM (
+        SOURCE administrators.sql;
+      ) AS administrator
+      WHERE User = 'root' AND Host IN ('localhost', '127.0.0.1', '::1') AND CAST(own_role AS BINARY) = p_user)) THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'this account belongs to MPP or to the local root user';
   END IF;
   SELECT MAX(CONCAT('`', REPLACE(User, '`', '``'), '`', IF(Host = '', '', CONCAT('@`', REPLACE(Host, '`', '``'), '`'))))

@@ -5,7 +5,8 @@ DELIMITER ;;
 -- Returns the plugins, accounts, grants, events and schemas that `mpp ready` compares between servers, as
 -- (kind, name, value) rows. Only 12 bits of each password hash are revealed: enough to detect a
 -- difference, but not to recover the password. The limited accounts of automatic rejoin differ between servers,
--- and are omitted.
+-- and are omitted. An account with an administrator role (see administrator-roles.sql) appears as it would without
+-- that role.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.describe_server*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_server()
 READS SQL DATA
@@ -28,11 +29,15 @@ BEGIN
         COALESCE(JSON_EXTRACT(Priv, '$.auth_or'), '')), 256), 3),
       IF(COALESCE(JSON_VALUE(Priv, '$.account_locked'), 0), ';lock=on', ''),
       ';TLS=', COALESCE(JSON_VALUE(Priv, '$.ssl_type'), 0),
-      ';role=', COALESCE(JSON_VALUE(Priv, '$.default_role'), ''),
+      ';role=', IF(is_default_ours, included_role, COALESCE(JSON_VALUE(Priv, '$.default_role'), '')),
       ';limit=', CONCAT_WS('/', JSON_VALUE(Priv, '$.max_user_connections'),
         JSON_VALUE(Priv, '$.max_connections'), JSON_VALUE(Priv, '$.max_questions'),
         JSON_VALUE(Priv, '$.max_updates'), JSON_VALUE(Priv, '$.max_statement_time'))) AS value
-  FROM mysql.global_priv WHERE NOT CAST(User AS BINARY) <=> remote_user ORDER BY User, Host LIMIT 3000; */
+  FROM mysql.global_priv LEFT JOIN (
+    SOURCE administrators.sql;
+  ) AS administrator USING (User, Host)
+  WHERE NOT CAST(User AS BINARY) <=> remote_user AND NOT (Host = '' AND User REGEXP '^mpp_admin_[0-9a-f]{12}$')
+  ORDER BY User, Host LIMIT 3000; */
   /*!80000 SELECT 'PLUGIN' AS kind, component_urn AS name, 'component' AS value FROM mysql.component
   ORDER BY 2 LIMIT 3000;
   SELECT 'ACCOUNT' AS kind, CONCAT(QUOTE(User), '@', QUOTE(Host)) AS name,
@@ -44,11 +49,20 @@ BEGIN
   FROM mysql.user WHERE NOT CAST(User AS BINARY) <=> remote_user ORDER BY User, Host LIMIT 3000; */
   SELECT 'GRANT' AS kind, CONCAT(GRANTEE, ' on *.*') AS name,
     HEX(BIT_XOR(CRC32(CONCAT(PRIVILEGE_TYPE, IS_GRANTABLE)))) AS value
-  FROM information_schema.USER_PRIVILEGES
+  FROM /*!80000 information_schema.USER_PRIVILEGES*/
+  /*M! (WITH supplied (GRANTEE) AS (
+      SELECT CAST(CONCAT('''', User, '''@''', Host, '''') AS BINARY) FROM (
+        SOURCE administrators.sql;
+      ) AS administrator WHERE is_supplied AND NOT has_direct_grant)
+    SELECT GRANTEE, PRIVILEGE_TYPE, IS_GRANTABLE FROM information_schema.USER_PRIVILEGES
+    WHERE PRIVILEGE_TYPE <> 'USAGE' OR CAST(GRANTEE AS BINARY) NOT IN (SELECT GRANTEE FROM supplied)
+    UNION ALL SELECT MAX(GRANTEE), 'READ_ONLY ADMIN', MAX(IS_GRANTABLE) FROM information_schema.USER_PRIVILEGES
+    WHERE CAST(GRANTEE AS BINARY) IN (SELECT GRANTEE FROM supplied) GROUP BY CAST(GRANTEE AS BINARY)) AS granted*/
   WHERE LOCATE(CONCAT(QUOTE(remote_user), '@'), CAST(GRANTEE AS BINARY)) <> 1 GROUP BY GRANTEE ORDER BY 2 LIMIT 3000;
   SELECT 'GRANT' AS kind, CONCAT(GRANTEE, ' on ', TABLE_SCHEMA, '.*') AS name,
     HEX(BIT_XOR(CRC32(CONCAT(PRIVILEGE_TYPE, IS_GRANTABLE)))) AS value
-  FROM information_schema.SCHEMA_PRIVILEGES GROUP BY GRANTEE, TABLE_SCHEMA ORDER BY 2 LIMIT 3000;
+  FROM information_schema.SCHEMA_PRIVILEGES /*M! WHERE GRANTEE NOT REGEXP '^.mpp_admin_[0-9a-f]{12}.@..$'*/
+  GROUP BY GRANTEE, TABLE_SCHEMA ORDER BY 2 LIMIT 3000;
   SELECT 'GRANT' AS kind, CONCAT(GRANTEE, ' on ', TABLE_SCHEMA, '.', TABLE_NAME) AS name,
     HEX(BIT_XOR(CRC32(CONCAT(PRIVILEGE_TYPE, IS_GRANTABLE, COLUMN_NAME)))) AS value
   FROM (
@@ -56,7 +70,7 @@ BEGIN
     FROM information_schema.TABLE_PRIVILEGES
     UNION ALL
     SELECT GRANTEE, TABLE_SCHEMA, TABLE_NAME, PRIVILEGE_TYPE, IS_GRANTABLE, COLUMN_NAME
-    FROM information_schema.COLUMN_PRIVILEGES) AS p
+    FROM information_schema.COLUMN_PRIVILEGES) AS p /*M! WHERE GRANTEE NOT REGEXP '^.mpp_admin_[0-9a-f]{12}.@..$'*/
   GROUP BY GRANTEE, TABLE_SCHEMA, TABLE_NAME ORDER BY 2 LIMIT 3000;
   SELECT 'GRANT' AS kind,
     CONCAT(QUOTE(User), '@', QUOTE(Host), ' on ', Db, '.', Routine_name, '()') AS name,
@@ -65,7 +79,9 @@ BEGIN
   GROUP BY User, Host, Db, Routine_name ORDER BY 2 LIMIT 3000;
   /*M! SELECT 'GRANT' AS kind, CONCAT(QUOTE(User), '@', QUOTE(Host), ' on role ', Role) AS name,
     Admin_option AS value
-  FROM mysql.roles_mapping ORDER BY 2 LIMIT 3000;
+  FROM mysql.roles_mapping
+  WHERE Role NOT REGEXP '^mpp_admin_[0-9a-f]{12}$' AND NOT (Host = '' AND User REGEXP '^mpp_admin_[0-9a-f]{12}$')
+  ORDER BY 2 LIMIT 3000;
   SELECT 'EVENT' AS kind, CONCAT(db, '.', name) AS name,
     CONCAT('state=', status, ';text=', LEFT(SHA2(CONCAT_WS('/', body, interval_value,
       interval_field, execute_at), 224), 8)) AS value
@@ -153,7 +169,8 @@ END;;
 
 -- For the readiness check: the unlocked accounts of each user that has an account with READ ONLY ADMIN.
 -- grantees: the account or roles to revoke it from, NULL if this account lacks it. has_data_grants: the account
--- also has write privileges on an application schema.
+-- also has write privileges on an application schema. The account stands for its administrator role, because a
+-- REVOKE from that role would stop a replica that lacks it.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_read_only_bypass()
 READS SQL DATA
 SQL SECURITY DEFINER
@@ -167,7 +184,8 @@ BEGIN
     ) AS granted
     UNION SELECT r.User, r.Host, h.grantee FROM mysql.roles_mapping AS r JOIN holder AS h ON r.Role = h.User AND h.Host = '')
   SELECT a.User AS user, a.Host AS host,
-    (SELECT GROUP_CONCAT(DISTINCT h.grantee ORDER BY h.grantee SEPARATOR ', ') FROM holder AS h
+    (SELECT GROUP_CONCAT(DISTINCT IF(h.grantee REGEXP '^.mpp_admin_[0-9a-f]{12}.$',
+        CONCAT(QUOTE(a.User), '@', QUOTE(a.Host)), h.grantee) ORDER BY h.grantee SEPARATOR ', ') FROM holder AS h
       WHERE (h.User, h.Host) IN ((a.User, a.Host), ('PUBLIC', ''))) AS grantees,
     (a.User, a.Host) IN (
       SELECT User, Host FROM mysql.db
@@ -180,15 +198,15 @@ BEGIN
   ORDER BY a.User, a.Host LIMIT 3000;
 END */;;
 
--- For the readiness check: the application's procedures that a fence does not stop.
+-- For the readiness check: the application's procedures and events that a fence does not stop.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.describe_bypassing_procedures()
 READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: procedures that can write on a read-only server'
 BEGIN
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('describe_bypassing_procedures'); END IF;
-  SOURCE bypassing-procedures.sql;
-  ;
+  SOURCE bypassing-programs.sql;
+  ORDER BY 1 LIMIT 3000;
 END */;;
 
 -- For the checks: the unlocked accounts that can change, lock or hide objects of this schema, and anonymous

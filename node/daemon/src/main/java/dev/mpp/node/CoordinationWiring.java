@@ -69,7 +69,7 @@ record CoordinationWiring(
     ServerProfileCollector profileCollector =
         resources.register(
             new ServerProfileCollector(
-                node, configSource.file(), serverProfiles, exchange::publish));
+                node, gate, configSource.file(), serverProfiles, exchange::publish));
     exchange.onInspectionRequest(profileCollector::inspect);
     NodeLoginTester loginTester = new NodeLoginTester(node, exchange);
     exchange.onLoginTestRequest(loginTester::testThisNode);

@@ -50,8 +50,8 @@ class ReturningStandbyIT {
 
   private static void crashInTurn(ProfileDeployment deployment) throws SQLException {
     deployment.adoptCompletely();
-    // On MariaDB, an event defined by root writes despite read_only after a restart, which can
-    // require a reseed. As the manual advises, give the event an unprivileged definer.
+    // With an unprivileged definer, the event obeys read_only without MariaDB's administrator
+    // roles.
     deployment
         .servers()
         .site1()

@@ -1,6 +1,7 @@
 package dev.mpp.node.admin;
 
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.node.mysql.check.AdministratorRolePlanner;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -21,9 +22,9 @@ import java.util.Set;
 
 /**
  * Removes what {@link ServerPreparation} installed from a released server: the dead-man event, the
- * procedures, the {@code mpp} schema and MPP's accounts. Also unlocks accounts that a fence locked,
- * and ends a commit delay. The read-only state is unchanged, nothing is written to the binary log,
- * and all steps are idempotent.
+ * procedures, the {@code mpp} schema, and MPP's accounts and roles. Also unlocks accounts that a
+ * fence locked, and ends a commit delay. The read-only state is unchanged, nothing is written to
+ * the binary log, and all steps are idempotent.
  *
  * @param statements the statements to run, in order; empty if nothing of MPP remains
  */
@@ -93,6 +94,9 @@ public record ServerUninstaller(ServerSession server, List<String> statements) {
             + " OR User = 'mpp_probe' OR (User IN ('mppfence', 'mpp_stop') AND Host = 'localhost') ORDER BY User, Host";
     for (Map<String, String> row : Rows.queryRows(connection, accounts, String.join(",", users))) {
       planned.add("DROP USER IF EXISTS " + account(row));
+    }
+    if (mariaDb) {
+      planned.addAll(AdministratorRolePlanner.planRemoval(connection));
     }
     return planned;
   }

@@ -46,7 +46,7 @@ class MariaDbCheckAndPrepareIT extends CheckAndPrepareContract {
         ALTER DEFINER = mppfence@localhost EVENT mpp.dead_man DISABLE ON SLAVE;
         UPDATE mpp.version SET version = 0;
         GRANT READ ONLY ADMIN ON *.* TO dba;
-        CREATE DEFINER = batch@'%' PROCEDURE app.passes() DELETE FROM app.t;
+        CREATE DEFINER = dba PROCEDURE app.passes() DELETE FROM app.t;
         CHANGE MASTER TO MASTER_HOST='192.0.2.7', MASTER_USE_GTID=no;
         SET GLOBAL sql_slave_skip_counter = 1\
         """);

@@ -24,6 +24,7 @@ import dev.mpp.node.mysql.check.ServerInspector;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.ServerTraitsReader;
 import dev.mpp.node.mysql.sql.ServerCallException;
+import dev.mpp.node.upgrade.FeatureGate;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.scheduling.PeriodicWorker;
@@ -134,6 +135,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
   private final ServerProfileRegistry profiles;
   private final ReadOnlyAdminRevoker revoker;
   private final PersistedReadOnlyResetter persistedReadOnly;
+  private final DefinerGrantRevoker definerGrants;
   private final Consumer<ServerProfile> onProfileChanged;
 
   /** The blocked sites last posted to the controller, for each service that is ACTIVE here. */
@@ -157,6 +159,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
    */
   public ServerProfileCollector(
       RunningNode node,
+      FeatureGate gate,
       Optional<Path> configFile,
       ServerProfileRegistry profiles,
       Consumer<ServerProfile> onProfileChanged) {
@@ -168,6 +171,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
     this.profiles = profiles;
     this.revoker = new ReadOnlyAdminRevoker(node, profiles);
     this.persistedReadOnly = new PersistedReadOnlyResetter(node);
+    this.definerGrants = new DefinerGrantRevoker(node, gate);
     this.onProfileChanged = onProfileChanged;
   }
 
@@ -324,6 +328,7 @@ public final class ServerProfileCollector extends PeriodicWorker {
       ServerSession session = inspected.logins.open();
       try {
         persistedReadOnly.reset(session, inspected.service);
+        definerGrants.revoke(session, inspected.service);
         profile = revoker.checkAndRevoke(session, profile, inspected.inspector.bypassCheck());
       } finally {
         session.session().quit();
@@ -459,6 +464,8 @@ public final class ServerProfileCollector extends PeriodicWorker {
       }
       ServerSession session = inspected.logins.open();
       try {
+        // First, because a switchover may not wait for the rest of a slow inspection.
+        definerGrants.revoke(session, inspected.service);
         ServerProfile profile =
             ServerTraitsReader.read(
                 session,

@@ -29,6 +29,21 @@ class MariaDbStopHookIT extends StopHookContract {
     assertCleanShutdown(output);
   }
 
+  @Test
+  void fencesServerWhoseRootHasReadOnlyAdminOnlyThroughItsRole() throws Exception {
+    db.executeUnlogged(
+        """
+        CREATE DEFINER = root@localhost PROCEDURE app.idle() DO 1;
+        CREATE USER mysql@localhost IDENTIFIED VIA unix_socket;
+        GRANT ALL ON *.* TO mysql@localhost WITH GRANT OPTION;
+        CREATE ROLE mpp_admin_0123456789ab WITH ADMIN root@localhost;
+        GRANT READ_ONLY ADMIN ON *.* TO mpp_admin_0123456789ab;
+        SET DEFAULT ROLE mpp_admin_0123456789ab FOR root@localhost\
+        """);
+    assertEquals("root@localhost", db.queryValue("CALL mpp.revoke_definer_grants()"));
+    fencesServerWithWaitingCommitsBeforeSignal();
+  }
+
   /** The record proves after the restart that no client saw the errant transactions succeed. */
   @Test
   void savesEvidenceForLossReport() throws Exception {

@@ -38,6 +38,7 @@ final class CheckRegistry {
           register(ProbeAccountCheck::new, Scope.POOL_MEMBER),
           register(FenceBypassCheck::new, Scope.POOL_MEMBER),
           register(DefinerCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
+          register(AdministratorRoleCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(SchemaAccessCheck::new, Scope.POOL_MEMBER, Scope.READINESS),
           register(LockHolderCheck::new, Scope.POOL_MEMBER),
           register(ReplicationCheck::new, Scope.POOL_MEMBER),

@@ -95,7 +95,10 @@ final class FenceBypassCheck implements Check {
                       : "administrators need no change")
                   + "; for any other account, run REVOKE "
                   + String.join(", ", bypassPrivileges)
-                  + " ON *.* FROM … (affects new sessions only)"));
+                  + " ON *.* FROM … (affects new sessions only)"
+                  + (context.isMariaDb()
+                      ? ", and remove its role mpp_admin_… (docs/concepts/security.md)"
+                      : "")));
     }
   }
 }

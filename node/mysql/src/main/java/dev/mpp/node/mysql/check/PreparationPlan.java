@@ -18,6 +18,7 @@ public final class PreparationPlan {
   enum OptionalFeature {
     STOP_HOOK("the stop hook cannot disconnect clients"),
     ADDRESS_PROBES("address probes stay suspended"),
+    ADMINISTRATOR_ROLES("administrators' procedures and events may write on a fenced server"),
     CLONE("mpp rejoin cannot reseed");
 
     private final String consequenceOfAbsence;

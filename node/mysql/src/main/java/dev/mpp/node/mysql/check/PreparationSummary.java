@@ -9,14 +9,16 @@ public final class PreparationSummary {
   private PreparationSummary() {}
 
   /**
-   * Describes the steps in a few lines, without passwords: each account, plugin and setting, and
-   * one line for the schema and the grants.
+   * Describes the steps in a few lines, without passwords: each account, role, plugin and setting,
+   * and one line for the schema and the grants.
    */
   public static List<String> describe(PreparationPlan plan) {
     List<String> lines = new ArrayList<>();
     List<String> created = new ArrayList<>();
     List<String> changed = new ArrayList<>();
     List<String> remaining = new ArrayList<>();
+    List<SqlStep> roleSteps =
+        plan.optionalSteps(PreparationPlan.OptionalFeature.ADMINISTRATOR_ROLES);
     for (SqlStep step : plan.objectSteps()) {
       String sql = step.redactedSql();
       Optional<AccountStatement> statement = AccountStatement.parse(sql);
@@ -27,7 +29,8 @@ public final class PreparationSummary {
         } else if (!created.contains(account)) {
           lines.add(sql);
         }
-      } else if (sql.matches("(INSTALL PLUGIN|DROP USER|REVOKE|GRANT ALL) .*")) {
+      } else if (sql.matches("(INSTALL PLUGIN|DROP USER|REVOKE|GRANT ALL) .*")
+          || roleSteps.contains(step)) {
         lines.add(sql);
       } else {
         remaining.add(sql);

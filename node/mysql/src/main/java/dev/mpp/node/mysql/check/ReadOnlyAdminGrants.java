@@ -102,7 +102,7 @@ public final class ReadOnlyAdminGrants {
         .filter(grant -> !grant.isLocked() && !grant.isExempt(adminAccounts))
         .map(grant -> grant.account().toString())
         // mariadb-install-db creates this account for the Unix socket only.
-        .filter(account -> !account.equals("mysql@localhost"))
+        .filter(account -> !account.equals(AdministratorRoles.REPAIR_ACCOUNT))
         .distinct()
         .toList();
   }

@@ -164,6 +164,7 @@ public final class ReadOnlyBypassCheck implements Check {
     privilegedSessions.values().removeIf(use -> nowNanos - use.seenNanos() > HISTORY_NANOS);
 
     List<Finding> findings = new ArrayList<>();
+    AdministratorRoles roles = null;
     for (Map<String, String> row : privileged) {
       String account = nameOf(row);
       long recentSessions =
@@ -174,13 +175,15 @@ public final class ReadOnlyBypassCheck implements Check {
           || recentSessions >= REPEATED_SESSIONS
           || Rows.isOn(row, "has_data_grants")) {
         reportedAccounts.add(account);
+        roles = roles == null ? AdministratorRoles.readAsManager(connection) : roles;
         findings.add(
             Finding.error(
                 CheckId.READ_ONLY_BYPASS,
                 "account %s is used like an application account and bypasses read_only, so a fence does not stop its writes"
                     .formatted(account),
-                "REVOKE READ_ONLY ADMIN ON *.* FROM %s; then reconnect its clients. If only administrators use it, add %s to readiness.admin-accounts"
-                    .formatted(Rows.text(row, "grantees"), account)));
+                "REVOKE READ_ONLY ADMIN ON *.* FROM %s%s; then reconnect its clients. If only administrators use it, add %s to readiness.admin-accounts"
+                    .formatted(
+                        Rows.text(row, "grantees"), roles.describeRoleRemoval(account), account)));
       }
     }
     for (String account : connected) {

@@ -1,11 +1,13 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.check.AdministratorRoles.Administrator;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlQuoting;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 
 /**
  * Explains to an administrator that MPP revokes {@code READ_ONLY ADMIN}, and how to get it back.
@@ -39,6 +41,17 @@ public final class RevokedPrivilegeAdvice {
         return "";
       }
       String account = Rows.queryValue(connection, "SELECT CURRENT_USER()");
+      Optional<Administrator> lost =
+          ServerError.DENIED.defaultOnError(
+              Optional.empty(),
+              () ->
+                  AdministratorRoles.readAsAdministrator(connection)
+                      .find(account)
+                      .filter(Administrator::hasLostRole));
+      if (lost.isPresent()) {
+        return "; %s has lost the default role that gave it READ_ONLY ADMIN. To restore it, %s"
+            .formatted(account, lost.get().describeRepair());
+      }
       return ("; MPP revokes READ_ONLY ADMIN from an unlisted account that is used over TCP, and %s"
               + " lacks it (mpp journal --kind privilege shows the revocations). To restore it, add"
               + " %1$s to readiness.admin-accounts at every site, run mpp reload --all, and then, as"

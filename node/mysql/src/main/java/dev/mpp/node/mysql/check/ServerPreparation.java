@@ -202,7 +202,9 @@ public final class ServerPreparation {
       plan.addOptionFileLines(OptionFilePlanner.externalReplicaOptions(server.connection()));
       return plan;
     }
-    if (!server.isMariaDb()) {
+    if (server.isMariaDb()) {
+      AdministratorRolePlanner.plan(server.connection(), requirements, plan);
+    } else {
       StopAccountPlanner.plan(server.connection())
           .forEach(sql -> plan.addOptionalStep(OptionalFeature.STOP_HOOK, sql));
       planProbeAccount(server.connection(), requirements, plan);

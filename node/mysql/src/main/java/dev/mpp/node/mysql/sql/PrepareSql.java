@@ -106,9 +106,14 @@ public final class PrepareSql {
     return new PackagedScript("schema/read-only-admin-grantees.sql", true).assemble();
   }
 
-  /** Returns MariaDB's query for the names of the procedures that bypass {@code read_only}. */
-  public static String bypassingProceduresQuery() {
-    return new PackagedScript("schema/bypassing-procedures.sql", true).assemble();
+  /** Returns MariaDB's query for the procedures and events that bypass {@code read_only}. */
+  public static String bypassingProgramsQuery() {
+    return new PackagedScript("schema/bypassing-programs.sql", true).assemble();
+  }
+
+  /** Returns MariaDB's query for the administrators and the roles that MPP has given them. */
+  public static String administratorsQuery() {
+    return new PackagedScript("schema/administrators.sql", true).assemble();
   }
 
   /** Returns a copy that allows replication only from the given servers. */

@@ -47,7 +47,8 @@ DO BEGIN
         -- The table may have been locked since the promotion. MPP's lock then shows that the server is managed.
         -- Only the oldest run draws this conclusion, because it will keep repeating.
         SELECT MAX(ID <=> IS_USED_LOCK('mpp_lease') AND CAST(USER AS BINARY) <=> 'mpp')
-            AND NOT MAX(USER <=> 'mppfence' AND ID < CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute'))
+            AND NOT MAX(USER <=> 'mppfence' AND ID < CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute')
+              AND NOT ID <=> IS_USED_LOCK('mpp_ack_watcher'))
           INTO armed FROM information_schema.PROCESSLIST WHERE COMMAND <> 'Change user';
       END IF;
     END armed_check;
@@ -475,7 +476,8 @@ DO BEGIN
           SELECT is_armed_table_locked OR COALESCE(NOT MAX(COALESCE(INFO, '') LIKE 'DO SLEEP(IF(%is_repeat%')
               AND (MAX(STATE LIKE 'Waiting for table%') OR is_failsafe = 1), 0)
             INTO must_repeat FROM information_schema.PROCESSLIST
-          WHERE USER = 'mppfence' AND ID > CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute');
+          WHERE USER = 'mppfence' AND ID > CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute')
+            AND NOT ID <=> IS_USED_LOCK('mpp_ack_watcher');
         END IF;
       END IF;
     END repeat_check;

@@ -33,8 +33,8 @@ BEGIN
   SET SESSION sql_log_bin = saved_log_bin;
 END;;
 
--- Disarms the dead-man switch and returns the saved semi-sync settings. read_only is unchanged. On MySQL,
--- super_read_only is cleared temporarily, with the event scheduler stopped, to delete the rows.
+-- Disarms the dead-man switch, removes MariaDB's login barrier, and returns the saved semi-sync settings. read_only is
+-- unchanged. On MySQL, super_read_only is cleared temporarily, with the event scheduler stopped, to delete the rows.
 --
 -- A run of the dead-man event may already be in progress. That run reads mpp.armed again after it has
 -- taken mpp_lease, and this procedure waits (up to a minute) for a run that holds the lock. So the run
@@ -91,6 +91,10 @@ BEGIN
       WHERE ID = IS_USED_LOCK('mpp_lease') AND ID <> CONNECTION_ID() AND USER = 'mppfence') DO
     SET polls = polls + 1 + SLEEP(0.05);
   END WHILE;
+  /*M! IF LOCATE('mpp login barrier', @@GLOBAL.init_connect) THEN
+    CALL mpp.write_login_barrier(0);
+    CALL mpp.schedule_ack_watcher(0);
+  END IF; */
   SELECT saved_semi_sync IS NOT NULL AS was_armed, COALESCE(saved_semi_sync, '') AS semi_sync;
 END;;
 

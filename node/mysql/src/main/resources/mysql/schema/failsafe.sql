@@ -175,9 +175,10 @@ BEGIN
       END IF;
       SET attempts = attempts + 1 + IF(attempts > 0, SLEEP(0.01), 0);
       -- Runs have the same COMMAND, unlike the sessions that are in a procedure. A client that has not
-      -- finished logging in can show any user name, but has no DB.
+      -- finished logging in can show any user name, but has no DB. The login barrier's watcher is no run.
       SELECT COUNT(*) INTO other_runs FROM information_schema.PROCESSLIST
       WHERE USER = 'mppfence' AND DB = 'mpp' AND ID <> CONNECTION_ID() AND NOT STATE <=> 'User sleep'
+        /*M! AND NOT ID <=> IS_USED_LOCK('mpp_ack_watcher')*/
         AND CAST(COMMAND AS BINARY) IN (run_command, 'Killed');
     END WHILE;
     SET began_at = UTC_TIMESTAMP(6);

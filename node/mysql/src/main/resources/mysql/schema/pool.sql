@@ -8,6 +8,7 @@ SOURCE fencing.sql;
 SOURCE replication.sql;
 SOURCE outside-channels.sql;
 SOURCE semi-sync.sql;
+SOURCE login-barrier.sql;
 SOURCE failsafe.sql;
 SOURCE pacing.sql;
 SOURCE log-repair.sql;

@@ -86,6 +86,7 @@ final class NodeStartup {
     ControllerWiring local = ControllerWiring.open(node, environment, startMode, resources);
     TlsWiring tls = TlsWiring.open(node, resources);
     CoordinationWiring coordination = createCoordination(local, tls, startMode, listenAddress);
+    local.servers().attach(coordination.gate());
     // A witness serves no DNS and needs no keys.
     Optional<NodeDns> dns =
         config.dns().isEmpty() || config.localSite().witness()

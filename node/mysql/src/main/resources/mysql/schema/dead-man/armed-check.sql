@@ -10,7 +10,8 @@ armed_check: BEGIN
     -- The table may have been locked since the promotion. MPP's lock then shows that the server is managed.
     -- Only the oldest run draws this conclusion, because it will keep repeating.
     SELECT MAX(ID <=> IS_USED_LOCK('mpp_lease') AND CAST(USER AS BINARY) <=> '${manager.user}')
-        AND NOT MAX(USER <=> 'mppfence' AND ID < CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute'))
+        AND NOT MAX(USER <=> 'mppfence' AND ID < CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute')/*M!
+          AND NOT ID <=> IS_USED_LOCK('mpp_ack_watcher')*/)
       INTO armed FROM information_schema.PROCESSLIST WHERE COMMAND <> 'Change user';
   END IF;
 END armed_check;

@@ -12,7 +12,8 @@ repeat_check: BEGIN
       SELECT is_armed_table_locked OR COALESCE(NOT MAX(COALESCE(INFO, '') LIKE 'DO SLEEP(IF(%is_repeat%')
           AND (MAX(STATE LIKE 'Waiting for table%') OR is_failsafe = 1), 0)
         INTO must_repeat FROM information_schema.PROCESSLIST
-      WHERE USER = 'mppfence' AND ID > CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute');
+      WHERE USER = 'mppfence' AND ID > CONNECTION_ID() AND COMMAND NOT IN ('Query', 'Execute')
+        AND NOT ID <=> IS_USED_LOCK('mpp_ack_watcher');
     END IF;
   END IF;
 END repeat_check;

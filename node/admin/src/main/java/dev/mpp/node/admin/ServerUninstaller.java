@@ -4,6 +4,7 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.mysql.check.AdministratorRolePlanner;
 import dev.mpp.node.mysql.check.ServerPreparation;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.LoginBarrierText;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlQuoting;
@@ -22,9 +23,9 @@ import java.util.Set;
 
 /**
  * Removes what {@link ServerPreparation} installed from a released server: the dead-man event, the
- * procedures, the {@code mpp} schema, and MPP's accounts and roles. Also unlocks accounts that a
- * fence locked, and ends a commit delay. The read-only state is unchanged, nothing is written to
- * the binary log, and all steps are idempotent.
+ * login barrier, the procedures, the {@code mpp} schema, and MPP's accounts and roles. Also unlocks
+ * accounts that a fence locked, and ends a commit delay. The read-only state is unchanged, nothing
+ * is written to the binary log, and all steps are idempotent.
  *
  * @param statements the statements to run, in order; empty if nothing of MPP remains
  */
@@ -79,6 +80,7 @@ public record ServerUninstaller(ServerSession server, List<String> statements) {
   private static List<String> planStatements(
       Connection connection, boolean mariaDb, List<String> users) throws SQLException {
     List<String> planned = new ArrayList<>();
+    LoginBarrierText.planRemoval(connection).ifPresent(planned::add);
     for (Map<String, String> row : queryIfTableExists(connection, BLOCKED_ACCOUNTS_QUERY)) {
       planned.add("ALTER USER " + account(row) + " ACCOUNT UNLOCK");
     }

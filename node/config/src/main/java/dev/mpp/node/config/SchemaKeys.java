@@ -679,6 +679,14 @@ final class SchemaKeys {
             "prevents fallback to asynchronous replication: without a semi-sync replica,"
                 + " the ACTIVE server is read-only (docs/how-to/configure-replication.md#enable-strict-mode)"),
         key(
+            "services[].login-barrier",
+            Format.FLAG,
+            new Literal("true"),
+            Restart.NO,
+            "MariaDB with `rpo: zero` only: holds back logins while commits wait for a semi-sync"
+                + " ACK, so that a client's cancel cannot release them"
+                + " (docs/concepts/replication.md#query-timeouts-on-mariadb)"),
+        key(
             "services[].failsafe",
             Format.FLAG,
             new Derived("true where it applies"),

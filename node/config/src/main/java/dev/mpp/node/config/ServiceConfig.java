@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * @param holdDown how long a server must stay healthy before automatic recovery
  * @param lagLimit replication lag above this counts as a replication failure
  * @param semiSyncStrict suspend writes instead of falling back to asynchronous replication
+ * @param loginBarrier the key as configured; see {@link #needsLoginBarrier}
  * @param failsafe keep the ACTIVE server writable on acknowledged heartbeats when MPP fails
  * @param failsafeTakeoverDelay how long a standby site postpones its claim while they arrive
  * @param siteFailback whether the role returns to the preferred site automatically
@@ -63,6 +64,7 @@ public record ServiceConfig(
     @ConfigKey("mysql") MySqlConfig mysql,
     @ConfigKey("semi-sync") boolean semiSync,
     @ConfigKey("semi-sync-strict") boolean semiSyncStrict,
+    @ConfigKey("login-barrier") boolean loginBarrier,
     @ConfigKey("failsafe") boolean failsafe,
     @ConfigKey("failsafe-takeover-delay") Duration failsafeTakeoverDelay,
     @ConfigKey("site-failback") SiteFailback siteFailback,
@@ -92,6 +94,11 @@ public record ServiceConfig(
   /** Returns {@code failover-budget} together with the interval at which it is checked. */
   public Optional<FailoverBudget> findBudget() {
     return failoverBudget.map(limit -> new FailoverBudget(limit, poll.interval()));
+  }
+
+  /** Returns whether the service's MariaDB servers get the login barrier of rule R39. */
+  public boolean needsLoginBarrier() {
+    return loginBarrier && rpo == Rpo.ZERO && kind() == ServiceKind.FAILOVER;
   }
 
   public ServiceKind kind() {

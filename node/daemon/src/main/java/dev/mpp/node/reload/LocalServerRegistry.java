@@ -9,6 +9,7 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.account.FenceOptions;
+import dev.mpp.node.mysql.account.LoginBarrierMode;
 import dev.mpp.node.mysql.account.OutsideChannels;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
@@ -16,6 +17,8 @@ import dev.mpp.node.mysql.server.GaleraServer;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.ServerPollTask;
+import dev.mpp.node.upgrade.FeatureGate;
+import dev.mpp.node.wire.FeatureLevel;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.time.Duration;
@@ -31,6 +34,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the handle and poller of each server at this site for as long as the server is configured.
@@ -47,6 +51,8 @@ public final class LocalServerRegistry implements AutoCloseable {
   private final Map<ServerAddress, ServerPollTask> pollers = new ConcurrentHashMap<>();
 
   private final Set<ServerAddress> startedPollers = new HashSet<>();
+
+  private volatile @Nullable FeatureGate featureGate;
 
   private boolean closed;
 
@@ -117,7 +123,29 @@ public final class LocalServerRegistry implements AutoCloseable {
                     .accountsAllowedToBypassReadOnly()),
         service.replication().filter(_ -> local).map(ServiceWiring::replicationAccount),
         () -> node.settings().servers().getOrDefault(name, Set.of()),
-        () -> local ? outsideChannels(name, server) : OutsideChannels.NONE);
+        () -> local ? outsideChannels(name, server) : OutsideChannels.NONE,
+        () -> local ? loginBarrierMode(service) : LoginBarrierMode.UNCHANGED);
+  }
+
+  /** Supplies the gate, which is created after the servers have been opened. */
+  public void attach(FeatureGate gate) {
+    featureGate = gate;
+  }
+
+  /**
+   * A standby instance leaves the barrier to the acting instance. Nodes of the previous release
+   * would report the barrier as a change of {@code init_connect}, so it waits for the feature gate.
+   */
+  private LoginBarrierMode loginBarrierMode(ServiceConfig service) {
+    FeatureGate gate = featureGate;
+    NodeSnapshot snapshot = node.snapshot();
+    if (gate == null || snapshot == null || snapshot.localView().passive()) {
+      return LoginBarrierMode.UNCHANGED;
+    }
+    ServiceConfig current = node.settings().services().getOrDefault(service.name(), service);
+    return current.needsLoginBarrier() && gate.findBlocker(FeatureLevel.V0_3).isEmpty()
+        ? LoginBarrierMode.ON
+        : LoginBarrierMode.OFF;
   }
 
   /** A standby instance leaves the channels to the acting instance. */

@@ -11,6 +11,7 @@ import dev.mpp.core.model.HeartbeatGtids;
 import dev.mpp.core.model.SemiSyncAckMode;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.account.LoginBarrierMode;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.sql.Rows;
@@ -95,15 +96,17 @@ abstract class FailsafeContract extends RealServerTestBase {
     String[] newestId = new String[1];
     source.retryCleanup(() -> newestId[0] = source.queryValue("SELECT CONNECTION_ID()"));
     String noOlderRun =
-        "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence' AND ID < %s"
-            .formatted(newestId[0]);
+        "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE %s AND ID < %s"
+            .formatted(ServerProcess.DEAD_MAN_RUNS, newestId[0]);
     await("the earlier runs have ended", () -> source.evaluatesTrue(noOlderRun));
   }
 
   private ManagedServerFixture manageReplication(ServerProcess db) throws Exception {
     var account = new ReplicationAccount(new Credentials("repl", () -> "repl"), false);
     return manage(
-            ServerOptions.of(db.address(), "orders", MANAGER, seconds(1)).withReplication(account))
+            ServerOptions.of(db.address(), "orders", MANAGER, seconds(1))
+                .withReplication(account)
+                .withLoginBarrier(() -> LoginBarrierMode.ON))
         .awaitReachable();
   }
 
@@ -363,7 +366,8 @@ abstract class FailsafeContract extends RealServerTestBase {
     awaitPermit();
     // No run of the event sees the exchange.
     source.execute("SET GLOBAL event_scheduler = OFF");
-    await("no heartbeat is in flight", () -> source.countSessions("USER = 'mppfence'") == 0);
+    await(
+        "no heartbeat is in flight", () -> source.countSessions(ServerProcess.DEAD_MAN_RUNS) == 0);
     replica.executeInDialect("STOP SLAVE");
     killDumpThreads();
     connect(other, true);

@@ -249,8 +249,13 @@ abstract class HostileAccountContract extends RealServerTestBase {
   @Test
   void fencesWhenArmedTableWasLockedBeforeFirstRun() throws Exception {
     server.promote(++epoch);
+    if (mariaDb) { // The watcher is older than every run, but is no run itself.
+      db.execute("CALL mpp.set_login_barrier(1)");
+      closeLater(() -> db.retryCleanup(() -> db.execute("CALL mpp.set_login_barrier(0)")));
+      awaitSessions(1, "ID = IS_USED_LOCK('mpp_ack_watcher')");
+    }
     db.execute("SET GLOBAL event_scheduler = OFF");
-    await("no run is left", () -> db.countSessions("USER = 'mppfence'") == 0);
+    await("no run is left", () -> db.countSessions(ServerProcess.DEAD_MAN_RUNS) == 0);
     lockArmedTable();
     db.execute("SET GLOBAL event_scheduler = ON");
     for (int i = 0; i < 6; i++) {
@@ -258,7 +263,7 @@ abstract class HostileAccountContract extends RealServerTestBase {
       await("another run starts", () -> !db.lastDeadManRun().equals(previousRun));
     }
     assertFalse(db.isFenced());
-    assertTrue(db.countSessions("USER = 'mppfence'") < 5, "runs accumulate");
+    assertTrue(db.countSessions(ServerProcess.DEAD_MAN_RUNS) < 5, "runs accumulate");
 
     assertFencesWithoutManager();
   }

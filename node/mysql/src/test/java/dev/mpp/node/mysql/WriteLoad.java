@@ -48,26 +48,40 @@ public final class WriteLoad implements AutoCloseable {
     return new WriteLoad(server::connectAsApp, count, Duration.ofMillis(10));
   }
 
+  /** Query timeouts of one or two seconds, so that some clients see their group released. */
+  static WriteLoad withQueryTimeouts(ServerProcess server, int count) throws Exception {
+    return new WriteLoad(server::connectAsApp, count, Duration.ofMillis(5), true);
+  }
+
   static WriteLoad of(ConnectionFactory connectionFactory, int count) throws Exception {
     return new WriteLoad(connectionFactory, count, Duration.ZERO);
   }
 
   private WriteLoad(ConnectionFactory connectionFactory, int count, Duration pause)
       throws Exception {
+    this(connectionFactory, count, pause, false);
+  }
+
+  private WriteLoad(
+      ConnectionFactory connectionFactory, int count, Duration pause, boolean hasTimeouts)
+      throws Exception {
     this.connectionFactory = connectionFactory;
     this.pause = pause;
     for (int i = 0; i < count; i++) {
-      threads.add(Thread.ofPlatform().daemon().name("writer-" + i).start(this::write));
+      int timeoutSeconds = !hasTimeouts ? 0 : i % 3 == 2 ? 2 : 1;
+      threads.add(
+          Thread.ofPlatform().daemon().name("writer-" + i).start(() -> write(timeoutSeconds)));
     }
     Awaitility.await("writers write")
         .atMost(Duration.ofSeconds(20))
         .until(() -> acknowledged.size() > 10 * count);
   }
 
-  private void write() {
+  private void write(int timeoutSeconds) {
     while (!stop) {
       try (Connection c = connectionFactory.open();
           PreparedStatement s = c.prepareStatement("INSERT INTO app.t (v) VALUES (?)")) {
+        s.setQueryTimeout(timeoutSeconds);
         while (!stop) {
           int value = nextValue.incrementAndGet();
           s.setInt(1, value);

@@ -274,6 +274,17 @@ class ConfigFileTest {
   }
 
   @Test
+  void needsLoginBarrierByDefaultOnlyWithRpoZero() throws Exception {
+    assertTrue(
+        ConfigFixtures.load(dir, minimal()).config().services().getFirst().needsLoginBarrier());
+    for (String key : List.of("login-barrier: false", "rpo: availability")) {
+      String text = edit(minimal(), "    mysql: ", "    " + key + "\n    mysql: ");
+      assertFalse(
+          ConfigFixtures.load(dir, text).config().services().getFirst().needsLoginBarrier(), key);
+    }
+  }
+
+  @Test
   void hasNoFailoverBudgetByDefault() throws Exception {
     assertEquals(
         Optional.empty(),

@@ -22,6 +22,7 @@ import java.util.function.Supplier;
  *     configures replication
  * @param members all known servers of the service, including this one; read on each use
  * @param outsideChannels read on each use, from any thread; must not block
+ * @param loginBarrier read on each use, from any thread; must not block
  */
 @Buildable
 public record ServerOptions(
@@ -34,7 +35,8 @@ public record ServerOptions(
     FenceOptions fence,
     Optional<ReplicationAccount> replication,
     Supplier<Set<ServerAddress>> members,
-    Supplier<OutsideChannels> outsideChannels)
+    Supplier<OutsideChannels> outsideChannels,
+    Supplier<LoginBarrierMode> loginBarrier)
     implements ServerOptionsBuilder.With {
 
   /**
@@ -94,7 +96,8 @@ public record ServerOptions(
         FenceOptions.NONE,
         Optional.empty(),
         Set::of,
-        () -> OutsideChannels.NONE);
+        () -> OutsideChannels.NONE,
+        () -> LoginBarrierMode.UNCHANGED);
   }
 
   public ServerOptions withHeartbeat(Duration interval) {

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
+import dev.mpp.node.mysql.sql.LoginBarrierText;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.TableDefinitionCheck;
@@ -78,6 +79,7 @@ final class SchemaPlanner {
     if (!SchemaObjects.readDeadManEvent(context).isEmpty()) {
       plan.addObjectStep("DROP EVENT IF EXISTS mpp.dead_man");
       plan.addObjectStep("DROP TABLE IF EXISTS mpp.armed");
+      LoginBarrierText.planRemoval(connection).ifPresent(plan::addObjectStep);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.model.HostName;
+import dev.mpp.node.mysql.sql.LoginBarrierText;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -120,10 +121,11 @@ final class ServerAccounts {
   }
 
   /**
-   * Returns whether {@code init_connect} runs statements in the sessions of unprivileged accounts.
+   * Returns whether {@code init_connect} runs the operator's statements in the sessions of
+   * unprivileged accounts. The login barrier admits MPP's account by its name.
    */
   private boolean hasInitConnect() throws SQLException {
-    return !Rows.queryValue(connection, "SELECT @@global.init_connect").isEmpty();
+    return !LoginBarrierText.readOperatorStatements(connection).isEmpty();
   }
 
   /** Returns whether the session may read the server's account table. */

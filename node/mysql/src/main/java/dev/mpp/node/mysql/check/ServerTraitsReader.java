@@ -7,6 +7,7 @@ import dev.mpp.core.readiness.EventState;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.core.readiness.ServerProfile.Kind;
 import dev.mpp.core.readiness.ServerProfileBuilder;
+import dev.mpp.node.mysql.sql.LoginBarrierText;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.ReadOnlyFlag;
 import dev.mpp.node.mysql.sql.Rows;
@@ -146,7 +147,9 @@ public final class ServerTraitsReader {
       String name = Rows.text(row, "Variable_name").toLowerCase(Locale.ROOT);
       values.put(name, Rows.text(row, "Value"));
       if (isComparedVariable(name)) {
-        traitsOf(Kind.SETTING).put(name, Rows.text(row, "Value"));
+        traitsOf(Kind.SETTING)
+            .put(
+                name, LoginBarrierText.omitFromVariable(connection, name, Rows.text(row, "Value")));
       }
     }
     traitsOf(Kind.SETTING).put("utc_offset", Rows.queryValue(connection, UTC_OFFSET_QUERY));

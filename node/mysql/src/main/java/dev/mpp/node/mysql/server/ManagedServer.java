@@ -69,6 +69,7 @@ final class ManagedServer implements MySqlServer {
   private final ManagedServerContext context;
   private final TripwireSession tripwire;
   private final ApplicationLoginBlocker loginBlocker;
+  private final LoginBarrier loginBarrier;
   private final CommitHeartbeat heartbeats;
   private final SessionMonitor sessions;
   private final XaMonitor xa;
@@ -144,7 +145,8 @@ final class ManagedServer implements MySqlServer {
     loginBlocker = new ApplicationLoginBlocker(context);
     outsideChannels = new OutsideChannelSwitcher(context);
     fence = new ServerFencer(context, loginBlocker, outsideChannels::onFenceBlocked);
-    promoter = new ServerPromoter(context, loginBlocker, fence);
+    loginBarrier = new LoginBarrier(context);
+    promoter = new ServerPromoter(context, loginBlocker, loginBarrier, fence);
     replication = new ServerReplication(context);
     heartbeats = new CommitHeartbeat(context);
     sessions = new SessionMonitor(context, heartbeats);
@@ -364,6 +366,7 @@ final class ManagedServer implements MySqlServer {
                 overload.problem(),
                 outsideChannels.problem(),
                 events.problem(),
+                loginBarrier.problem(),
                 context.flavor.poller().describeEmptiedTables())
             .filter(problem -> !problem.isEmpty())
             .findFirst()
@@ -571,6 +574,7 @@ final class ManagedServer implements MySqlServer {
       }
       if (context.adminSession.isIdle() && !isSchemaCheckPostponed()) {
         purgeGuard.reconcile();
+        loginBarrier.reconcile();
       }
     }
     // Also applies to another site's server, which is not polled.
@@ -708,6 +712,7 @@ final class ManagedServer implements MySqlServer {
         setActiveAdoption(null);
         CommandResult result = promoter.release(deadlineNanos);
         finishPromotionStep(promotionId, !result.isOk());
+        loginBarrier.release(deadlineNanos);
         yield result;
       }
       case ServerCommand.SetReadOnly _ ->

@@ -131,13 +131,18 @@ final class ServerPromoter {
 
   private final ManagedServerContext context;
   private final ApplicationLoginBlocker loginBlocker;
+  private final LoginBarrier loginBarrier;
   private final ServerFencer fence;
   private final ReadOnlyBypassCheck bypass = ReadOnlyBypassCheck.forAdoption();
 
   ServerPromoter(
-      ManagedServerContext context, ApplicationLoginBlocker loginBlocker, ServerFencer fence) {
+      ManagedServerContext context,
+      ApplicationLoginBlocker loginBlocker,
+      LoginBarrier loginBarrier,
+      ServerFencer fence) {
     this.context = context;
     this.loginBlocker = loginBlocker;
+    this.loginBarrier = loginBarrier;
     this.fence = fence;
   }
 
@@ -619,6 +624,7 @@ final class ServerPromoter {
           "verdict",
           "semi-sync is off: the server was restarted or reconfigured since the last poll");
     }
+    loginBarrier.installForPromotion(connection);
     Map<String, String> state =
         Rows.queryRow(
             connection, "SELECT SYSDATE(6) AS now, @@global.event_scheduler AS scheduler");
@@ -791,6 +797,7 @@ final class ServerPromoter {
       return context.deadManLock.callWhileHeld(
           deadlineNanos,
           connection -> {
+            loginBarrier.installForPromotion(connection);
             String serverTime = Rows.queryValue(connection, "SELECT SYSDATE(6)");
             long remainingMicros = context.deadManLock.remainingNanos(deadlineNanos) / 1000;
             String call = "CALL mpp.adopt(?, ?, ?, " + DEADLINE_ARGUMENTS;

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,8 +50,17 @@ public final class InitSqlMonitor {
             + " who changed it; mpp mysql check explains the effect";
   }
 
-  /** Returns the monitored variables by name. The value of an unset variable is empty. */
+  /**
+   * Returns the monitored variables by name, without MPP's login barrier. The value of an unset
+   * variable is empty.
+   */
   public static Map<String, String> readVariables(Connection connection) throws SQLException {
-    return Rows.toVariableMap(Rows.queryRows(connection, VARIABLES_QUERY));
+    Map<String, String> variables =
+        new TreeMap<>(Rows.toVariableMap(Rows.queryRows(connection, VARIABLES_QUERY)));
+    for (Map.Entry<String, String> variable : variables.entrySet()) {
+      variable.setValue(
+          LoginBarrierText.omitFromVariable(connection, variable.getKey(), variable.getValue()));
+    }
+    return variables;
   }
 }

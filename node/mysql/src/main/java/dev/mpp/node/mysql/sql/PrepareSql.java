@@ -201,7 +201,7 @@ public final class PrepareSql {
 
   /**
    * Returns whether two stored program bodies are equal, ignoring whitespace and comments, which
-   * the mysql client strips.
+   * the mysql client strips. MariaDB shows a line break inside a string as its escape sequence.
    */
   public static boolean isSameBody(String first, String second) {
     return first.equals(second)
@@ -211,7 +211,7 @@ public final class PrepareSql {
   static String stripCommentsAndWhitespace(String body) {
     return body.replaceAll("(?m)(^|\\s)-- .*$", "")
         .replaceAll("(?s)/\\*.*?\\*/", "")
-        .replaceAll("\\s+", "");
+        .replaceAll("\\s+|\\\\n", "");
   }
 
   private PrepareSql without(String... omittedFiles) {

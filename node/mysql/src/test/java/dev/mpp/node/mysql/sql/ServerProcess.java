@@ -65,6 +65,10 @@ public abstract class ServerProcess implements AutoCloseable {
       new Credentials("mpp", () -> "manager's \\ secret", TLS);
   public static final Credentials ROOT = new Credentials("root", () -> "");
 
+  /** Selects the definer's sessions in the process list, except the login barrier's watcher. */
+  public static final String DEAD_MAN_RUNS =
+      "USER = 'mppfence' AND NOT ID <=> IS_USED_LOCK('mpp_ack_watcher')";
+
   private static final List<String> APPLICATION_SETUP =
       List.of(
           "CREATE DATABASE app",
@@ -424,7 +428,7 @@ public abstract class ServerProcess implements AutoCloseable {
    */
   public void resetPromotionState(String readOnlySql) throws Exception {
     retryCleanup(() -> executeLocally("DELETE FROM mpp.armed; DELETE FROM mpp.canary"));
-    String deadManIdle = "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence'";
+    String deadManIdle = "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE " + DEAD_MAN_RUNS;
     Awaitility.await("a run that found it armed has ended")
         .atMost(Duration.ofSeconds(60))
         .until(() -> evaluatesTrue(deadManIdle));

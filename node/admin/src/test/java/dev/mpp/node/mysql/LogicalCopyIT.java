@@ -50,6 +50,21 @@ class LogicalCopyIT extends CopyTestBase {
   }
 
   @Test
+  void copiesWhileBothServersHaveLoginBarrier() throws Exception {
+    String hasWatcher = "IS_USED_LOCK('mpp_ack_watcher') IS NOT NULL";
+    for (ServerProcess server : List.of(donor, recipient)) {
+      server.execute("CALL mpp.set_login_barrier(1)");
+      closeLater(() -> server.execute("CALL mpp.set_login_barrier(0)"));
+      await("the watcher runs", () -> server.evaluatesTrue(hasWatcher));
+    }
+    String barrier = donor.queryValue("SELECT @@init_connect");
+    copy();
+    assertEqualAfterReplication();
+    recipient.execute("CALL mpp.set_login_barrier(0); CALL mpp.set_login_barrier(1)");
+    assertEquals(barrier, recipient.queryValue("SELECT @@init_connect"));
+  }
+
+  @Test
   void copiesEveryValueExactly() throws Exception {
     donor.execute(
         """

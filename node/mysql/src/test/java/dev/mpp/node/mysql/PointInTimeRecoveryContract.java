@@ -53,6 +53,9 @@ abstract class PointInTimeRecoveryContract extends RealServerTestBase {
     ManagedServerFixture former = wrap(first.manage(seconds(1), millis(200)));
     ManagedServerFixture successor = wrap(active.manage(seconds(1), millis(200)));
     former.awaitReachable().promote(1);
+    if (mariaDb) {
+      first.execute("CALL mpp.set_login_barrier(1)");
+    }
     try (var renewals = new DeadManLockRenewer(former)) {
       successor.awaitReachable().startReplication();
       writeAroundHeartbeat(first, former);
@@ -92,7 +95,16 @@ abstract class PointInTimeRecoveryContract extends RealServerTestBase {
     replay(copy, fullDump);
 
     assertEquals(expectedRows, copy.queryRows(ROWS_QUERY));
-    assertEquals(0, copy.countRows("information_schema.EVENTS WHERE EVENT_SCHEMA = 'mpp'"));
+    String events = "information_schema.EVENTS WHERE EVENT_SCHEMA = 'mpp'";
+    assertEquals(0, copy.countRows(events + " AND EVENT_NAME <> 'ack_watcher'"));
+    if (mariaDb) { // The login barrier's event remains, and does nothing.
+      copy.executeUnlogged(
+          "FLUSH LOCAL PRIVILEGES; SET GLOBAL event_scheduler = ON;"
+              + "ALTER DEFINER = mppfence@localhost EVENT mpp.ack_watcher ON SCHEDULE EVERY 1 SECOND");
+      await("the event runs", () -> copy.countRows(events + " AND LAST_EXECUTED IS NOT NULL") == 1);
+      await("no watcher stays", () -> copy.countSessions("USER = 'mppfence'") == 0);
+      assertEquals("", copy.queryValue("SELECT @@init_connect"));
+    }
     assertFalse(copy.isReadOnly());
   }
 

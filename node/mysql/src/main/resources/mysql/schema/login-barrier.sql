@@ -19,6 +19,11 @@
 -- The watcher exists so that a login normally evaluates only built-in functions. Anything else refuses valid logins:
 -- a stored function during a table lock, a compound statement with an expired password, the process list with a
 -- full tmpdir, and a prepared statement at max_prepared_stmt_count.
+--
+-- Both pause by waiting for a named lock that another session keeps, and use SLEEP() only if that lock is free. A login
+-- waits for the watcher's lock, and the watcher for mpp_ack_pause, which a session of the node holds. Frequent calls of
+-- SLEEP() can stall the KILL of another sleeping session, such as the node's session that the dead-man event signals.
+-- Never pause in MASTER_GTID_WAIT(): SET GLOBAL gtid_slave_pos frees memory that it uses, which crashes the server.
 
 DELIMITER ;;
 
@@ -28,7 +33,6 @@ DELIMITER ;;
 -- One call lasts as long as the barrier, because a backup lock would keep the scheduler from starting another. It also
 -- outlasts `mpp mysql prepare`, so a release that changes this procedure must end the running call. The watcher runs on
 -- standbys too, so that it already vouches when a promotion ends. It reads no table and writes nothing.
--- MASTER_GTID_WAIT() for an unused domain serves as its pause, because SLEEP() can stall a fence's KILL.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.watch_acks()
 SQL SECURITY INVOKER
 COMMENT 'MPP: tells the login barrier that semi-sync ACKs arrive'
@@ -84,7 +88,7 @@ BEGIN
       SET last_held = last_held + 1;
       DO GET_LOCK(CONCAT('mpp_acks_', last_held), 0);
     END WHILE vouch;
-    DO MASTER_GTID_WAIT('4294967295-1-1', 0.08);
+    DO IF(GET_LOCK('mpp_ack_pause', 0.08), RELEASE_LOCK('mpp_ack_pause') + SLEEP(0.08), 0);
   END WHILE;
 END */;;
 
@@ -149,6 +153,10 @@ BEGIN
   DECLARE was_enabled INT DEFAULT LOCATE('mpp login barrier', @@GLOBAL.init_connect) > 0;
   IF NOT LOCATE('${manager.user}@', CAST(USER() AS BINARY)) <=> 1 THEN CALL mpp.check_caller('set_login_barrier'); END IF;
   CALL mpp.write_login_barrier(p_enabled);
+  -- The caller's session keeps the lock on which the watcher pauses.
+  IF p_enabled AND IS_FREE_LOCK('mpp_ack_pause') THEN
+    DO GET_LOCK('mpp_ack_pause', 0);
+  END IF;
   IF IF(p_enabled, IS_FREE_LOCK('mpp_ack_watcher') AND @@GLOBAL.event_scheduler = 'ON', was_enabled) THEN
     CALL mpp.schedule_ack_watcher(p_enabled);
   END IF;

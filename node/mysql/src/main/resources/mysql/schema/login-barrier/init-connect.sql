@@ -9,8 +9,9 @@ FOR SET @mpp_login = IF(
     OR LOCATE(X'MANAGER_PREFIX', CAST(USER() AS BINARY)) = 1,
   NULL,
 -- Otherwise the login takes up to 60 rounds of two pauses, and the first round with evidence admits it. The rows of
--- JSON_TABLE are the loop. The server evaluates a pause or a subquery again only if its argument or its WHERE names n.
-  (SELECT NULL FROM JSON_TABLE(CONCAT('[0', REPEAT(',0', 60), ']'), '$[*]' COLUMNS (n FOR ORDINALITY)) AS rounds
+-- JSON_TABLE are the loop. The server evaluates a subquery again only if its WHERE names n. The variable receives the
+-- number of rounds.
+  (SELECT n FROM JSON_TABLE(CONCAT('[0', REPEAT(',0', 60), ']'), '$[*]' COLUMNS (n FOR ORDINALITY)) AS rounds
   WHERE CASE
 -- An overflow is the only way to fail here. The error log shows its text.
     WHEN n > 60 THEN ~0 + LENGTH(CONCAT('MPP refuses this login: commits have waited 30 s for a semi-sync ACK', n))
@@ -20,9 +21,9 @@ FOR SET @mpp_login = IF(
 -- Operands are evaluated from left to right, so this compares the start of the round with the time of its evidence.
 -- Evidence from a round that included a freeze is not fresh.
     ELSE UNIX_TIMESTAMP(SYSDATE(6)) + 2 > IF(CASE
--- The first pause lets the ACKs and statements from before a freeze arrive. The session that waits for the lowest GTID
--- blocks its group of the thread pool, so logins wait for a higher GTID than the watcher.
-      WHEN MASTER_GTID_WAIT('4294967295-1-2', LEAST(n, 0.25)) <> -1 THEN 0
+-- The first pause lets the ACKs and statements from before a freeze arrive. A pause that ran to its end yields 0.
+      WHEN NOT (0 <=> CASE GET_LOCK('mpp_ack_watcher', 0.25)
+        WHEN 0 THEN 0 WHEN 1 THEN RELEASE_LOCK('mpp_ack_watcher') * SLEEP(0.25) END) THEN 0
 -- (2)
       WHEN IS_USED_LOCK(CONCAT('mpp_acks_', FLOOR(UNIX_TIMESTAMP(SYSDATE(6)) * 10))) THEN 1
 -- (3) An anonymous or proxied login may not see the sessions that it can kill, so it needs an idle server.
@@ -38,7 +39,8 @@ FOR SET @mpp_login = IF(
 -- the rounds cannot stay in step with the ACKs of a distant replica.
       ELSE (SELECT MAX(VARIABLE_VALUE + 0) FROM information_schema.SESSION_STATUS
           WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_YES_TX' AND VARIABLE_VALUE + n > 0)
-        < IF(MASTER_GTID_WAIT('4294967295-1-2', 0.22 + n * 0.001) = -1,
+        < IF(0 = CASE GET_LOCK('mpp_ack_watcher', 0.22 + n * 0.001)
+            WHEN 0 THEN 0 WHEN 1 THEN RELEASE_LOCK('mpp_ack_watcher') * SLEEP(0.22 + n * 0.001) END,
           (SELECT MAX(VARIABLE_VALUE + 0) FROM information_schema.SESSION_STATUS
           WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_YES_TX' AND VARIABLE_VALUE + n > 0), NULL)
       END, UNIX_TIMESTAMP(SYSDATE(6)), NULL)

@@ -366,11 +366,10 @@ class MariaDbLoginBarrierIT extends RealServerTestBase {
   }
 
   private void keepWatcherFromRunning() throws Exception {
-    Connection root = closeLater(source.connectAsRoot());
-    String watcher = Rows.queryValue(root, "SELECT IS_USED_LOCK('mpp_ack_watcher')");
-    assertEquals(
-        "1",
-        Rows.queryValue(root, "KILL %s;SELECT GET_LOCK('mpp_ack_watcher', 15)".formatted(watcher)));
+    source.executeUnlogged("DROP PROCEDURE mpp.watch_acks");
+    String watcher = source.queryValue("SELECT IS_USED_LOCK('mpp_ack_watcher')");
+    source.execute("KILL " + watcher);
+    await("the watcher exits", () -> source.countSessions("ID = " + watcher) == 0);
   }
 
   private void startWriters(int count) throws Exception {
@@ -438,16 +437,15 @@ class MariaDbLoginBarrierIT extends RealServerTestBase {
 
   /** A busy machine can starve the watcher for a moment, so one login is enough. */
   private void awaitLoginWithoutPause(String situation) throws Exception {
-    String pausesAndLeftovers =
-        "SELECT @@in_transaction + @@warning_count AS dirt;"
-            + "SET STATEMENT sql_big_selects = 1 FOR SHOW SESSION STATUS LIKE 'Master_gtid_wait_count'";
+    String query =
+        "SELECT @@in_transaction + @@warning_count AS leftovers, @mpp_login IS NULL AS immediate";
     await(
         "a login without a pause: " + situation,
         () -> {
           try (Connection client = source.connectAsApp()) {
-            var results = Rows.query(client, pausesAndLeftovers);
-            assertEquals("0", results.getFirst().getFirst().get("dirt"));
-            return "0".equals(results.getLast().getFirst().get("Value"));
+            var row = Rows.queryRow(client, query);
+            assertEquals("0", row.get("leftovers"));
+            return Rows.isOn(row, "immediate");
           } catch (SQLException e) {
             return false;
           }

@@ -82,6 +82,25 @@ class MariaDbLoginBarrierSetupIT extends RealServerTestBase {
     }
   }
 
+  /** Setting the position frees memory that a session in MASTER_GTID_WAIT() still uses. */
+  @Test
+  void serverSurvivesChangesOfItsReplicationPosition() throws Exception {
+    db.execute("CALL mpp.set_login_barrier(1)");
+    awaitBarrier();
+    Connection root = closeLater(db.connectAsRoot());
+    String waitsBefore =
+        db.queryRows("SHOW GLOBAL STATUS LIKE 'Master_gtid_wait_count'").toString();
+    for (int i = 1; i <= 60; i++) {
+      String position = "1-1-%1$d,2-1-%1$d,3-1-%1$d".formatted(i);
+      Rows.query(root, "SET GLOBAL gtid_slave_pos = ?", position);
+      sleep(millis(20));
+      assertEquals(position, Rows.queryValue(root, "SELECT @@global.gtid_slave_pos"));
+    }
+    assertEquals(
+        waitsBefore, db.queryRows("SHOW GLOBAL STATUS LIKE 'Master_gtid_wait_count'").toString());
+    assertFalse(db.queryValue("SELECT @@global.init_connect").contains("MASTER_GTID_WAIT"));
+  }
+
   @Test
   void adoptsOperatorsLaterChanges() throws Exception {
     manageBarrier();

@@ -62,8 +62,11 @@ class CancelledCommitsIT {
     for (int round = 0; round < ROUNDS; round++) {
       injectFault(deployment, false, BUSY_PAUSE);
     }
-    // A frozen server is still writable for a moment after it resumes, but acknowledges nothing.
-    deployment.clients().assertNoSplitBrain();
+    // A freeze or a full thread pool delays the fence (docs/safety.md). The old server must then
+    // acknowledge nothing, which each fault checks, but may still show read_only=0.
+    if (!threadHandling.equals("pool-of-threads")) {
+      deployment.clients().assertNoSplitBrain();
+    }
     for (int round = 0; round < ROUNDS; round++) {
       injectFault(deployment, true, round % 2 == 0 ? QUIET_PAUSE : BUSY_PAUSE);
     }

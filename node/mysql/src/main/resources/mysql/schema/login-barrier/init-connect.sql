@@ -1,6 +1,6 @@
 -- The barrier itself: one SET statement, which even an account with an expired password may run. login-barrier.sql has
 -- the argument, whose four kinds of evidence are numbered here. The text becomes one line inside a double-quoted string,
--- and must mean the same in every sql_mode and client character set.
+-- and must mean the same in every sql_mode, and in every client character set that includes ASCII.
 SET STATEMENT max_statement_time = 0, sql_big_selects = 1, tmp_disk_table_size = 18446744073709551615, time_zone = '+00:00'
 FOR SET @mpp_login = IF(
 -- (2), (1), and MPP's own account, whose name is in hexadecimal so that it stays text.

@@ -2,6 +2,7 @@ package dev.mpp.node.admin;
 
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.SqlQuoting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ record TableDefinition(
       "SELECT "
           + String.join(", ", COLUMN_FIELDS)
           + " FROM information_schema.COLUMNS"
-          + OF_TABLE
+          + OF_TABLE.replace("?", "%s")
           + " ORDER BY ORDINAL_POSITION";
   private static final String INDEXES_QUERY =
       "SELECT INDEX_NAME, INDEX_TYPE, COLUMN_NAME, %s AS expression FROM information_schema.STATISTICS"
@@ -91,16 +92,8 @@ record TableDefinition(
     Map<String, String> table = Rows.queryRow(connection, TABLE_QUERY, name.schema(), name.name());
     String type = Rows.text(table, "TABLE_TYPE");
     String engine = Rows.text(table, "ENGINE");
-    List<Map<String, String>> rows =
-        Rows.queryRows(connection, COLUMNS_QUERY, name.schema(), name.name());
-    boolean hasKey = rows.stream().anyMatch(row -> Rows.text(row, "COLUMN_KEY").equals("PRI"));
     List<Column> columns =
-        new ArrayList<>(rows.stream().map(row -> toColumn(row, hasKey)).toList());
-    if (type.equals(SYSTEM_VERSIONED)
-        && columns.stream().noneMatch(column -> column.storage() == Storage.SYSTEM_TIME)) {
-      columns.add(implicitPeriodColumn("row_start", ROW_START, false));
-      columns.add(implicitPeriodColumn("row_end", ROW_END, hasKey));
-    }
+        toColumns(Rows.queryRows(connection, columnsQuery(name)), type.equals(SYSTEM_VERSIONED));
     List<IndexPart> indexParts = new ArrayList<>();
     if (engine.equals("InnoDB")) {
       String sql = INDEXES_QUERY.formatted(server.dialect().choose("''", "EXPRESSION"));
@@ -113,7 +106,26 @@ record TableDefinition(
                 Rows.text(row, "expression")));
       }
     }
-    return new TableDefinition(name, type, engine, List.copyOf(columns), List.copyOf(indexParts));
+    return new TableDefinition(name, type, engine, columns, List.copyOf(indexParts));
+  }
+
+  /** Returns the query whose rows {@link #toColumns} takes. */
+  static String columnsQuery(TableName name) {
+    return COLUMNS_QUERY.formatted(
+        SqlQuoting.literal(name.schema()), SqlQuoting.literal(name.name()));
+  }
+
+  /** Adds the period columns that a system-versioned table does not declare. */
+  static List<Column> toColumns(List<Map<String, String>> rows, boolean isSystemVersioned) {
+    boolean hasKey = rows.stream().anyMatch(row -> Rows.text(row, "COLUMN_KEY").equals("PRI"));
+    List<Column> columns =
+        new ArrayList<>(rows.stream().map(row -> toColumn(row, hasKey)).toList());
+    if (isSystemVersioned
+        && columns.stream().noneMatch(column -> column.storage() == Storage.SYSTEM_TIME)) {
+      columns.add(implicitPeriodColumn("row_start", ROW_START, false));
+      columns.add(implicitPeriodColumn("row_end", ROW_END, hasKey));
+    }
+    return List.copyOf(columns);
   }
 
   static Column toColumn(Map<String, String> row, boolean tableHasKey) {

@@ -1,82 +1,120 @@
 package dev.mpp.node.admin;
 
+import dev.mpp.core.text.PlainText;
+import dev.mpp.node.admin.TableDefinition.Column;
+import dev.mpp.node.admin.TableDefinition.IndexPart;
+import dev.mpp.node.admin.TableDefinition.Storage;
+import dev.mpp.node.mysql.sql.SqlQuoting;
+import java.time.LocalDate;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * Decides whether the expression of a generated column or an index gives the same result in every
- * session. The server evaluates it again when it undoes a row event. The server's own time zone
- * does not matter, because each client can choose another. String literals are examined like code,
- * which can only cause a needless refusal.
- *
- * @param timestampColumns the table's {@code TIMESTAMP} columns
- * @param isIndexed whether results are written to an index only, where no comparison can see them
+ * Lists the values that a server computes whenever it writes a row, and the session settings on
+ * which each depends. A revert or a logical copy writes rows in another session than the
+ * application did, so the server may then compute other values. Stateless.
  */
-record ComputedValues(List<String> timestampColumns, boolean isIndexed) {
-  /** Functions, type names and keywords that may precede a parenthesis. */
-  private static final Set<String> SAFE_WORDS =
-      Set.of(
-          """
-          and between case div else in interval is like mod not of or then when xor
-          binary cast char convert datetime decimal double float
-          coalesce greatest if ifnull isnull least nullif
-          abs bit_count ceil ceiling floor pow power round sign sqrt truncate
-          ascii bin bit_length char_length character_length concat concat_ws conv crc32 elt field
-          find_in_set hex instr lcase left length locate lower lpad ltrim md5 mid octet_length ord
-          regexp regexp_like regexp_replace regexp_substr repeat replace reverse right rpad rtrim
-          sha sha1 sha2 soundex strcmp substr substring substring_index trim ucase unhex upper
-          bin_to_uuid from_base64 inet6_aton inet6_ntoa inet_aton inet_ntoa to_base64 uuid_to_bin
-          date date_add date_sub datediff day dayofmonth dayofweek dayofyear hour last_day
-          microsecond minute month quarter second time time_to_sec timediff timestampdiff to_days
-          to_seconds weekday year
-          json_array json_compact json_contains json_contains_path json_depth json_exists
-          json_extract json_keys json_length json_object json_query json_quote json_type
-          json_unquote json_valid json_value
-          point st_geomfromtext st_latitude st_longitude st_srid st_x st_y
-          """
-              .split("\\s+"));
-
-  private static final Pattern CALL = Pattern.compile("(\\w+)`?\\s*\\(");
-
-  /** Functions that use the session's time zone, and literals that MySQL converts to it. */
-  private static final Pattern TIME_ZONE_CONVERSION =
-      Pattern.compile(
-          "(?i)\\b(from_unixtime|unix_timestamp)\\s*\\(|\\d:\\d\\d(\\.\\d+)?[+-]\\d\\d:\\d\\d");
+final class ComputedValues {
+  private static final int MAX_NAME_LENGTH = 140;
 
   /**
-   * Returns why the expression may depend on the session, as a predicate for a sentence.
+   * A stored generated column, an indexed virtual column, or a computed part of an index.
    *
-   * @param convertsTimestamp whether the result is converted from or to a {@code TIMESTAMP}
+   * @param subject names the value in a sentence, such as "the index k of `s`.`t`"
+   * @param isStored whether the value can be read back; otherwise it exists in an index only
+   * @param reasons the settings, including those of the virtual columns that the value uses, each
+   *     with the rest of a sentence that begins with the subject
+   * @param dateColumns for a row with a zero, partly zero or invalid date in one of these columns,
+   *     the value also depends on {@link SessionSetting#DATE_MODES}
    */
-  Optional<String> findRisk(String expression, boolean convertsTimestamp) {
-    if (convertsTimestamp
-        || TIME_ZONE_CONVERSION.matcher(expression).find()
-        || (!expression.isEmpty()
-            && timestampColumns.stream().anyMatch(column -> mayReferTo(expression, column)))) {
-      return Optional.of("depends on the session time zone");
+  record Value(
+      String subject,
+      boolean isStored,
+      Map<SessionSetting, String> reasons,
+      List<Column> dateColumns) {
+    Set<SessionSetting> settings() {
+      return reasons.keySet();
     }
-    for (Matcher call = CALL.matcher(expression); call.find(); ) {
-      String word = call.group(1).toLowerCase(Locale.ROOT);
-      if (!SAFE_WORDS.contains(word)) {
-        return Optional.of("calls " + word + "(), which may depend on the session");
-      }
+
+    /** Returns a clause about the first of the given settings on which the value depends. */
+    Optional<String> describeDependenceOn(Set<SessionSetting> settings) {
+      return reasons.entrySet().stream()
+          .filter(reason -> settings.contains(reason.getKey()))
+          .findFirst()
+          .map(reason -> subject + " " + reason.getValue());
     }
-    // The comparison before the commit finds a stored quotient that was rounded differently.
-    return isIndexed && expression.contains("/")
-        ? Optional.of("may depend on the session's div_precision_increment")
-        : Optional.empty();
+
+    /** Returns the clause for a row with an irregular date in one of the date columns. */
+    String describeIrregularDate() {
+      return subject + " depends on the session's sql_mode for a row with a zero or invalid date";
+    }
+
+    /** Returns an SQL condition for the rows with an irregular date in one of the date columns. */
+    String irregularDateCondition() {
+      return dateColumns.stream()
+          .map(
+              column ->
+                  (" OR YEAR(%1$s) * MONTH(%1$s) * DAYOFMONTH(%1$s) = 0"
+                          + " OR DAYOFMONTH(%1$s) > DAYOFMONTH(LAST_DAY(CONCAT(LEFT(%1$s, 8), '01')))")
+                      .formatted(SqlQuoting.identifier(column.name())))
+          .collect(Collectors.joining("", "(FALSE", ")"));
+    }
   }
 
-  /**
-   * Returns true if in doubt. Servers may omit the quotes around a plain name, and MySQL escapes or
-   * garbles other names. A function, a string or a step of a JSON path is not a column.
-   */
-  private static boolean mayReferTo(String expression, String column) {
-    return !column.matches("\\w+")
-        || Pattern.compile("(?i)(?<![\\w.'])" + column + "(?![\\w(])").matcher(expression).find();
+  private ComputedValues() {}
+
+  /** Omits virtual columns that no index uses, because their values are never written. */
+  static List<Value> of(TableDefinition table, boolean isMariaDb) {
+    List<Value> values = new ArrayList<>();
+    for (Column column : table.columns()) {
+      boolean isStored = column.storage() == Storage.STORED;
+      if (isStored || (column.storage() == Storage.VIRTUAL && table.isIndexed(column))) {
+        var dependence = new SessionDependence(table, isMariaDb);
+        dependence.addGeneratedColumn(column);
+        values.add(toValue("the generated column", column.name(), table, isStored, dependence));
+      }
+    }
+    for (IndexPart part : table.indexParts()) {
+      var dependence = new SessionDependence(table, isMariaDb);
+      if (!part.expression().isEmpty()) {
+        dependence.addIndexExpression(part.expression());
+      } else if (part.type().equals("HASH")) {
+        table.columns().stream()
+            .filter(column -> column.name().equalsIgnoreCase(part.column()))
+            .forEach(dependence::addHashedColumn);
+      } else {
+        continue;
+      }
+      values.add(toValue("the index", part.index(), table, false, dependence));
+    }
+    return values;
+  }
+
+  private static Value toValue(
+      String object,
+      String name,
+      TableDefinition table,
+      boolean isStored,
+      SessionDependence dependence) {
+    return new Value(
+        "%s %s of %s"
+            .formatted(object, PlainText.sanitizeLine(name, MAX_NAME_LENGTH), table.name()),
+        isStored,
+        dependence.reasons(),
+        dependence.dateColumns());
+  }
+
+  /** Returns whether the text has the form 2027-01-31, and every {@code sql_mode} accepts it. */
+  static boolean isRegularDate(String text) {
+    try {
+      return LocalDate.parse(text).getYear() > 0;
+    } catch (DateTimeParseException e) {
+      return false;
+    }
   }
 }

@@ -73,6 +73,7 @@ final class RevertAnalysis {
   private final boolean hasRevertRecord;
 
   private final Map<TableName, TableDefinition> changedTables = new HashMap<>();
+  private final Map<TableName, RevertSafety.RowCheck> rowChecks = new HashMap<>();
   private final Set<String> sampleQueries = new LinkedHashSet<>();
   private Optional<RevertRefusal> refusal = Optional.empty();
   private Optional<Transaction> firstTransaction = Optional.empty();
@@ -233,8 +234,10 @@ final class RevertAnalysis {
       return;
     }
     hasUncommittedRows = true;
+    var rowCheck = rowChecks.computeIfAbsent(table.name(), _ -> safety.rowCheckFor(table));
     for (RowEventReader rows = reader.readRows(event); rows.hasNext(); ) {
       RowChange change = rows.next();
+      rowCheck.require(change);
       if (foreignKeys.mayHaveCascaded(change, table)) {
         throw new RevertRefusedException(
             Kind.FOREIGN_KEY_ACTION,

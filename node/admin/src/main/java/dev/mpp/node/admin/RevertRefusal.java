@@ -25,6 +25,8 @@ public record RevertRefusal(Kind kind, String reason) {
     /** A transaction that stays may depend on the errant ones. */
     LATER_TRANSACTION,
     /** The revert was rolled back, because it did not restore the logged rows. */
-    ROWS_DIFFER
+    ROWS_DIFFER,
+    /** The revert was rolled back, because the server rejected every attempt alike. */
+    SERVER_ERROR
   }
 }

@@ -3,14 +3,16 @@ package dev.mpp.node.admin;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.admin.RevertRefusal.Kind;
 import dev.mpp.node.admin.TableDefinition.Column;
-import dev.mpp.node.admin.TableDefinition.IndexPart;
 import dev.mpp.node.admin.TableDefinition.Storage;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -18,7 +20,7 @@ import java.util.Set;
  * The list of table kinds, column features and server settings with which undoing a row event is
  * known to restore the earlier state. Everything else is refused. The answers need no errant
  * transaction, so a check can ask before any failover. {@link EventType} lists the events, {@link
- * ValueKind} the column types, and {@link ComputedValues} the functions. Methods block and change
+ * ValueKind} the column types, and {@link ComputedValues} the expressions. Methods block and change
  * nothing. Confined to one thread.
  */
 public final class RevertSafety {
@@ -26,6 +28,13 @@ public final class RevertSafety {
       Set.of("BASE TABLE", TableDefinition.SYSTEM_VERSIONED);
   private static final Set<String> INDEX_TYPES = Set.of("BTREE", "HASH", "FULLTEXT", "SPATIAL");
   private static final int MAX_NAME_LENGTH = 140;
+
+  /**
+   * The comparison before the commit sees stored values, unlike index entries. They are refused in
+   * advance only where a difference is likely.
+   */
+  private static final Set<SessionSetting> UNSAFE_FOR_STORED_VALUES =
+      Set.of(SessionSetting.UNKNOWN, SessionSetting.TIME_ZONE, SessionSetting.CURRENT_DATE);
 
   private static final String TRIGGERS_QUERY =
       "SELECT 1 FROM information_schema.TRIGGERS"
@@ -139,52 +148,53 @@ public final class RevertSafety {
   }
 
   /**
-   * The rules apply to whole tables, so they also cover a column that depends on another generated
-   * column. Partitioning needs no rule, because both flavors reject a partitioning expression that
-   * depends on the session.
+   * Each client can choose its settings, so those of the server do not matter. Partitioning needs
+   * no rule, because both flavors reject a partitioning expression that depends on the session.
    */
-  private static Optional<RevertRefusal> checkComputedValues(TableDefinition table) {
-    boolean hasComputedIndex =
-        table.hiddenColumnCount() > 0
-            || table.columns().stream()
-                .anyMatch(c -> c.storage() == Storage.VIRTUAL && table.isIndexed(c));
-    if (!hasComputedIndex
-        && table.columns().stream().noneMatch(c -> c.storage() == Storage.STORED)) {
-      return Optional.empty(); // No computed value is ever written.
+  private Optional<RevertRefusal> checkComputedValues(TableDefinition table) {
+    return ComputedValues.of(table, server.isMariaDb()).stream()
+        .flatMap(
+            value ->
+                value
+                    .describeDependenceOn(
+                        value.isStored() ? UNSAFE_FOR_STORED_VALUES : value.settings())
+                    .stream())
+        .findFirst()
+        .map(RevertSafety::refuseComputed);
+  }
+
+  /** Returns the check that the rows of a table must pass after {@link #checkTable}. */
+  RowCheck rowCheckFor(TableDefinition table) {
+    Map<Integer, String> risks = new HashMap<>();
+    for (ComputedValues.Value value : ComputedValues.of(table, server.isMariaDb())) {
+      for (Column column : value.isStored() ? List.<Column>of() : value.dateColumns()) {
+        risks.putIfAbsent(table.columns().indexOf(column), value.describeIrregularDate());
+      }
     }
-    List<String> timestamps =
-        table.columns().stream()
-            .filter(c -> c.type().equals("timestamp"))
-            .map(Column::name)
-            .toList();
-    var rules = new ComputedValues(timestamps, hasComputedIndex);
-    for (Column column : table.columns()) {
-      if (column.storage() == Storage.STORED || column.storage() == Storage.VIRTUAL) {
-        Optional<String> risk =
-            rules.findRisk(column.expression(), timestamps.contains(column.name()));
-        if (risk.isPresent()) {
-          return refuseComputed("the generated column", column.name(), table, risk.get());
+    return new RowCheck(risks);
+  }
+
+  /**
+   * Finds the rows whose index entries depend on the session only because of their values.
+   *
+   * @param risks by the position of a date column, why an irregular date cannot be reverted
+   */
+  record RowCheck(Map<Integer, String> risks) {
+    void require(RowChange change) throws IOException {
+      for (Map.Entry<Integer, String> risk : risks.entrySet()) {
+        for (RowChange.Image row : change.images()) {
+          if (row.value(risk.getKey()) instanceof String literal
+              && !ComputedValues.isRegularDate(literal.split("[' ]", -1)[1])) {
+            throw new RevertRefusedException(refuseComputed(risk.getValue()));
+          }
         }
       }
     }
-    for (IndexPart part : table.indexParts()) {
-      // A hash is computed from the text of its columns.
-      Optional<String> risk =
-          rules.findRisk(
-              part.expression(), part.type().equals("HASH") && timestamps.contains(part.column()));
-      if (risk.isPresent()) {
-        return refuseComputed("the index", part.index(), table, risk.get());
-      }
-    }
-    return Optional.empty();
   }
 
-  private static Optional<RevertRefusal> refuseComputed(
-      String object, String name, TableDefinition table, String risk) {
-    return refuse(
-        Kind.COMPUTED_VALUE,
-        "%s %s of %s %s, so a revert could compute other values"
-            .formatted(object, display(name), table.name(), risk));
+  private static RevertRefusal refuseComputed(String risk) {
+    return new RevertRefusal(
+        Kind.COMPUTED_VALUE, risk + ", so a revert could compute other values");
   }
 
   private boolean mayRunTriggers(TableName table) throws SQLException {

@@ -11,6 +11,7 @@ import dev.mpp.node.mysql.server.MaintenanceAllowance;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerCallException;
 import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.ServerErrorText;
 import dev.mpp.node.mysql.sql.StreamedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +21,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -50,6 +54,15 @@ final class RowReverter {
   private static final Set<Integer> ROW_ERRORS =
       Set.of(1022, 1032, 1048, 1062, 1169, 1216, 1217, 1451, 1452, 1586, 3819, 4025);
 
+  /**
+   * Errors that describe the state of the server instead of the rows, and end without a reseed: a
+   * lack of disk space or memory, a lock wait, a deadlock, or a killed statement.
+   */
+  private static final Set<Integer> TRANSIENT_ERRORS =
+      Set.of(1021, 1037, 1041, 1114, 1205, 1213, 1317, 1969, 3024);
+
+  private static final int ATTEMPTS_PER_ERROR = 3;
+
   /** Set explicitly, because an error without a code is treated as a broken connection. */
   private static final int ER_UNKNOWN_ERROR = 1105;
 
@@ -60,6 +73,9 @@ final class RowReverter {
 
   /** When the transaction began or last undid rows; monotonic. */
   private long progressNanos;
+
+  /** The table on which a statement of the current attempt has failed, before any commit. */
+  private Optional<TableName> rejectedTable = Optional.empty();
 
   /**
    * @param analysis has filled the spool without a refusal
@@ -73,28 +89,52 @@ final class RowReverter {
   }
 
   /**
-   * Reverts all rows or none. Replication must be stopped.
+   * Reverts all rows or none. Replication must be stopped. An attempt that the server rejects is
+   * repeated, and the same error in three attempts is a refusal.
    *
    * @throws RevertRefusedException if the transaction was rolled back, and would be again
    */
   void revert(ErrantGtidSet errant) throws IOException, SQLException {
     server.connection().setNetworkTimeout(Runnable::run, (int) STATEMENT_TIMEOUT.toMillis());
     var check = new RevertedRowCheck(server.connection(), analysis.changedTables(), limits);
-    try {
-      server.runMaintenance(setupSql(), connection -> runTransaction(connection, errant, check));
-    } catch (SQLException e) {
-      for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-        if (cause instanceof RevertRefusedException refused) {
-          throw refused;
+    Map<Integer, Integer> attemptsByError = new HashMap<>();
+    while (true) {
+      rejectedTable = Optional.empty();
+      try {
+        server.runMaintenance(setupSql(), connection -> runTransaction(connection, errant, check));
+        return;
+      } catch (SQLException e) {
+        if (rejectedTable.isEmpty() || !isCausedByRows(e)) {
+          throw describeFailure(e);
+        }
+        if (attemptsByError.merge(e.getErrorCode(), 1, Integer::sum) == ATTEMPTS_PER_ERROR) {
+          throw new RevertRefusedException(
+              Kind.SERVER_ERROR,
+              "three attempts to undo changes of %s failed with %s"
+                  .formatted(rejectedTable.get(), ServerErrorText.describe(e.getErrorCode())));
         }
       }
-      String advice = RevokedPrivilegeAdvice.describeFor(server, e);
-      throw new IOException(
-          "nothing was reverted: "
-              + e.getMessage()
-              + (advice.isEmpty() ? "; if this persists, add --reseed" : advice),
-          e);
     }
+  }
+
+  private static boolean isCausedByRows(SQLException e) {
+    return ServerCallException.of(e).kind() == ServerCallException.Kind.SQL
+        && !TRANSIENT_ERRORS.contains(e.getErrorCode())
+        && !ServerError.DENIED.matches(e);
+  }
+
+  private IOException describeFailure(SQLException e) {
+    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+      if (cause instanceof RevertRefusedException refused) {
+        return refused;
+      }
+    }
+    String advice = RevokedPrivilegeAdvice.describeFor(server, e);
+    return new IOException(
+        "nothing was reverted: "
+            + e.getMessage()
+            + (advice.isEmpty() ? "; if this persists, add --reseed" : advice),
+        e);
   }
 
   private String setupSql() {
@@ -132,6 +172,9 @@ final class RowReverter {
       boolean fenced =
           ServerError.READ_ONLY.matches(e)
               || ServerCallException.of(e).kind() == ServerCallException.Kind.LOST;
+      if (fenced) {
+        rejectedTable = Optional.empty();
+      }
       if (fenced
           && !server.isMariaDb()
           && System.nanoTime() - progressNanos > NEAR_MAINTENANCE_LIMIT.toNanos()) {
@@ -194,6 +237,8 @@ final class RowReverter {
       throws IOException, SQLException {
     try {
       StreamedRows.applyEvents(connection, Base64.getEncoder().encode(buildInverseEvents(batch)));
+      progressNanos = System.nanoTime();
+      check.verify(batch);
     } catch (SQLException e) {
       if (ROW_ERRORS.contains(e.getErrorCode())) {
         throw new RevertRefusedException(
@@ -201,10 +246,9 @@ final class RowReverter {
             "the rows of %s do not match its binary log: %s"
                 .formatted(batch.getFirst().table(), e.getMessage()));
       }
+      rejectedTable = Optional.of(batch.getFirst().table());
       throw e;
     }
-    progressNanos = System.nanoTime();
-    check.verify(batch);
   }
 
   /** Returns one statement in the binary log's format: a table map and the inverse row events. */

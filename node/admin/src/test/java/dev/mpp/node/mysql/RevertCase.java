@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Tables, settings and transactions that are generated from a seed. */
 final class RevertCase {
@@ -96,6 +97,44 @@ final class RevertCase {
   private static final Type VECTOR =
       Type.plain("VECTOR(2)", "x'0000000000000000'", "x'0000803f000000c0'", "x'cdcccc3d20202020'");
 
+  /** Undoes {@link #serverSettings}. */
+  static final String DEFAULT_SERVER_SETTINGS =
+      "SET GLOBAL time_zone = DEFAULT, GLOBAL sql_mode = DEFAULT";
+
+  private static final String DDL_SETTINGS =
+      "SET sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+00:00'";
+
+  private static final List<String> TIME_ZONES = List.of("+00:00", "+05:30", "-08:00");
+
+  /** The columns that {@link #SESSION_DEPENDENT} uses. */
+  private static final String INPUTS =
+      "ts TIMESTAMP NOT NULL DEFAULT '2020-01-01 01:00:00', txt VARCHAR(40) DEFAULT %s,"
+          + " dt DATETIME(1) DEFAULT %s, pad CHAR(8) DEFAULT 'a'";
+
+  private static final List<String> DATES =
+      List.of("'2020-01-05 23:59:59.6'", "'2020-00-10'", "'0000-00-00'", "'2020-02-31'");
+
+  /** Types and expressions that both flavors accept for a stored or an indexed column. */
+  private static final List<String> SESSION_DEPENDENT =
+      List.of(
+          "DATE AS (DATE(ts))",
+          "DECIMAL(30,20) AS (n / 7)",
+          "DATE AS (CAST(txt AS DATE))",
+          "DATE AS (txt)",
+          "INT AS (DAYOFMONTH(DATE(txt)))",
+          "DATE AS (DATE(dt))",
+          "DATE AS (IF(n, DATE(dt), NULL))",
+          "INT AS (YEAR(dt))",
+          "VARCHAR(8) AS (RTRIM(pad))");
+
+  /** MariaDB rejects these. */
+  private static final List<String> MYSQL_SESSION_DEPENDENT =
+      List.of(
+          "DATETIME AS (dt)",
+          "INT AS (HOUR(txt))",
+          "VARCHAR(9) AS (CONCAT(pad, 'x'))",
+          "INT AS (CONCAT('a', n, '\\\\') LIKE CONCAT('a', n, '\\\\\\\\'))");
+
   /** What the server under test supports. */
   record Features(
       boolean mariaDb, boolean hasVectors, boolean hasGtidTags, boolean omitsGeneratedColumns) {
@@ -111,6 +150,9 @@ final class RevertCase {
     }
   }
 
+  /** Sets the global time zone and {@code sql_mode}. Every server runs it before the setup. */
+  final String serverSettings;
+
   /** Creates the tables and their first rows. */
   final List<String> setup = new ArrayList<>();
 
@@ -123,13 +165,20 @@ final class RevertCase {
   private final SplittableRandom random;
   private final Features features;
   private final boolean mariaDb;
+  private final String serverTimeZone;
+  private final String serverSqlMode;
   private final List<List<Type>> tables = new ArrayList<>();
 
   RevertCase(long seed, Features features) {
     this.random = new SplittableRandom(seed);
     this.features = features;
     this.mariaDb = features.mariaDb();
-    setup.add("SET sql_mode = ''");
+    this.serverTimeZone = pick(TIME_ZONES);
+    this.serverSqlMode = pickSqlMode();
+    this.serverSettings =
+        "SET GLOBAL time_zone = '%s', GLOBAL sql_mode = '%s'"
+            .formatted(serverTimeZone, serverSqlMode);
+    setup.add(DDL_SETTINGS);
     setup.add("CREATE TABLE marker (v INT PRIMARY KEY)");
     if (mariaDb) {
       setup.add("CREATE SEQUENCE numbers NOCACHE");
@@ -142,6 +191,35 @@ final class RevertCase {
     for (int i = random.nextInt(1, 6); i > 0; i--) {
       addTransaction();
     }
+  }
+
+  private String pickSqlMode() {
+    return Stream.of(
+            "STRICT_TRANS_TABLES",
+            "NO_ZERO_DATE",
+            "NO_ZERO_IN_DATE",
+            "ALLOW_INVALID_DATES",
+            "PAD_CHAR_TO_FULL_LENGTH",
+            "NO_UNSIGNED_SUBTRACTION",
+            "NO_BACKSLASH_ESCAPES",
+            mariaDb ? "TIME_ROUND_FRACTIONAL" : "TIME_TRUNCATE_FRACTIONAL")
+        .filter(_ -> oneIn(4))
+        .collect(Collectors.joining(","));
+  }
+
+  /** Half of the clients keep the server's value of each setting. */
+  private String pickClientSettings() {
+    return "SET sql_mode = '%s', time_zone = '%s'"
+        .formatted(
+            oneIn(2) ? serverSqlMode : pickSqlMode(), oneIn(2) ? serverTimeZone : pick(TIME_ZONES));
+  }
+
+  private String pickSessionDependentColumn() {
+    return "%s, g %s %s"
+        .formatted(
+            INPUTS.formatted(pick(DATES), pick(DATES)),
+            pick(!mariaDb && oneIn(3) ? MYSQL_SESSION_DEPENDENT : SESSION_DEPENDENT),
+            pick(List.of("STORED", "STORED, KEY (g)", "VIRTUAL, KEY (g)", "VIRTUAL, KEY (g)")));
   }
 
   private void addTable() {
@@ -176,15 +254,8 @@ final class RevertCase {
                   "g TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6)",
                   "g VARCHAR(9) DEFAULT 'word', KEY (g, n)",
                   mariaDb ? "g BLOB, UNIQUE (g)" : "KEY ((n + 1))")));
-    } else if (risk(12, Kind.COMPUTED_VALUE, Kind.ROWS_DIFFER)) {
-      parts.add(
-          "ts TIMESTAMP NOT NULL DEFAULT '2020-01-01 01:00:00', "
-              + pick(
-                  List.of(
-                      "g DATE AS (DATE(ts)) STORED",
-                      "g DATE AS (DATE(ts)) VIRTUAL, KEY (g)",
-                      "g DECIMAL(30,20) AS (n / 7) STORED",
-                      "g DECIMAL(30,20) AS (n / 7) VIRTUAL, KEY (g)")));
+    } else if (risk(4, Kind.COMPUTED_VALUE, Kind.ROWS_DIFFER, Kind.SERVER_ERROR)) {
+      parts.add(pickSessionDependentColumn());
     }
     if (features.omitsGeneratedColumns()
         && parts.stream().anyMatch(part -> part.matches(".*( AS \\(|g BLOB, UNIQUE).*"))) {
@@ -215,7 +286,7 @@ final class RevertCase {
                 myIsam ? " ENGINE = MyISAM" : "",
                 versioned ? " WITH SYSTEM VERSIONING" : "",
                 partitioned ? " PARTITION BY KEY (id) PARTITIONS 3" : ""));
-    setup.add(insert("INSERT IGNORE", table, 8));
+    setup.addAll(List.of(pickClientSettings(), insert("INSERT IGNORE", table, 8), DDL_SETTINGS));
     if (!versioned && oneIn(8)) {
       setup.add("ALTER TABLE t%d ADD late CHAR(4) DEFAULT 'none' AFTER id".formatted(table));
     }
@@ -235,9 +306,7 @@ final class RevertCase {
 
   private void addSettings() {
     errant.add("USE r");
-    errant.add(
-        "SET sql_mode = '', time_zone = '%s', div_precision_increment = %d"
-            .formatted(pick(List.of("+00:00", "+05:30", "-08:00")), pick(List.of(4, 12))));
+    errant.add(pickClientSettings() + ", div_precision_increment = " + pick(List.of(4, 12)));
     errant.add("SET GLOBAL binlog_row_metadata = " + pick(List.of("DEFAULT", "FULL")));
     errant.add("SET GLOBAL binlog_checksum = " + (oneIn(5) ? "NONE" : "CRC32"));
     if (mariaDb) {
@@ -360,6 +429,10 @@ final class RevertCase {
 
   @Override
   public String toString() {
-    return String.join(";\n", setup) + ";\n-- errant:\n" + String.join(";\n", errant);
+    return serverSettings
+        + ";\n"
+        + String.join(";\n", setup)
+        + ";\n-- errant:\n"
+        + String.join(";\n", errant);
   }
 }

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -15,15 +16,19 @@ import dev.mpp.node.admin.TableName;
 import dev.mpp.node.mysql.account.ConnectionSecurity;
 import dev.mpp.node.mysql.binlog.HarmlessErrantTransactions;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -49,11 +54,17 @@ abstract class RevertContract extends RevertTestBase {
   @AfterEach
   void restoreSettings() throws Exception {
     account = ServerProcess.ROOT;
+    setOnBothServers(RevertCase.DEFAULT_SERVER_SETTINGS);
     first.execute(
         "SET GLOBAL max_allowed_packet = DEFAULT"
             + byFlavor(
                 ", GLOBAL log_bin_compress = 0, GLOBAL slave_run_triggers_for_rbr = NO, GLOBAL slave_exec_mode = STRICT, GLOBAL slave_type_conversions = ''",
                 ""));
+  }
+
+  private void setOnBothServers(String settings) throws Exception {
+    first.execute(settings);
+    second.execute(settings);
   }
 
   @Test
@@ -78,6 +89,7 @@ abstract class RevertContract extends RevertTestBase {
     for (int seed = firstSeed; seed < firstSeed + count && failures.size() < 5; seed++) {
       var generated = new RevertCase(seed, features);
       try {
+        setOnBothServers(generated.serverSettings);
         reset(generated.setup);
         write(first, generated.errant, true);
         Path listing = export();
@@ -207,6 +219,68 @@ abstract class RevertContract extends RevertTestBase {
     }
     assertRefused(
         RevertLimits.DEFAULT, Kind.ROWS_DIFFER, "did not restore the earlier rows of `r`.`t`");
+  }
+
+  @Test
+  void refusesIndexOnDateThatIsParsedFromText() throws Exception {
+    reset(
+        List.of(
+            "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(20), g DATE AS (CAST(s AS DATE)) VIRTUAL, KEY (g))"));
+    strand(
+        "SET sql_mode = 'ALLOW_INVALID_DATES'", "INSERT INTO t (id, s) VALUES (1, '2020-02-31')");
+    assertRefused(RevertLimits.DEFAULT, Kind.COMPUTED_VALUE, "depends on the session's sql_mode");
+  }
+
+  @Test
+  void revertsIndexedDayOfDateTimeUnlessRowHasIrregularDate() throws Exception {
+    var setup =
+        List.of(
+            "CREATE TABLE t (id INT PRIMARY KEY, at DATETIME, g DATE AS (DATE(at)) VIRTUAL, KEY (g))");
+    reset(setup);
+    strand("INSERT INTO t (id, at) VALUES (1, '2020-02-29 10:00:00'), (2, NULL)");
+    assertReverted();
+    for (String date : List.of("2020-02-31", "2020-00-10")) {
+      reset(setup);
+      strand(
+          "SET sql_mode = 'ALLOW_INVALID_DATES'",
+          "INSERT INTO t (id, at) VALUES (1, '%s')".formatted(date));
+      assertRefused(RevertLimits.DEFAULT, Kind.COMPUTED_VALUE, "a zero or invalid date");
+    }
+  }
+
+  @Test
+  void refusesAfterSameServerErrorInThreeAttempts() throws Exception {
+    reset(List.of("CREATE TABLE t (id INT PRIMARY KEY, v INT)"));
+    strand("INSERT INTO t VALUES (1, 1)", "SET sql_log_bin = 0", "ALTER TABLE t MODIFY v BIGINT");
+    assertRefused(RevertLimits.DEFAULT, Kind.SERVER_ERROR, "three attempts to undo changes of");
+  }
+
+  @Test
+  void neitherLockWaitNorLostConnectionIsRefusal() throws Exception {
+    reset(List.of("CREATE TABLE t (id INT PRIMARY KEY)"));
+    strand("INSERT INTO t VALUES (1)");
+    try (Connection blocker = first.connectAsRoot()) {
+      Rows.query(blocker, "BEGIN; SELECT * FROM r.t LOCK IN SHARE MODE");
+      first.execute("SET GLOBAL innodb_lock_wait_timeout = 1");
+      IOException failure = assertThrows(IOException.class, () -> revert(RevertLimits.DEFAULT));
+      assertContains(failure.getMessage(), "nothing was reverted: ");
+      first.execute("SET GLOBAL innodb_lock_wait_timeout = DEFAULT");
+
+      var result = new FutureTask<>(() -> revert(RevertLimits.DEFAULT));
+      Thread.startVirtualThread(result);
+      String waiter =
+          "SELECT COALESCE(MAX(ID), 0) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'BINLOG%' AND ID > ";
+      String killed = "0";
+      for (int attempt = 0; attempt < 4; attempt++) {
+        String query = waiter + killed;
+        await("the next attempt waits", () -> !first.queryValue(query).equals("0"));
+        killed = first.queryValue(query);
+        first.execute("KILL " + killed);
+      }
+      Rows.query(blocker, "ROLLBACK");
+      assertEquals(Optional.empty(), result.get());
+    }
+    assertEquals(dump(second), dump(first));
   }
 
   @Test

@@ -201,10 +201,21 @@ abstract class RevertTestBase extends RealServerPairTestBase {
             lines.add(line.toString());
           }
         }
-        lines.add(
-            name
-                + " "
-                + Rows.queryRows(connection, "CHECK TABLE " + name).getLast().get("Msg_text"));
+        String state = Rows.queryRows(connection, "CHECK TABLE " + name).getLast().get("Msg_text");
+        lines.add(name + " " + state);
+        if (state.equals("OK")
+            && Rows.exists(
+                connection,
+                "SHOW INDEX FROM "
+                    + name
+                    + " WHERE Key_name = 'g' AND Column_name = 'g' AND Index_type = 'BTREE'")) {
+          // MySQL's CHECK TABLE only counts the entries.
+          Rows.queryColumn(
+                  connection,
+                  "SELECT COALESCE(HEX(CONCAT(g)), '') FROM %s FORCE INDEX (g) ORDER BY g"
+                      .formatted(name))
+              .forEach(entry -> lines.add(name + " entry " + entry));
+        }
       }
     }
     return lines.stream().sorted().toList();

@@ -26,6 +26,16 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <!-- SeedCommand recognizes the script by its content. -->
+        <directory>../../deploy/dist</directory>
+        <targetPath>dev/mpp/node/admin</targetPath>
+        <includes>
+          <include>mpp-seed-ssh</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <!-- The procedures must stay independent of Raft, the HTTP server and the command line. -->

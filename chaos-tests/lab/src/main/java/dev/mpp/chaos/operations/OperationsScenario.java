@@ -193,7 +193,7 @@ final class OperationsScenario implements AutoCloseable {
                 .flavor()
                 .pick(
                     "SHOW TABLES FROM demo LIKE 'archive'",
-                    "SELECT 1 FROM performance_schema.clone_status WHERE STATE = 'In Progress'"))
+                    "SELECT 1 FROM performance_schema.clone_status WHERE STATE = 'In Progress' AND DESTINATION = 'LOCAL INSTANCE'"))
         .isPresent();
   }
 

@@ -82,7 +82,7 @@ final class CopyPrograms implements AutoCloseable {
    * @param name the pipeline's name in error messages
    * @throws IOException if a program fails, the time is up or the monitor cancels the copy
    */
-  void run(String name, DonorMonitor monitor, ProcessBuilder... pipeline) throws IOException {
+  void run(String name, Monitor monitor, ProcessBuilder... pipeline) throws IOException {
     prepare(pipeline);
     List<Process> running = ProcessBuilder.startPipeline(List.of(pipeline));
     registerWithCleaner(running);
@@ -91,6 +91,11 @@ final class CopyPrograms implements AutoCloseable {
       awaitSuccess(name, monitor, process);
     }
     registerWithCleaner(List.of());
+  }
+
+  /** Can end the programs early. */
+  interface Monitor {
+    void requireNotCancelled() throws IOException;
   }
 
   /** Converts the output of one program to the inputs of others. */
@@ -158,7 +163,7 @@ final class CopyPrograms implements AutoCloseable {
     }
   }
 
-  private void awaitSuccess(String name, DonorMonitor monitor, Process process) throws IOException {
+  private void awaitSuccess(String name, Monitor monitor, Process process) throws IOException {
     try {
       do {
         monitor.requireNotCancelled();

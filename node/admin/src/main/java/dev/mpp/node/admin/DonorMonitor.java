@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * be inconsistent or blocks the application. Cancelling kills the copy's sessions on the donor,
  * which releases their locks even if the network to the recipient is stalled. Thread-safe.
  */
-final class DonorMonitor implements AutoCloseable {
+final class DonorMonitor implements CopyPrograms.Monitor, AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration MAX_STALL = Duration.ofSeconds(2);
 
@@ -62,7 +62,8 @@ final class DonorMonitor implements AutoCloseable {
   }
 
   /** Throws the reason if a poll has cancelled the copy. Does not block. */
-  void requireNotCancelled() throws IOException {
+  @Override
+  public void requireNotCancelled() throws IOException {
     IOException reason = cancellation;
     if (reason != null) {
       throw new IOException(reason.getMessage(), reason);

@@ -92,7 +92,8 @@ public final class Reseed {
     /** Like {@link ServerReseeder#checkPreconditions}, for the selected copy method. */
     public void checkPreconditions(ServerSession session) throws IOException {
       if (options.seedCommand().isPresent()) {
-        new PhysicalCopy(reseeder, options.seedCommand().get()).checkPreconditions(session);
+        new PhysicalCopy(reseeder, options.seedCommand().get())
+            .checkPreconditions(session, options.copyTimeout());
       } else {
         reseeder = reseeder.checkPreconditions(session);
       }
@@ -136,6 +137,12 @@ public final class Reseed {
               recipient, reseeder.donor(), active.address(), method, options.isStrict())
           .describe(view, others, estimate)
           .forEach(supervisor::report);
+      if (method == CopyMethod.PHYSICAL
+          && !new SeedCommand(options.seedCommand().orElseThrow()).hasCheckMode()) {
+        supervisor.report(
+            "MPP cannot check the seed command, because it is not a plain call of this version's"
+                + " mpp-seed-ssh. If it fails, the server stays out of service until a copy succeeds");
+      }
     }
 
     /**

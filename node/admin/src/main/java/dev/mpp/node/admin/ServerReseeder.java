@@ -111,6 +111,7 @@ public record ServerReseeder(
       boolean encrypted = requireTls && donorSession.offersTls();
       checkClonePreconditions(recipient, donorSession);
       new CopyCompleteness(this, CopyMethod.CLONE).checkBeforeErase();
+      CloneRehearsal.run(withRequireTls(encrypted));
       return withRequireTls(encrypted);
     }
   }
@@ -169,6 +170,7 @@ public record ServerReseeder(
       new LogicalCopy(this).run(timeout, beforeErase);
       return "was reseeded from " + donor;
     }
+    CloneRehearsal.run(this);
     beforeErase.run();
     dropUnreadableTables();
     return cloneWithRetries(timeout);

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mpp.node.admin.ServerReseeder;
 import dev.mpp.node.admin.ServerReseederBuilder;
@@ -102,6 +103,36 @@ class CloneCompletenessIT extends RealServerTestBase {
     reseeder.awaitReadOnly(COPY_TIMEOUT).close();
     assertEquals(1, recipient.countRows("app.late"));
     assertEquals(1, recipient.countRows("app.merged"));
+  }
+
+  @Test
+  void refusesWhatCloneWouldRejectBeforeTouchingTheRecipient() throws Exception {
+    donor.execute("SET GLOBAL character_set_server = latin2");
+    assertRefusedEarly("character_set_server");
+    donor.execute("SET GLOBAL character_set_server = DEFAULT");
+    recipient.execute("SET GLOBAL max_allowed_packet = 1048576");
+    assertRefusedEarly("max_allowed_packet");
+    recipient.execute("SET GLOBAL max_allowed_packet = DEFAULT");
+
+    checkPreconditions(ServerProcess.ROOT);
+    assertEquals("", recipient.queryValue("SELECT COALESCE(@@clone_valid_donor_list, '')"));
+    assertEquals(3, recipient.countRows("app.locks"));
+  }
+
+  /** Both the first checks and those after a prompt must refuse. */
+  private void assertRefusedEarly(String reason) throws Exception {
+    try (ServerSession session = recipient.openAdminSession()) {
+      ServerReseeder reseeder = createReseeder(ServerProcess.ROOT);
+      Runnable takeOut = () -> fail("the recipient was taken out of service");
+      assertContains(
+          assertThrows(IOException.class, () -> reseeder.reseed(session, COPY_TIMEOUT, takeOut))
+              .getMessage(),
+          "nothing was erased",
+          reason);
+      assertContains(
+          assertThrows(IOException.class, () -> reseeder.checkPreconditions(session)).getMessage(),
+          reason);
+    }
   }
 
   private void addTables() {

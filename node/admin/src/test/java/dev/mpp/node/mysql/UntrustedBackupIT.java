@@ -102,7 +102,8 @@ final class UntrustedBackupIT {
         cd %s
         pid=$(cat main-pid)
         case $1 in
-          show) echo $pid ;;
+          show) case $2 in *=MainPID) echo $pid ;; *=LoadState) echo loaded ;; esac ;;
+          reset-failed) ;;
           is-active) [ $pid != 0 ] ;;
           *) echo "$*" >>unit-commands
              if [ "$*" = 'stop mariadb@b' ]; then kill -9 $pid; while kill -0 $pid; do sleep 0.1; done; fi ;;
@@ -144,6 +145,62 @@ final class UntrustedBackupIT {
     seed(0, "--stop", "systemctl stop mariadb@b");
     assertEquals("stop mariadb@b\nstart mariadb@b\n", read("unit-commands"));
     assertEquals(List.of("nobody"), read("users").lines().distinct().toList());
+    assertRecipientHasDonorRows();
+  }
+
+  /** The programs that replace the files each try to start the server first. */
+  @Test
+  void serverCannotStartWhileFilesAreReplaced() throws Exception {
+    shell(dir, "rm -r recipient; cp -a %s/installed recipient".formatted(shared));
+    TestProcesses.write(
+        dir.resolve("bin/mv"),
+        """
+        #!/bin/sh
+        case "$*" in *mysql*|*ibdata1|*aria_log_control)
+          mariadbd %s --datadir=$PWD --bootstrap </dev/null >/dev/null 2>&1 && result=started || result=failed
+          echo $result >>%s/public/starts
+        esac
+        PATH=${PATH#*:} exec mv "$@"
+        """
+            .formatted(SERVER_OPTIONS, dir),
+        "rwxr-xr-x");
+    seed(0);
+    assertEquals(List.of("failed"), read("public/starts").lines().distinct().toList());
+    assertRecipientHasDonorRows();
+  }
+
+  @Test
+  void copiesAgainAfterInterruptedReplacement() throws Exception {
+    TestProcesses.write(dir.resolve("bin/mv"), "#!/bin/sh\nexit 1", "rwxr-xr-x");
+    seed(1);
+    assertTrue(Files.isSymbolicLink(dir.resolve("recipient/ibdata1")));
+    Files.delete(dir.resolve("bin/mv"));
+    seed(0);
+    assertRecipientHasDonorRows();
+  }
+
+  @Test
+  void checkChangesNothingAndFindsMissingPrerequisites() throws Exception {
+    shell(dir, "install -d -o nobody recipient/.mpp-seed");
+    seed(0, "--check");
+    assertEquals(".mpp-seed\naria_log_control\n", shell(dir, "LC_ALL=C ls -A recipient"));
+    assertFalse(exists("unit-commands"));
+
+    TestProcesses.write(dir.resolve("bin/df"), "#!/bin/sh\necho 2048", "rwxr-xr-x");
+    assertContains(seed(1, "--check"), "but 2 MiB are free");
+    TestProcesses.write(
+        dir.resolve("bin/mariadb-backup"), "#!/bin/sh\necho server 10.5.9-MariaDB", "rwxr-xr-x");
+    assertContains(seed(1, "--check"), "mariadb-backup on", "does not belong to MariaDB");
+    Files.delete(dir.resolve("bin/mariadb-backup"));
+
+    shell(
+        shared,
+        "mariadb --no-defaults -S donor/sock -e 'CREATE USER weak@localhost; GRANT RELOAD, PROCESS ON *.* TO weak@localhost'");
+    environment.put("MPP_SEED_USER", "weak");
+    assertContains(seed(1, "--check"), "needs BINLOG MONITOR ON *.* for weak@localhost");
+  }
+
+  private void assertRecipientHasDonorRows() throws Exception {
     startServer(dir.resolve("recipient"), 2);
     assertEquals(
         "42\n", shell(dir, "mariadb --no-defaults -S recipient/sock -NBe 'SELECT v FROM shop.t'"));
@@ -270,7 +327,7 @@ final class UntrustedBackupIT {
     Map<String, String> variables = script.environment();
     variables.putAll(environment);
     variables.merge("PATH", dir + "/bin", (path, bin) -> bin + ":" + path);
-    variables.put("MPP_SEED_USER", "root");
+    variables.putIfAbsent("MPP_SEED_USER", "root");
     variables.put("MPP_SEED_PASSWORD_FILE", dir + "/password");
     variables.put("MPP_SEED_POSITION_FILE", dir + "/position");
     return TestProcesses.runForOutput(expectedExitCode, script);

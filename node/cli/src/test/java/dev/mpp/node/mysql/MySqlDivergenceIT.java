@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -113,7 +114,9 @@ class MySqlDivergenceIT extends DivergenceContract {
     first.execute(prepareXaSql("'half'", "app.t (v) VALUES (5)"));
     second.execute(
         "DO WAIT_FOR_EXECUTED_GTID_SET('" + first.queryValue("SELECT @@gtid_executed") + "', 30)");
-    first.execute("SET GLOBAL max_allowed_packet = 1048576"); // CLONE needs 2 MB
+    // CLONE needs 2 MB. The change comes after the last check.
+    Runnable breakClone =
+        () -> assertDoesNotThrow(() -> first.execute("SET GLOBAL max_allowed_packet = 1048576"));
     var reseeder =
         ServerReseederBuilder.builder()
             .server(second.address())
@@ -125,7 +128,7 @@ class MySqlDivergenceIT extends DivergenceContract {
             .build();
     assertThrows(
         IOException.class,
-        () -> reseeder.reseed(closeLater(second.openAdminSession()), DEFAULT_TIMEOUT, () -> {}));
+        () -> reseeder.reseed(closeLater(second.openAdminSession()), DEFAULT_TIMEOUT, breakClone));
     assertEquals(List.of(), second.queryRows("XA RECOVER"));
     assertNotEquals(
         "", secondManaged.executedGtids().formatMissingFrom(firstManaged.executedGtids()));

@@ -12,6 +12,8 @@ source "$scripts/prerequisites.sh"
 source "$scripts/package-test/system.sh"
 # shellcheck source=scripts/package-test/checks.sh
 source "$scripts/package-test/checks.sh"
+# shellcheck source=scripts/package-test/socket-activation.sh
+source "$scripts/package-test/socket-activation.sh"
 
 admin=(--admin root --admin-password-file /root/.mysql-root)
 usage='Usage: scripts/try-package.sh SUITE PACKAGE.deb [NEWER.deb]
@@ -178,7 +180,9 @@ test_package_lifecycle() {
   rm -r "$root"/etc/mpp-* "$root"/etc/systemd/system/{mpp-*.service,db1.service.d}
   check "the node exits cleanly" has_unit_property Result success
   check "the node distinguishes a stop from a restart" prints "systemd is stopping the unit" inside journalctl -u mpp
+  check "MariaDB's disabled socket is active" start_disabled_socket
   check "the package installs over a stopped node" inside dpkg -i /root/newer.deb
+  check "the upgrade has stopped that socket" exits_with 3 inside systemctl is-active mariadb.socket
   check "the node stays stopped" has_unit_property ActiveState inactive
   check "unused snapshots are deleted" test "$(find "$root"/usr/lib/mpp/snapshots/* -prune | wc -l)" = 2
   check "the package is removed" inside dpkg --remove mpp
@@ -262,6 +266,7 @@ else
 fi
 
 test_installation
+test_socket_activation
 test_adoption
 test_local_access
 test_upgrade

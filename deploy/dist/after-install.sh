@@ -39,6 +39,18 @@ delete_unused_snapshots() {
   done
 }
 
+# mpp config install of 0.2 disabled the socket only from the next boot. Stopping it leaves the server running. The
+# other cases need that command's checks.
+stop_disabled_database_socket() {
+  if [ "$(systemctl is-enabled mariadb.socket 2>/dev/null)" = disabled ] && ! systemctl -q is-active mariadb-extra.socket &&
+    ! systemctl show -p RequiredBy,BoundBy,ConsistsOf,PropagatesStopTo mariadb.socket | grep -q '=.'; then
+    systemctl stop mariadb.socket || true
+  fi
+  if systemctl -q is-active mariadb.socket mariadb-extra.socket; then
+    echo "mpp: MariaDB's socket activation delays a failover. After the upgrade, run: mpp config install" >&2
+  fi
+}
+
 getent group mpp >/dev/null || groupadd --system mpp
 getent passwd mpp >/dev/null ||
   useradd --system --gid mpp --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
@@ -52,6 +64,7 @@ activate_new_snapshot
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
+[ "${1:-}" != upgrade ] || stop_disabled_database_socket
 if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp.service; then
   # The site keeps its lease only if the new process starts, so validate the configuration and data first.
   if run_as_node /usr/bin/mpp config check --restart --config /etc/mpp/mpp.yml >/dev/null; then

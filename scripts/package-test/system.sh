@@ -73,10 +73,10 @@ boot_system() {
   until_true 60 grep -qx systemd "/proc/$init/comm" || fail "systemd did not start:" "$(<"$work/boot.log")"
 }
 
-# start_system SUITE CACHE: boots a new system in which rpm and MariaDB are installed. MariaDB does not start.
+# start_system SUITE CACHE: boots a new system with rpm, MariaDB and mariadb-backup. MariaDB does not start.
 start_system() {
-  create_system "$1" "$2/$1-rpm" rpm
-  rm -f "$root"/etc/systemd/system/*.wants/mariadb.{service,socket}
+  create_system "$1" "$2/$1-rpm-backup" rpm,mariadb-backup
+  rm -f "$root"/etc/systemd/system/*.wants/mariadb{.service,.socket,-extra.socket}
   boot_system
   check "Debian $(<"$root/etc/debian_version") boots" until_true 60 inside systemctl is-active multi-user.target
 }

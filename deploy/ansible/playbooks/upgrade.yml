@@ -10,7 +10,7 @@
         name: mpp.cluster.mpp
         tasks_from: check_inventory
       vars:
-        mpp_required_variables: [mpp_package, mpp_admin_password]
+        mpp_required_variables: [mpp_package, mpp_admin_password, mpp_server_unit, mpp_server_option_dir]
 
 - name: Prepare the upgrade
   hosts: mpp_nodes
@@ -79,3 +79,14 @@
         name: mpp.cluster.mpp
         tasks_from: install_package
       when: not mpp_is_node
+
+- name: Update the servers' option files and systemd units
+  hosts: mpp_servers
+  become: true
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Update the files
+      ansible.builtin.import_role:
+        name: mpp.cluster.mpp
+        tasks_from: upgrade_server_files

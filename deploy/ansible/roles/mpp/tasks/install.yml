@@ -13,6 +13,7 @@
          + (['Write /etc/mpp and start the node of ' ~ mpp_site] if mpp_is_new_node else [])
          + (['Install zz-mpp.cnf, with the required settings that the server lacks, in ' ~ mpp_host.option_dir,
              'Add a stop hook to the database unit, which switches over before the ACTIVE server stops',
+             'Stop and disable the socket units of the database, if it has any and can listen without them',
              'Let MPP manage semi-sync replication, in which each commit waits for a replica',
              'After the adoption, install zz-mpp-after-adoption.cnf, with which the server starts read-only and without replication']
             if mpp_is_server and not mpp_observe_only | bool else []) }}

@@ -7,12 +7,13 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Plans the changes to this host's systemd units. Starts and stops nothing. Not thread-safe.
+ * Plans the changes to this host's systemd units. Starts and stops no service. Not thread-safe.
  *
  * <p>The database's unit is ordered after mpp-started.target. Ordering it after the node's own unit
  * would delay the database for minutes while a node fails to start.
@@ -23,7 +24,6 @@ final class SystemdUnits {
   private static final Path UNIT_DIRECTORY = Path.of("/etc/systemd/system");
   private static final Path PACKAGE_HOME = Path.of("/usr/lib/mpp");
   private static final Path PACKAGE_LAUNCHER = Path.of("/usr/bin/mpp");
-  private static final String SOCKET_UNIT = "mariadb.socket";
 
   private final InstallPlan plan;
 
@@ -130,27 +130,68 @@ final class SystemdUnits {
   }
 
   /**
-   * Plans to disable socket activation, with which systemd accepts connections for a crashed
-   * server, provided that the server would listen at its address by itself.
+   * Plans to end socket activation, with which systemd accepts connections for a crashed server and
+   * starts a stopped one. The running server keeps its listeners.
+   *
+   * <p>All of the unit's sockets end together, because a server that inherits any socket opens none
+   * of its own.
    */
   void planSocketActivation(String unit, ServerAddress server, OptionFiles options)
       throws IOException {
-    if (!unit.equals("mariadb.service") || !show(SOCKET_UNIT, "UnitFileState").equals("enabled")) {
+    List<String> sockets = listSocketsInUse(unit);
+    if (sockets.isEmpty()) {
       return;
     }
+    String names = String.join(" and ", sockets);
+    Optional<String> obstacle = findObstacle(sockets, server, options);
+    if (obstacle.isPresent()) {
+      plan.warnings.add(
+          "socket activation (%s) delays a failover, but %s, and run this command again"
+              .formatted(names, obstacle.get()));
+      return;
+    }
+    List<String> command = new ArrayList<>(List.of("systemctl", "disable", "--now", "--"));
+    command.addAll(sockets);
+    plan.add(
+        "stop and disable " + names + ", because socket activation delays a failover",
+        () -> HostCommand.runOrThrow(command.toArray(String[]::new)));
+  }
+
+  private static List<String> listSocketsInUse(String unit) throws IOException {
+    List<String> sockets = new ArrayList<>();
+    for (String trigger : show(unit, "TriggeredBy").split(" ", -1)) {
+      if (trigger.endsWith(".socket")
+          && (show(trigger, "ActiveState").equals("active")
+              || show(trigger, "UnitFileState").equals("enabled"))) {
+        sockets.add(trigger);
+      }
+    }
+    return sockets.stream().sorted().toList();
+  }
+
+  /** Returns why the sockets must stay, with the remedy. */
+  private static Optional<String> findObstacle(
+      List<String> sockets, ServerAddress server, OptionFiles options) throws IOException {
     String addresses = options.findEffective("bind_address").map(o -> o.value()).orElse("*");
     String port = options.findEffective("port").map(o -> o.value()).orElse("3306");
-    if (port.equals(Integer.toString(server.port()))
-        && Stream.of(addresses.split("\\s*,\\s*", -1))
-            .anyMatch(List.of("*", "::", "0.0.0.0", server.host())::contains)) {
-      plan.add(
-          "disable " + SOCKET_UNIT + " from the next boot, because it delays a failover",
-          () -> HostCommand.runOrThrow("systemctl", "disable", SOCKET_UNIT));
-    } else {
-      plan.warnings.add(
-          "%s delays a failover, but %s is reachable only through it: set bind-address and port in my.cnf, and run this command again"
-              .formatted(SOCKET_UNIT, server));
+    if (!port.equals(Integer.toString(server.port()))
+        || options.findEffective("skip_networking").filter(o -> !o.value().equals("0")).isPresent()
+        || Stream.of(addresses.split("\\s*,\\s*", -1))
+            .noneMatch(List.of("*", "::", "0.0.0.0", server.host())::contains)) {
+      return Optional.of(
+          server + " is reachable only through it: set bind-address and port in my.cnf");
     }
+    for (String socket : sockets) {
+      for (String property : List.of("RequiredBy", "BoundBy", "ConsistsOf", "PropagatesStopTo")) {
+        String dependents = show(socket, property);
+        if (!dependents.isEmpty()) {
+          return Optional.of(
+              "stopping %s would also stop %s: remove that dependency"
+                  .formatted(socket, dependents));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private String readTemplate(String name) throws IOException {

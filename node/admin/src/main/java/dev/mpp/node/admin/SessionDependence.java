@@ -134,7 +134,9 @@ final class SessionDependence {
       } else if (startsWith(rest, "is", "null") || startsWith(rest, "is", "not", "null")) {
         List<Column> columns = findColumns(term);
         columns.forEach(this::addIfVirtual);
-        operands.addAll(columns.isEmpty() ? evaluateOperand(term) : Set.of());
+        if (columns.isEmpty() && term.type() != Type.WORD) {
+          operands.addAll(evaluateOperand(term));
+        }
       } else if (term.type() != Type.WORD || !findColumns(term).isEmpty()) {
         operands.addAll(evaluateOperand(term));
       } else if (!startsWith(rest, "interval")) {

@@ -149,13 +149,15 @@ final class ComputedValuesIT {
         }
         columns.forEach(
             (column, definition) -> {
-              if (INDEPENDENT.contains(definition) && !values.get(column).settings().isEmpty()) {
-                needless.add(definition + " " + values.get(column).settings());
+              Set<SessionSetting> settings = values.get(column).settings();
+              if (settings.contains(SessionSetting.UNKNOWN)
+                  || (INDEPENDENT.contains(definition) && !settings.isEmpty())) {
+                needless.add(definition + " " + values.get(column).reasons().values());
               }
             });
       }
     }
-    missed.forEach(System.out::println);
+    Stream.concat(missed.stream(), needless.stream()).forEach(System.out::println);
     assertTrue(changes > definitions.size() / 10, "the settings change results: " + changes);
     assertAll(() -> assertEquals(List.of(), missed), () -> assertEquals(List.of(), needless));
   }

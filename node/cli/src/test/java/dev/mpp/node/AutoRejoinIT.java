@@ -176,6 +176,30 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
     assertTrue(Files.readString(listExports().getFirst()).contains("4711"));
   }
 
+  /** The hook holds up the automatic rejoin until the test reads from the named pipe. */
+  @Test
+  void manualRejoinFinishesAfterRunningAutomaticRejoin() throws Exception {
+    Path pipe = Files.createDirectory(dir.resolve("archive")).resolve("last");
+    assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+    ServerProcess old =
+        crashAndRestartActive(register(MySqlProcess.start(63)), register(MySqlProcess.start(64)));
+    awaitCondition(TIMEOUT, "the export is written", () -> listExports().size() == 1);
+
+    String command =
+        "rejoin %s --discard-errant --out %s --yes --admin root --admin-password-file %s --config %s"
+            .formatted(old.address(), dir.resolve("manual.sql"), dir.resolve("root"), config);
+    var manual = new FutureTask<>(() -> cliAt("a").run(command));
+    Thread.startVirtualThread(manual);
+    String waiter = "STATE = 'User lock' AND INFO LIKE '%mpp_rejoin%'";
+    awaitCondition(TIMEOUT, "the command waits", () -> old.countSessions(waiter) == 1);
+    assertFalse(Files.readString(pipe).isEmpty());
+
+    manual.get().assertExit(0);
+    awaitOk();
+    assertEquals(0, old.countRows("app.t WHERE v = 4711"));
+    assertEquals(1, listExports().size(), "only automatic rejoin has discarded transactions");
+  }
+
   private List<Path> listExports() throws Exception {
     try (Stream<Path> files = Files.walk(dir)) {
       return files.filter(file -> file.toString().endsWith(".sql")).toList();

@@ -100,9 +100,23 @@ public final class ErrantTransactionReverter {
    */
   public static <T> T runWithRetry(AdminSessionFactory sessions, RetryableStep<T> step)
       throws IOException {
+    return retryAfterFence(
+        () -> {
+          try (ServerSession server = sessions.open()) {
+            return step.run(server);
+          }
+        });
+  }
+
+  /** An operation that opens its own session, and is safe to repeat. */
+  interface Attempt<T> {
+    T run() throws IOException, SQLException;
+  }
+
+  static <T> T retryAfterFence(Attempt<T> attempt) throws IOException {
     for (int attemptsLeft = MAX_ATTEMPTS; ; attemptsLeft--) {
-      try (ServerSession server = sessions.open()) {
-        return step.run(server);
+      try {
+        return attempt.run();
       } catch (IOException | SQLException e) {
         Throwable cause = e instanceof IOException && e.getCause() != null ? e.getCause() : e;
         ServerCallException failure = ServerCallException.of(cause);
@@ -225,7 +239,18 @@ public final class ErrantTransactionReverter {
       if (!outside.isEmpty()) {
         throw new IOException(outside.describe());
       }
-      revertRows(server, active, spoolDirectory);
+      try {
+        revertRows(server, active, spoolDirectory);
+      } catch (RevertRefusedException e) {
+        // The rejoin lock excludes neither a node of MPP 0.2 nor a holder whose session was killed.
+        if (runWithRetry(
+            sessions, s -> RevertRecord.containsAll(s.connection(), comparison.errant()))) {
+          throw new RepairRefusedException(
+              RepairRefusedException.Reason.STATE_CHANGED,
+              "another rejoin has reverted the transactions meanwhile: run the command again");
+        }
+        throw e;
+      }
     }
     // The relay log could contain the same or further errant transactions.
     if (!receivedGtids(server).isEmpty()) {

@@ -20,12 +20,15 @@ import dev.mpp.node.mysql.statements.ReusedGtidCheck;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Repairs a read-only server so that it can replicate from the ACTIVE server. Both {@code mpp
  * rejoin} and automatic rejoin run this procedure, each with its own {@link RejoinSupervisor}.
- * {@link RejoinStep} lists the steps. Methods block.
+ * {@link RejoinStep} lists the steps, and the {@link RejoinLock} keeps other repairs out. Methods
+ * block. Not thread-safe.
  *
  * <p>The errant transactions are exported before the binary logs are archived:
  *
@@ -65,6 +68,7 @@ public final class Rejoin {
   private final RejoinOptions options;
   private final RejoinSupervisor supervisor;
   private final Optional<Reseed> reseed;
+  private @Nullable RejoinLock lock;
 
   /**
    * Creates a rejoin without connecting to a server.
@@ -91,6 +95,21 @@ public final class Rejoin {
    * @throws IOException if a server fails; the rejoin can be run again
    */
   public Outcome run(ServerSession active) throws IOException {
+    try (var _ = acquireLock()) {
+      return repair(active);
+    }
+  }
+
+  private RejoinLock acquireLock() throws IOException {
+    lock = RejoinLock.acquire(servers.observerSessions(servers.server()), supervisor);
+    return lock;
+  }
+
+  private RejoinLock lock() {
+    return Objects.requireNonNull(lock);
+  }
+
+  private Outcome repair(ServerSession active) throws IOException {
     if (options.repair() == Repair.RESEED && hasAdministrator() && reseed.isPresent()) {
       reseed.get().fenceAfterInterruptedCopy();
     }
@@ -98,6 +117,9 @@ public final class Rejoin {
       finishInterruptedReset();
     }
     Divergence divergence = compare(active);
+    if (lock().hasWaited()) {
+      supervisor.requireUnchanged(divergence);
+    }
     if (options.repair() == Repair.ANY || options.repair() == Repair.SAME_ROWS) {
       requireNoAwaitedChannel(divergence, active);
     }
@@ -125,6 +147,12 @@ public final class Rejoin {
    * @throws IOException if a server fails; the call can be repeated
    */
   public boolean healIfHarmless(ServerSession active) throws IOException {
+    try (var _ = acquireLock()) {
+      return tryHeal(active);
+    }
+  }
+
+  private boolean tryHeal(ServerSession active) throws IOException {
     Divergence divergence = runAsObserver(server -> Divergence.of(server, active));
     if (divergence.errant().isEmpty()
         || !divergence.comparison().readOnly()
@@ -210,6 +238,7 @@ public final class Rejoin {
           "add --discard-errant --out discarded.sql to discard these transactions");
     }
     safeguards(divergence).beforeChange(Change.DELETE_RELAY_LOG);
+    lock().renew();
     try (ServerSession server = servers.observerSessions(servers.server()).open()) {
       server.execute(
           c -> Rows.query(c, "CALL mpp.control_replication('stop');CALL mpp.new_relay_log()"));
@@ -322,7 +351,7 @@ public final class Rejoin {
       } else {
         safeguards(divergence).beforeChange(Change.ASSUME_SAME_ROWS);
       }
-      supervisor.beginStep(RejoinStep.REPAIR);
+      beginRepair();
       HarmlessErrantTransactions.resolve(server, active, divergence.errant());
     }
     supervisor.report("errant GTIDs cleared without comparing rows (--same-rows)");
@@ -351,7 +380,7 @@ public final class Rejoin {
       } else {
         supervisor.requireUnchanged(divergence);
       }
-      supervisor.beginStep(RejoinStep.REPAIR);
+      beginRepair();
       for (var table : EmptiedMemoryTables.record(server, active, divergence.errant())) {
         supervisor.report(
             "a restart emptied the MEMORY table %s, which now differs from the ACTIVE server's"
@@ -396,7 +425,7 @@ public final class Rejoin {
     }
     try {
       ErrantTransactionReverter plan = plan(divergence);
-      return !plan.changesRows() && !plan.isAlreadyReverted() && healIfHarmless(active)
+      return !plan.changesRows() && !plan.isAlreadyReverted() && tryHeal(active)
           ? new Outcome.Consistent()
           : revert(divergence, plan, safeguards(divergence), active);
     } catch (RevertRefusedException e) {
@@ -425,7 +454,7 @@ public final class Rejoin {
           Reason.NEEDS_RESEED, "it has to be reseeded, because " + plan.revertBlocker().get());
     }
     safeguards.beforeRevert(plan);
-    supervisor.beginStep(RejoinStep.REPAIR);
+    beginRepair();
     try (ServerSession writer = servers.privilegedSessions(active.address()).open()) {
       Map<ServerAddress, String> awaited =
           plan.revert(
@@ -439,6 +468,11 @@ public final class Rejoin {
     }
   }
 
+  private void beginRepair() throws IOException {
+    lock().renew();
+    supervisor.beginStep(RejoinStep.REPAIR);
+  }
+
   private Outcome reseed(Divergence divergence, DiscardSafeguards safeguards, ServerSession active)
       throws IOException {
     requireOptionsToDiscard(divergence);
@@ -448,6 +482,7 @@ public final class Rejoin {
                 () -> new RepairRefusedException(Reason.NEEDS_RESEED, "it has to be reseeded"))
             .selectDonor(active);
     try (ServerSession recipient = serverSessions().open()) {
+      lock().close(); // The copy takes the lock in its own session, which ends with the old data.
       copy.checkPreconditions(recipient);
       copy.requireConsistentDonor();
       copy.requireReachableNode();

@@ -80,15 +80,7 @@ public record ServerReseeder(
    * session.
    */
   public void acquireRejoinLock(ServerSession recipient) throws IOException {
-    if (!recipient.tryNamedLock("mpp_rejoin", 2)) {
-      String holderId =
-          recipient.query(
-              connection -> Rows.queryValue(connection, "SELECT IS_USED_LOCK('mpp_rejoin')"));
-      throw new IOException(
-          ("%s: another mpp rejoin or mpp server add is running: wait for it or stop it; if it has"
-                  + " already exited, run KILL %s on that server")
-              .formatted(server, holderId));
-    }
+    RejoinLock.acquireIn(recipient);
   }
 
   /**

@@ -32,6 +32,7 @@ import dev.mpp.node.admin.ErrantTransactionInspector;
 import dev.mpp.node.admin.ErrantTransactionReverter;
 import dev.mpp.node.admin.Rejoin;
 import dev.mpp.node.admin.RejoinOptions;
+import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.admin.RepairServers;
 import dev.mpp.node.admin.RevertedRowComparison;
 import dev.mpp.node.admin.WaitingHeartbeats;
@@ -1420,6 +1421,71 @@ abstract class DivergenceContract extends RealServerPairTestBase {
   }
 
   @Test
+  void manualRejoinWaitsForAutomaticRejoin() throws Exception {
+    diverge();
+    GtidSet position = firstManaged.executedGtids();
+    var automatic = new FutureTask<>(() -> rejoinUnattended(position, Verdict.UNACKNOWLEDGED));
+    var manual = new FutureTask<>(() -> mpp.run(withRootAndYes(discardErrantArgs())));
+    try (var _ = startBlockedRevert(automatic)) {
+      Thread.startVirtualThread(manual);
+      // Without the lock, the command would wait for the rows of the first revert.
+      String waiting = "INFO LIKE 'BINLOG%' OR STATE = 'User lock' AND INFO LIKE '%mpp_rejoin%'";
+      await("the command waits", () -> manual.isDone() || first.countSessions(waiting) == 2);
+      sleep(seconds(4)); // A command that gives up does so after 2 s.
+    }
+    assertTrue(automatic.get() instanceof Rejoin.Outcome.Reverted);
+    runWithSimulatedNode(List.of(firstManaged), manual::get)
+        .assertExit(0)
+        .assertOutContains("waiting for the automatic rejoin");
+    assertFalse(Files.exists(mpp.file("discarded.sql")), "nothing was left to discard");
+    assertReplicatesWithSameRows("t", "locks");
+  }
+
+  @Test
+  void automaticRejoinLeavesServerToManualRejoin() throws Exception {
+    diverge();
+    GtidSet position = firstManaged.executedGtids();
+    var manual = new FutureTask<>(() -> mpp.run(withRootAndYes(discardErrantArgs())));
+    try (var _ = startBlockedRevert(manual)) {
+      var refusal =
+          assertThrows(
+              RepairRefusedException.class,
+              () -> rejoinUnattended(position, Verdict.UNACKNOWLEDGED));
+      assertContains(refusal.getMessage(), "another mpp rejoin");
+      assertFalse(refusal.isPermanent());
+    }
+    runWithSimulatedNode(List.of(firstManaged), manual::get).assertExit(0);
+    assertReplicatesWithSameRows("t", "locks");
+  }
+
+  /** A node of MPP 0.2 takes no lock either. */
+  @Test
+  void revertThatLosesRaceWithoutLockDemandsNoReseed() throws Exception {
+    assumeTrue(mariaDb, "MySQL's maintenance lock stops the second revert earlier");
+    diverge();
+    ErrantTransactionReverter plan = planRevert();
+    var replicas = new DivergedReplicaCheck(List.of(), MANAGER, DEFAULT_TIMEOUT, (_, _) -> {});
+    ServerSession active = closeLater(openAsRoot(second));
+    var winner = new FutureTask<>(() -> plan.revert(active, Map.of(), replicas, dir));
+    var loser = new FutureTask<>(() -> mpp.run(withRootAndYes(discardErrantArgs())));
+    try (var _ = startBlockedRevert(winner)) {
+      Thread.startVirtualThread(loser);
+      await("both revert", () -> first.countSessions("INFO LIKE 'BINLOG%'") == 2);
+    }
+    assertEquals(Map.of(), winner.get());
+    loser.get().assertExit(1).assertErrContains("another rejoin has reverted the transactions");
+  }
+
+  /** Returns the session whose row lock holds up the rejoin in the middle of its revert. */
+  private Connection startBlockedRevert(FutureTask<?> rejoin) throws Exception {
+    Connection blocker = first.connectAsRoot();
+    Rows.query(blocker, "BEGIN; SELECT * FROM app.t LOCK IN SHARE MODE");
+    Thread.startVirtualThread(rejoin);
+    await("the revert waits", () -> first.countSessions("INFO LIKE 'BINLOG%' AND TIME >= 1") == 1);
+    return blocker;
+  }
+
+  @Test
   void unattendedRejoinLeavesDdlToOperator() throws Exception {
     diverge("ALTER TABLE app.t ADD COLUMN extra INT");
     IOException refusal =
@@ -1467,7 +1533,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     }
   }
 
-  private void rejoinUnattended(GtidSet position, Verdict verdict) throws Exception {
+  private Rejoin.Outcome rejoinUnattended(GtidSet position, Verdict verdict) throws Exception {
     var report =
         new LossReport(
             first.address(),
@@ -1504,7 +1570,7 @@ abstract class DivergenceContract extends RealServerPairTestBase {
           }
         };
     try (ServerSession active = second.openAdminSession()) {
-      var _ = new Rejoin(servers, options, supervisor, Optional.empty()).run(active);
+      return new Rejoin(servers, options, supervisor, Optional.empty()).run(active);
     }
   }
 }

@@ -29,7 +29,7 @@ wrap_program() {
   chmod +x "$program"
 }
 
-# unpack_mariadb_extras ROOT: adds the plugins and client programs that ServerProfilesIT needs to a Debian system. The
+# unpack_mariadb_extras ROOT: adds the plugins and client programs that a reseed and ServerProfilesIT need to a Debian system. The
 # packages are only unpacked, because installing mariadb-server would also create a database.
 unpack_mariadb_extras() (
   options=(-qq -o "Dir=$1" -o "Dir::State::status=$1/var/lib/dpkg/status" -o APT::Sandbox::User=root)
@@ -84,7 +84,7 @@ failed=0
 for server in "${servers[@]}"; do
   option=()
   [[ -z $server ]] || option=(--server "$server")
-  ./mpp compatibility "${option[@]}" --json >"$work/report" || failed=1
+  PATH=${server:+$server/clients:}$PATH ./mpp compatibility "${option[@]}" --json >"$work/report" || failed=1
   print_row "$work/report" "$server" >>"$work/rows"
 done
 echo "| Server | Result |"

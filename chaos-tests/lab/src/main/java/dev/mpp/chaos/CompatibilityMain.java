@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "mpp compatibility",
     description = {
-      "Test MPP with a MySQL or MariaDB installation: setup, switchover, the dead-man switch and failover.",
+      "Test MPP with a MySQL or MariaDB installation: setup, switchover, the dead-man switch, failover, a revert and a reseed.",
       "Starts two temporary servers and three MPP nodes on loopback addresses. Does not need root,"
           + " and does not use existing servers, their data or their option files."
     },

@@ -26,7 +26,7 @@ class CompatibilityIT {
   @Test
   void passesOnServerThatReportsUntestedSeries() throws Exception {
     JsonNode report = run("version=5.5.5-12.3.2-MariaDB", 0);
-    assertEquals(Collections.nCopies(8, "PASS"), report.findValuesAsText("outcome"));
+    assertEquals(Collections.nCopies(10, "PASS"), report.findValuesAsText("outcome"));
     assertEquals(List.of(), LabDirectory.files(directory));
   }
 
@@ -34,7 +34,7 @@ class CompatibilityIT {
   void failsAndKeepsLogsWhenDeadManSwitchCannotBeInstalled() throws Exception {
     JsonNode report = run("event_scheduler=DISABLED", 1);
     assertEquals(
-        List.of("PASS", "PASS", "FAIL", "SKIP", "SKIP", "SKIP", "SKIP", "SKIP"),
+        List.of("PASS", "PASS", "FAIL", "SKIP", "SKIP", "SKIP", "SKIP", "SKIP", "SKIP", "SKIP"),
         report.findValuesAsText("outcome"),
         report::toString);
     assertTrue(report.toString().contains("event_scheduler is DISABLED"), report::toString);

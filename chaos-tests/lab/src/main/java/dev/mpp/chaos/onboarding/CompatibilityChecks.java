@@ -66,6 +66,8 @@ public final class CompatibilityChecks implements AutoCloseable {
     checks.put("adoption", this::adoptPrimary);
     ChaosCases.COMPATIBILITY.forEach(fault -> checks.put(fault.label(), () -> injectFault(fault)));
     checks.put("recovery", this::awaitRecovery);
+    checks.put("revert", this::revertStandby);
+    checks.put("reseed", this::reseedStandby);
     return checks;
   }
 
@@ -176,12 +178,28 @@ public final class CompatibilityChecks implements AutoCloseable {
   private String awaitRecovery() {
     awaitHealthyStatus();
     // Only the killed server has been restarted with the generated option files.
-    Host standby = fixture().primary().isReadOnly() ? Host.SITE1 : Host.SITE2;
+    Host standby = findStandby();
     Result result = fixture().runMysqlCommand(standby, "check", fixture().hostAndPort(standby));
     if (result.exitCode() != 0) {
       throw new LabException("mpp mysql check failed:\n" + result.output());
     }
     return "the killed server is a standby again, and passes mpp mysql check";
+  }
+
+  private String revertStandby() {
+    new RepairChecks(fixture(), findStandby()).revert();
+    awaitHealthyStatus();
+    return "mpp rejoin reverted an errant transaction, and the standby has the ACTIVE server's rows";
+  }
+
+  private String reseedStandby() {
+    new RepairChecks(fixture(), findStandby()).reseed(installed);
+    awaitHealthyStatus();
+    return "mpp rejoin --reseed replaced the standby's data with the ACTIVE server's";
+  }
+
+  private Host findStandby() {
+    return fixture().primary().isReadOnly() ? Host.SITE1 : Host.SITE2;
   }
 
   private void awaitHealthyStatus() {

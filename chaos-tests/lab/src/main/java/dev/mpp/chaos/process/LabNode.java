@@ -119,6 +119,12 @@ public final class LabNode extends RestartableProcess {
     return new HashMap<>(cliEnvironment);
   }
 
+  /** Makes later CLI commands prefer the programs in the directory. */
+  public void prependToCliPath(Path directory) {
+    cliEnvironment.put(
+        "PATH", directory + ":" + System.getenv().getOrDefault("PATH", "/usr/bin:/bin"));
+  }
+
   @Override
   public Path log() {
     return host.folder().resolve("node.log");

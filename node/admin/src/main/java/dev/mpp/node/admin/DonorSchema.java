@@ -57,7 +57,7 @@ final class DonorSchema {
   /** Lists the objects. Later calls use the same session, which must have no default schema. */
   DonorSchema(ServerSession donor) throws IOException {
     this.donor = donor;
-    schemas = listSchemas(donor).stream().filter(name -> !name.equals(SCRATCH_SCHEMA)).toList();
+    schemas = listCopiedSchemas(donor);
     for (String schema : applicationSchemas()) {
       for (Map<String, String> row :
           donor.query(connection -> Rows.queryRows(connection, TABLES_QUERY, schema))) {
@@ -69,6 +69,10 @@ final class DonorSchema {
         }
       }
     }
+  }
+
+  static List<String> listCopiedSchemas(ServerSession donor) throws IOException {
+    return listSchemas(donor).stream().filter(name -> !name.equals(SCRATCH_SCHEMA)).toList();
   }
 
   /** Lists the schemas that a copy replaces. */

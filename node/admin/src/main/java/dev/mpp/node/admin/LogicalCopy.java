@@ -1,6 +1,7 @@
 package dev.mpp.node.admin;
 
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.mysqlguard.Fingerprint;
 import dev.mpp.mysqlguard.ServerVerification;
 import dev.mpp.node.mysql.account.Credentials;
@@ -10,6 +11,7 @@ import dev.mpp.node.mysql.connection.PresentedCertificate;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.SqlQuoting;
 import dev.mpp.node.mysql.statements.FenceStatements;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -30,8 +32,8 @@ import java.util.TreeMap;
  * authenticated servers. Methods block.
  *
  * <p>Everything that can be tested is tested before the recipient is erased. MPP's procedures are
- * loaded last, when the copy is known to be consistent, so a failed copy can neither replicate nor
- * be promoted.
+ * loaded last, when the copy has been compared with the donor's snapshot, so a failed copy can
+ * neither replicate nor be promoted.
  */
 final class LogicalCopy {
   static final String USE_BACKUP_HINT =
@@ -45,6 +47,7 @@ final class LogicalCopy {
       List.of("mpp_clone", "mpp_clone_2", "mpp_clone_3", "mpp_clone_4");
 
   private static final int TABLE_SCAN_TIMEOUT_MILLIS = 6 * 3_600_000;
+  private static final int MAX_LISTED_REASONS = 5;
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
 
   private static final String DUMP_TABLES_OPTIONS = "--no-data --skip-triggers";
@@ -70,19 +73,6 @@ final class LogicalCopy {
   private static final String ROW_LIMITS_QUERY =
       "SELECT LOWER(VARIABLE_NAME) FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME IN"
           + " ('SQL_SELECT_LIMIT', 'MAX_JOIN_SIZE') AND GLOBAL_VALUE <> DEFAULT_VALUE";
-
-  /**
-   * Lists the columns that may not survive a dump. The definition of an ENUM or SET has a question
-   * mark for each character that utf8mb3 lacks, and transaction-precise history cannot be loaded.
-   */
-  private static final String LOSSY_COLUMNS_QUERY =
-      """
-      SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE, CHARACTER_SET_NAME
-      FROM information_schema.COLUMNS JOIN information_schema.TABLES USING (TABLE_SCHEMA, TABLE_NAME)
-      WHERE TABLE_TYPE <> 'VIEW' AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys', 'mysql')
-        AND (DATA_TYPE = 'bigint' AND GENERATION_EXPRESSION = 'ROW START'
-          OR IS_GENERATED = 'NEVER' AND LOCATE('?', COLUMN_TYPE))
-      """;
 
   private static final String NON_TRANSACTIONAL_TABLES_QUERY =
       """
@@ -143,6 +133,7 @@ final class LogicalCopy {
       for (String privilege : List.of("SELECT", "SHOW VIEW", "TRIGGER", "EVENT", "PROCESS")) {
         ServerReseeder.requirePrivilege(donorSession, privilege);
       }
+      SystemTables.requireNoDowngrade(donorSession, recipient);
       ServerReseeder.requireSameSetting(recipient, donorSession, "lower_case_table_names");
       String limitVariable =
           donorSession.query(connection -> Rows.queryValue(connection, ROW_LIMITS_QUERY));
@@ -154,33 +145,71 @@ final class LogicalCopy {
       }
       donorSession.execute(LogicalCopy::requireNoPreparedXa);
       new CopyCompleteness(reseeder, CopyMethod.LOGICAL).checkBeforeErase();
-      // Since MariaDB 11.5, current rows end in 2106, so a row that ends in 2038 would be loaded as
-      // history.
-      String has2038LimitQuery = "SELECT FROM_UNIXTIME(1 << 31) IS NULL";
-      String canLoadHistoryQuery =
-          "SELECT @@secure_timestamp <> 'YES' AND (" + has2038LimitQuery + ") = ?";
-      String donorHas2038Limit =
-          donorSession.query(connection -> Rows.queryValue(connection, has2038LimitQuery));
-      if (hasSystemVersionedTables(donorSession)
-          && !recipient
-              .query(
-                  connection -> Rows.queryValue(connection, canLoadHistoryQuery, donorHas2038Limit))
-              .equals("1")) {
-        throw new IOException(
-            server
-                + " cannot load the history of system-versioned tables: it has secure_timestamp=YES, or only one of the two is older than 11.5"
-                + USE_BACKUP_HINT);
-      }
+      requireLoadableHistory(donorSession, recipient);
       var detector = new DdlDetector(donorSession);
       try (ServerSession reader = openReader(detector);
           var monitor = DonorMonitor.start(donorSession, detector)) {
         try {
-          reader.execute(LogicalCopy::requireLosslessDump);
+          requireExactLoad(reader, detector, recipient);
         } catch (IOException e) {
           throw new IOException(monitor.explain(e), e);
         }
       }
     }
+  }
+
+  private void requireLoadableHistory(ServerSession donorSession, ServerSession recipient)
+      throws IOException {
+    // Since MariaDB 11.5, current rows end in 2106, so a row that ends in 2038 would be loaded as
+    // history.
+    String has2038LimitQuery = "SELECT FROM_UNIXTIME(1 << 31) IS NULL";
+    String canLoadHistoryQuery =
+        "SELECT @@secure_timestamp <> 'YES' AND (" + has2038LimitQuery + ") = ?";
+    String donorHas2038Limit =
+        donorSession.query(connection -> Rows.queryValue(connection, has2038LimitQuery));
+    if (hasSystemVersionedTables(donorSession)
+        && !recipient
+            .query(
+                connection -> Rows.queryValue(connection, canLoadHistoryQuery, donorHas2038Limit))
+            .equals("1")) {
+      throw new IOException(
+          server
+              + " cannot load the history of system-versioned tables: it has secure_timestamp=YES, or only one of the two is older than 11.5"
+              + describeAlternative(donorSession, recipient));
+    }
+  }
+
+  /** Refuses the copy if a table has values that the loaders would change or reject. */
+  private void requireExactLoad(ServerSession reader, DdlDetector detector, ServerSession recipient)
+      throws IOException {
+    var computedColumns = new ComputedColumns(reader, recipient);
+    String probeSettings = LOAD_SESSION_SETTINGS + ", " + detector.markSessionSql();
+    List<String> reasons = new ArrayList<>();
+    for (CopiedTable table : CopiedTable.list(reader, DonorSchema.listCopiedSchemas(reader))) {
+      Optional<String> reason = UnloadableValues.find(reader, table);
+      if (reason.isEmpty()) {
+        reason = computedColumns.findDifference(table, () -> openSession(donor, probeSettings));
+      }
+      reason.ifPresent(reasons::add);
+      if (reasons.size() == MAX_LISTED_REASONS) {
+        break;
+      }
+    }
+    if (!reasons.isEmpty()) {
+      throw new IOException(
+          "a logical copy of %s would not be exact, so nothing was erased (%s)%s"
+              .formatted(
+                  donor, String.join("; ", reasons), describeAlternative(reader, recipient)));
+    }
+  }
+
+  /** Names the method that works where a logical copy does not, as the end of a sentence. */
+  private String describeAlternative(ServerSession donorSession, ServerSession recipient) {
+    return USE_BACKUP_HINT
+        + (ServerReseeder.isSameSeries(donorSession, recipient)
+            ? ""
+            : ". That needs %s on %s, which you can upgrade afterwards"
+                .formatted(ServerVersion.parse(donorSession.version()).describeSeries(), server));
   }
 
   /**
@@ -195,23 +224,34 @@ final class LogicalCopy {
       try (ServerSession reader = openReader(detector);
           var monitor = DonorMonitor.start(monitorSession, detector);
           var programs = new CopyPrograms(timeout)) {
-        String outcome = "nothing was erased";
+        boolean isErased = false;
         try {
           var transfer = new Transfer(reader, detector, monitor, programs);
           transfer.testSchema();
           beforeErase.run();
-          outcome =
-              "the server is left out of service with incomplete data, some limits lifted and"
-                  + " event_scheduler=OFF: run the command again with --reseed";
+          isErased = true;
           transfer.replaceData();
         } catch (IOException e) {
           throw new IOException(
               "%s: reseeding from %s failed: %s; %s"
-                  .formatted(server, donor, monitor.explain(e), outcome),
+                  .formatted(
+                      server,
+                      donor,
+                      monitor.explain(e),
+                      isErased ? describeErasedServer(e) : "nothing was erased"),
               e);
         }
       }
     }
+  }
+
+  private static String describeErasedServer(IOException failure) {
+    return "the server is left out of service with incomplete data, some limits lifted and"
+        + " event_scheduler=OFF"
+        + (failure instanceof InexactCopyException
+            ? ""
+            : ": run the command again with --reseed. If it fails in the same way")
+        + USE_BACKUP_HINT;
   }
 
   /** The steps of one copy, all of which run while the donor is monitored. */
@@ -221,6 +261,10 @@ final class LogicalCopy {
     private final CopyPrograms programs;
     private final DonorSchema schema;
     private final RowCopy rows;
+
+    /** Empty within one release series, where the recipient gets the donor's definitions. */
+    private final Optional<SystemTables> keptSystemTables;
+
     private final Map<String, String> checksumsBefore;
     private final Path donorOptions;
     private final List<Path> loaderOptions = new ArrayList<>();
@@ -233,7 +277,13 @@ final class LogicalCopy {
       this.programs = programs;
       checksumsBefore = checksumNonTransactionalTables(reader, "%");
       schema = new DonorSchema(reader);
-      rows = new RowCopy(reader, schema.schemas());
+      try (ServerSession recipient = reseeder.openAdminSession(server)) {
+        rows = new RowCopy(reader, schema.schemas(), new ComputedColumns(reader, recipient));
+        keptSystemTables =
+            ServerReseeder.isSameSeries(reader, recipient)
+                ? Optional.empty()
+                : Optional.of(new SystemTables(reader, recipient));
+      }
       donorOptions =
           programs.writeFile(
               "from",
@@ -290,15 +340,18 @@ final class LogicalCopy {
       pipe(schema.keepThoseWithRoutines(schema.applicationSchemas()), DUMP_ROUTINES_OPTIONS);
       List<String> withoutMySql = without(schema.schemas(), "mysql");
       pipe(withoutMySql, DUMP_TABLES_OPTIONS);
-      pipe(List.of("mysql"), DUMP_ACCOUNTS_OPTIONS);
+      if (keptSystemTables.isPresent()) {
+        fillSystemTables(keptSystemTables.get());
+      } else {
+        pipe(List.of("mysql"), DUMP_ACCOUNTS_OPTIONS);
+      }
       reader.execute(LogicalCopy::requireNoPreparedXa); // As close to the snapshot as possible.
       copyRows();
       pipe(schema.keepThoseWithTriggers(withoutMySql), DUMP_TRIGGERS_OPTIONS);
       pipe(
           schema.keepThoseWithRoutines(without(schema.schemas(), "mpp")),
           DUMP_ROUTINES_OPTIONS + " --events");
-      reader.execute(
-          LogicalCopy::requireLosslessDump); // Covers rows written since the first check.
+      rows.requirePrintableMembers(); // Covers rows written since the first check.
       try (ServerSession recipient = openWriter()) {
         String position = rows.verify(recipient);
         new CopyCompleteness(reseeder, CopyMethod.LOGICAL).checkAfterCopy(recipient, reader);
@@ -321,6 +374,26 @@ final class LogicalCopy {
                     connection,
                     restoreSql + ";CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON"));
         IncompleteCopyMarker.clear(recipient);
+      }
+    }
+
+    private void fillSystemTables(SystemTables tables) throws IOException {
+      List<String> mysql = List.of(SystemTables.SCHEMA);
+      programs.run(
+          "mariadb-dump | mariadb",
+          monitor,
+          dump(mysql, DUMP_TABLES_OPTIONS, tables.userTablesOptions()),
+          loadClient(loaderOptions.getFirst()));
+      // With a pipe, a failure of the donor could leave the recipient without any account.
+      File script = programs.writeFile("accounts.sql", tables.deleteScript()).toFile();
+      programs.run(
+          "mariadb-dump",
+          monitor,
+          dump(mysql, "--skip-add-locks", tables.rowsOptions())
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(script)));
+      programs.run("mariadb", monitor, loadClient(loaderOptions.getFirst()).redirectInput(script));
+      try (ServerSession recipient = openWriter()) {
+        tables.upgradeRows(recipient);
       }
     }
 
@@ -351,12 +424,17 @@ final class LogicalCopy {
     }
 
     private ProcessBuilder dump(List<String> schemas, String options) {
+      return dump(schemas, options, List.of());
+    }
+
+    private ProcessBuilder dump(List<String> schemas, String options, List<String> tableOptions) {
       // Without --single-transaction, even a dump of definitions locks all tables of a schema.
       var dump =
           new ProcessBuilder(
               "mariadb-dump", "--defaults-file=" + donorOptions, "--single-transaction");
       dump.command().addAll(schema.ignoreOptions());
       dump.command().addAll(rows.ignoreOptions());
+      dump.command().addAll(tableOptions);
       dump.command().addAll(List.of((options + " --databases --").split(" ", -1)));
       dump.command().addAll(schemas);
       return dump;
@@ -475,24 +553,6 @@ final class LogicalCopy {
   private static boolean hasSystemVersionedTables(ServerSession session) throws IOException {
     String sql = "SELECT 1 FROM information_schema.TABLES WHERE TABLE_TYPE = 'SYSTEM VERSIONED'";
     return session.query(connection -> Rows.exists(connection, sql));
-  }
-
-  /** Fails if a dump would change values. */
-  private static void requireLosslessDump(Connection connection) throws SQLException {
-    for (Map<String, String> column : Rows.queryRows(connection, LOSSY_COLUMNS_QUERY)) {
-      String table = qualifiedTableName(column);
-      String name = SqlQuoting.identifier(Rows.text(column, "COLUMN_NAME"));
-      String charset = Rows.text(column, "CHARACTER_SET_NAME");
-      String changedRowQuery =
-          Rows.text(column, "DATA_TYPE").equals("bigint")
-              ? "SELECT 1"
-              : "SELECT 1 FROM %s WHERE BINARY %s <> BINARY CONVERT(CONVERT(%2$s USING utf8mb3) USING %s) LIMIT 1"
-                  .formatted(table, name, charset);
-      if (Rows.exists(connection, changedRowQuery)) {
-        throw new SQLException(
-            "mariadb-dump would change values of " + table + "." + name + USE_BACKUP_HINT);
-      }
-    }
   }
 
   /** Returns checksums, by table name, of the tables that the dump's snapshot does not cover. */

@@ -95,7 +95,9 @@ public final class Reseed {
         new PhysicalCopy(reseeder, options.seedCommand().get())
             .checkPreconditions(session, options.copyTimeout());
       } else {
-        reseeder = reseeder.checkPreconditions(session);
+        try (var _ = supervisor.startActivity(() -> "checking the tables of " + reseeder.donor())) {
+          reseeder = reseeder.checkPreconditions(session);
+        }
       }
     }
 

@@ -64,7 +64,6 @@ final class RowStreamConverter {
   private int limit;
   private String insertPrefix = "";
   private boolean divisible;
-  private long rowCount;
 
   /** The approximate size of the open INSERT statement; 0 if there is none. */
   private long statementBytes;
@@ -83,12 +82,6 @@ final class RowStreamConverter {
   void beginRows(String insertPrefix, boolean divisible) {
     this.insertPrefix = insertPrefix;
     this.divisible = divisible;
-    rowCount = 0;
-  }
-
-  /** Returns the number of rows since {@link #beginRows}. */
-  long rowCount() {
-    return rowCount;
   }
 
   /**
@@ -124,7 +117,6 @@ final class RowStreamConverter {
       write(literal.suffix);
     }
     write(")");
-    rowCount++;
     if (statementBytes > STATEMENT_BYTES) {
       endStatement();
       if (divisible) {

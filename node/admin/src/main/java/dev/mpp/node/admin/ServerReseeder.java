@@ -2,6 +2,7 @@ package dev.mpp.node.admin;
 
 import dev.mpp.core.Buildable;
 import dev.mpp.core.model.ServerAddress;
+import dev.mpp.core.model.ServerVersion;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ApplicationTable;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
@@ -350,7 +351,9 @@ public record ServerReseeder(
 
   /** Returns whether both servers have the same major and minor version. */
   public static boolean isSameSeries(ServerSession first, ServerSession second) {
-    return second.version().startsWith(first.version().replaceFirst("^(\\d+\\.\\d+\\.).*", "$1"));
+    return ServerVersion.parse(first.version())
+        .series()
+        .equals(ServerVersion.parse(second.version()).series());
   }
 
   static void requireSameSetting(ServerSession recipient, ServerSession donor, String variable)

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.node.admin.ServerReseeder;
 import dev.mpp.node.admin.ServerReseederBuilder;
 import dev.mpp.node.mysql.check.IncompleteCopyMarker;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +49,12 @@ abstract class CopyTestBase extends RealServerTestBase {
             .connectTimeout(DEFAULT_TIMEOUT)
             .requireTls(false)
             .build();
+  }
+
+  final void copyLogically() throws IOException {
+    try (ServerSession session = reseeder.openAdminSession(recipient.address())) {
+      var _ = reseeder.checkPreconditions(session).reseed(session, COPY_TIMEOUT, () -> {});
+    }
   }
 
   /** Lets the recipient catch up, then compares all definitions and rows. */

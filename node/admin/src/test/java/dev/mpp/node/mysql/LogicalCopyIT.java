@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mpp.core.model.PollFailure;
-import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests copies with {@code mariadb-dump}. */
 class LogicalCopyIT extends CopyTestBase {
-  private static final String READS_ARCHIVE = "INFO LIKE 'SELECT SQL_NO_CACHE%archive%'";
+  private static final String READS_ARCHIVE = "INFO LIKE 'SELECT SQL_NO_CACHE ''R''%archive%'";
 
   @Test
   void copiesGrownSchemaWhileClientsWrite() throws Exception {
@@ -44,7 +43,7 @@ class LogicalCopyIT extends CopyTestBase {
         CREATE VIEW no_function AS SELECT dropped(1) AS v;
         ALTER TABLE narrowed DROP b; DROP DATABASE gone; DROP FUNCTION dropped""");
     try (var _ = WriteLoad.throttled(donor, 2)) {
-      copy();
+      copyLogically();
     }
     assertEqualAfterReplication();
   }
@@ -58,7 +57,7 @@ class LogicalCopyIT extends CopyTestBase {
       await("the watcher runs", () -> server.evaluatesTrue(hasWatcher));
     }
     String barrier = donor.queryValue("SELECT @@init_connect");
-    copy();
+    copyLogically();
     assertEqualAfterReplication();
     recipient.execute("CALL mpp.set_login_barrier(0); CALL mpp.set_login_barrier(1)");
     assertEquals(barrier, recipient.queryValue("SELECT @@init_connect"));
@@ -91,7 +90,7 @@ class LogicalCopyIT extends CopyTestBase {
         CREATE TABLE unused (a FLOAT DEFAULT 1.2345678e-20, b FLOAT NOT NULL DEFAULT 1); INSERT INTO defaults VALUES ();
         CREATE TABLE mysql.custom (f FLOAT) ENGINE = InnoDB SELECT 1.2345678 AS f""");
     recipient.execute("SET GLOBAL time_zone = '+05:00'");
-    copy();
+    copyLogically();
     recipient.execute("SET GLOBAL time_zone = DEFAULT");
     for (ServerProcess server : List.of(donor, recipient)) {
       server.executeUnlogged(
@@ -103,7 +102,7 @@ class LogicalCopyIT extends CopyTestBase {
   }
 
   @Test
-  void loadsTablesThroughSeveralSessionsAndCountsTheirRows() throws Exception {
+  void loadsTablesThroughSeveralSessions() throws Exception {
     donor.execute(
         """
         USE app;
@@ -112,7 +111,7 @@ class LogicalCopyIT extends CopyTestBase {
         INSERT INTO big SELECT seq, MD5(seq), REPEAT('v', 1000) FROM seq_1_to_6000;
         CREATE TABLE hashed (id INT PRIMARY KEY, v TEXT UNIQUE) SELECT id, CONCAT(u, v) AS v FROM big""");
     recipient.execute("SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1");
-    copy();
+    copyLogically();
     recipient.execute("SET GLOBAL general_log = 0");
     assertEqualAfterReplication();
     String loaders =
@@ -132,7 +131,7 @@ class LogicalCopyIT extends CopyTestBase {
         CREATE TABLE tenant4 LIKE tenant3;
         CREATE TRIGGER g BEFORE INSERT ON tenant4 FOR EACH ROW SET NEW.id = 1""");
     recipient.execute("SET GLOBAL log_output = 'TABLE', GLOBAL general_log = 1");
-    copy();
+    copyLogically();
     recipient.execute("SET GLOBAL general_log = 0");
     assertEqualAfterReplication();
     String tested =
@@ -146,9 +145,23 @@ class LogicalCopyIT extends CopyTestBase {
     FutureTask<IOException> failure = startStalledCopy(blocker, "InnoDB");
     Rows.query(blocker, "SET sql_log_bin = 0; INSERT INTO app.archive VALUES ('extra')");
     blocker.close();
+    assertContains(failure.get().getMessage(), "differs from the donor in `app`.`archive`;");
+    assertRecipientCannotBePromoted();
+  }
+
+  @Test
+  void failsIfTheRecipientHasOtherValuesThanTheSnapshot() throws Exception {
+    donor.execute("CREATE TABLE app.amounts SELECT 1 AS v");
+    Connection blocker = closeLater(recipient.connectAsRoot());
+    FutureTask<IOException> failure = startStalledCopy(blocker, "InnoDB");
+    await("the row is copied", () -> recipient.countRows("app.amounts") == 1);
+    recipient.executeUnlogged(
+        "UPDATE app.amounts SET v = 2; UPDATE mysql.db SET Drop_priv = 'N' WHERE User = 'app'");
+    blocker.close();
     assertContains(
         failure.get().getMessage(),
-        "`app`.`archive` has 41 rows in the copy, but the donor sent 40");
+        "differs from the donor in `mysql`.`db`, `app`.`amounts`;",
+        "event_scheduler=OFF: make a physical copy");
     assertRecipientCannotBePromoted();
   }
 
@@ -172,7 +185,7 @@ class LogicalCopyIT extends CopyTestBase {
     await("the row is copied", () -> recipient.countRows("app.queue") == 1);
     donor.execute("DELETE FROM app.queue");
     blocker.close();
-    assertContains(failure.get().getMessage(), "tables changed during the copy (`app`.`queue`)");
+    assertContains(failure.get().getMessage(), "`app`.`queue`, perhaps because non-transactional");
     assertRecipientCannotBePromoted();
   }
 
@@ -197,7 +210,7 @@ class LogicalCopyIT extends CopyTestBase {
         "the table is missed", facts -> facts.vitals().login().problem().contains("mpp.armed"));
     recipient.executeUnlogged("DROP DATABASE mpp");
     managed.awaitPollFailure(PollFailure.QUERY_FAILED);
-    copy();
+    copyLogically();
     assertEquals(
         "", managed.awaitFacts("a poll is answered", _ -> true).vitals().login().problem());
   }
@@ -208,7 +221,7 @@ class LogicalCopyIT extends CopyTestBase {
         "(a INT, b INT); CREATE TRIGGER g BEFORE INSERT ON odd FOR EACH ROW SET NEW.b = 1; ALTER TABLE odd DROP b",
         "trigger g");
     assertRefused(
-        "(a ENUM('😀') CHARACTER SET utf8mb4); INSERT INTO odd VALUES (1)", "would change values");
+        "(a ENUM('😀') CHARACTER SET utf8mb4); INSERT INTO odd VALUES (1)", "cannot print");
     assertRefused("(a INT); ALTER TABLE odd DISCARD TABLESPACE", "discarded");
     donor.execute("CREATE SEQUENCE app.s");
     assertRefused("(a INT DEFAULT NEXTVAL(s)); DROP SEQUENCE s", "nothing was erased");
@@ -218,7 +231,7 @@ class LogicalCopyIT extends CopyTestBase {
 
   private void assertRefused(String definition, String reason) throws Exception {
     donor.execute("USE app; CREATE OR REPLACE TABLE odd " + definition);
-    assertContains(assertThrows(IOException.class, this::copy).getMessage(), reason);
+    assertContains(assertThrows(IOException.class, this::copyLogically).getMessage(), reason);
     assertEquals(1, recipient.countRows("old.t"));
     assertEquals("", recipient.queryValue("SHOW DATABASES LIKE 'mpp_%'"));
   }
@@ -242,7 +255,7 @@ class LogicalCopyIT extends CopyTestBase {
     assertContains(failure.get().getMessage(), "DDL ran", "RENAME TABLE");
     assertRecipientCannotBePromoted();
 
-    copy();
+    copyLogically();
     assertEqualAfterReplication();
   }
 
@@ -261,7 +274,7 @@ class LogicalCopyIT extends CopyTestBase {
         "USE app; CREATE TABLE archive ENGINE = "
             + engine
             + " SELECT REPEAT('x', 1000000) AS v FROM seq_1_to_40");
-    var failure = new FutureTask<>(() -> assertThrows(IOException.class, this::copy));
+    var failure = new FutureTask<>(() -> assertThrows(IOException.class, this::copyLogically));
     Rows.query(blocker, "USE mysql");
     blocker.setNetworkTimeout(Runnable::run, (int) COPY_TIMEOUT.toMillis());
     Thread.startVirtualThread(failure);
@@ -274,11 +287,5 @@ class LogicalCopyIT extends CopyTestBase {
         END; LOCK TABLES app.archive WRITE""");
     await("the dump reads the table", () -> donor.countSessions(READS_ARCHIVE) == 1);
     return failure;
-  }
-
-  private void copy() throws IOException {
-    try (ServerSession session = reseeder.openAdminSession(recipient.address())) {
-      var _ = reseeder.checkPreconditions(session).reseed(session, COPY_TIMEOUT, () -> {});
-    }
   }
 }

@@ -28,6 +28,10 @@ public final class MariaDbProcess extends ServerProcess {
     super(installation(), serverId, command, template, data, withTlsKey(List.of(options)));
   }
 
+  private MariaDbProcess(InstalledServer other, int serverId, Path template) throws IOException {
+    super(other, serverId, serverCommand(), template, DataDirectories.newPath(), List.of());
+  }
+
   /**
    * Starts a prepared, read-only server with the application account and the table {@code app.t}.
    */
@@ -48,6 +52,12 @@ public final class MariaDbProcess extends ServerProcess {
     return awaitStarted(
         new MariaDbProcess(
             serverId, serverCommand(), initializedTemplate(), DataDirectories.newPath(), options));
+  }
+
+  /** Starts a newly installed server of the installation in the directory. */
+  static MariaDbProcess startUnprepared(Path base, int serverId) throws Exception {
+    InstalledServer other = InstalledServer.fromDirectory(base);
+    return awaitStarted(new MariaDbProcess(other, serverId, initializedTemplate(other)));
   }
 
   @Override
@@ -185,9 +195,13 @@ public final class MariaDbProcess extends ServerProcess {
 
   /** Returns a data directory that is initialized once from MariaDB's own scripts. */
   private static Path initializedTemplate() throws Exception {
-    Path workDir = workDirectory(installation());
+    return initializedTemplate(installation());
+  }
+
+  private static Path initializedTemplate(InstalledServer installation) throws Exception {
+    Path workDir = workDirectory(installation);
     return DataDirectories.ensureTemplate(
         workDir.resolve("template"),
-        data -> new DatabaseInstance(installation(), data).initialize(storageOptions()));
+        data -> new DatabaseInstance(installation, data).initialize(storageOptions()));
   }
 }

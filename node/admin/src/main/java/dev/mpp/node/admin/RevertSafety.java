@@ -29,11 +29,8 @@ public final class RevertSafety {
   private static final Set<String> INDEX_TYPES = Set.of("BTREE", "HASH", "FULLTEXT", "SPATIAL");
   private static final int MAX_NAME_LENGTH = 140;
 
-  /**
-   * The comparison before the commit sees stored values, unlike index entries. They are refused in
-   * advance only where a difference is likely.
-   */
-  private static final Set<SessionSetting> UNSAFE_FOR_STORED_VALUES =
+  /** A value that {@link #isCompared} is refused in advance only where a difference is likely. */
+  private static final Set<SessionSetting> UNSAFE_FOR_COMPARED_VALUES =
       Set.of(SessionSetting.UNKNOWN, SessionSetting.TIME_ZONE, SessionSetting.CURRENT_DATE);
 
   private static final String TRIGGERS_QUERY =
@@ -157,17 +154,26 @@ public final class RevertSafety {
             value ->
                 value
                     .describeDependenceOn(
-                        value.isStored() ? UNSAFE_FOR_STORED_VALUES : value.settings())
+                        isCompared(value) ? UNSAFE_FOR_COMPARED_VALUES : value.settings())
                     .stream())
         .findFirst()
         .map(RevertSafety::refuseComputed);
+  }
+
+  /**
+   * Returns whether the comparison before the commit would find a wrong value. It cannot see index
+   * entries. For a {@code REPLACE}, MariaDB logs the old row with stored values that it has
+   * computed again.
+   */
+  private boolean isCompared(ComputedValues.Value value) {
+    return value.isStored() && !server.isMariaDb();
   }
 
   /** Returns the check that the rows of a table must pass after {@link #checkTable}. */
   RowCheck rowCheckFor(TableDefinition table) {
     Map<Integer, String> risks = new HashMap<>();
     for (ComputedValues.Value value : ComputedValues.of(table, server.isMariaDb())) {
-      for (Column column : value.isStored() ? List.<Column>of() : value.dateColumns()) {
+      for (Column column : isCompared(value) ? List.<Column>of() : value.dateColumns()) {
         risks.putIfAbsent(table.columns().indexOf(column), value.describeIrregularDate());
       }
     }
@@ -175,7 +181,7 @@ public final class RevertSafety {
   }
 
   /**
-   * Finds the rows whose index entries depend on the session only because of their values.
+   * Finds the rows whose computed values depend on the session only because of their values.
    *
    * @param risks by the position of a date column, why an irregular date cannot be reverted
    */

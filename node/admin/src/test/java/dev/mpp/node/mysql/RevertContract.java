@@ -209,8 +209,8 @@ abstract class RevertContract extends RevertTestBase {
         List.of(
             THOUSAND,
             "SET div_precision_increment = 20",
-            "CREATE TABLE t (id INT %s, n DECIMAL(9,2), share DECIMAL(30,20) AS (n / 7) STORED)"
-                .formatted(key),
+            "CREATE TABLE t (id INT %s, n DECIMAL(9,2), share DECIMAL(30,20) AS (%s) STORED)"
+                .formatted(key, byFlavor("n * 7", "n / 7")),
             "INSERT INTO t (id, n) SELECT i, IF(i = 777, 1.5, 7) FROM thousand"));
     strand("SET div_precision_increment = 20", "DELETE FROM t", "FLUSH LOCAL TABLES");
     if (mariaDb) {
@@ -246,6 +246,18 @@ abstract class RevertContract extends RevertTestBase {
           "INSERT INTO t (id, at) VALUES (1, '%s')".formatted(date));
       assertRefused(RevertLimits.DEFAULT, Kind.COMPUTED_VALUE, "a zero or invalid date");
     }
+  }
+
+  @Test
+  void refusesReplaceOfRowWhoseStoredValueDependsOnSqlMode() throws Exception {
+    reset(
+        List.of(
+            "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(20), g INT AS (DAYOFMONTH(DATE(s))) STORED)",
+            "SET sql_mode = 'NO_ZERO_IN_DATE'",
+            "INSERT IGNORE INTO t (id, s) VALUES (1, '2020-00-10')"));
+    strand("SET sql_mode = ''", "REPLACE INTO t (id, s) VALUES (1, '2020-01-05')");
+    Optional<RevertRefusal> refusal = revertExactlyOrRefuse(RevertLimits.DEFAULT);
+    assertTrue(refusal.isPresent() || !mariaDb, "MariaDB logs an old row that never existed");
   }
 
   @Test

@@ -127,6 +127,7 @@ nav:
       - Recovery:
           - how-to/backup-and-restore.md
           - how-to/rejoin-server.md
+          - how-to/compare.md
           - how-to/keep-writing.md
       - Monitoring:
           - how-to/dashboard.md

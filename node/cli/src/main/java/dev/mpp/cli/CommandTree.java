@@ -12,6 +12,7 @@ import dev.mpp.cli.dns.DnssecKeyCommands;
 import dev.mpp.cli.drill.DrillCommand;
 import dev.mpp.cli.install.ConfigInstallCommand;
 import dev.mpp.cli.journal.JournalCommand;
+import dev.mpp.cli.mysql.CompareCommand;
 import dev.mpp.cli.mysql.ErrantCommand;
 import dev.mpp.cli.mysql.InitCommand;
 import dev.mpp.cli.mysql.MySqlCheckCommand;
@@ -83,6 +84,7 @@ public final class CommandTree {
         resume      Resume automatic failover
         reload      Reload mpp.yml without a restart
         drill       Run a failover drill on a live service
+        compare     Check that the standbys have the ACTIVE server's rows
 
       Administration:
         list        List sites, pools, servers and checkpoints
@@ -157,6 +159,7 @@ public final class CommandTree {
                   generatedOperatorCommands(name, cli))
               .addSubcommand(new ShowCommands.Checkpoint());
       case "drill" -> new DrillCommand();
+      case "compare" -> new CompareCommand();
       case "rejoin" -> new RejoinCommand();
       case "server" ->
           group(

@@ -26,7 +26,10 @@ final class RowDigest {
   /** The smallest {@code max_allowed_packet}, above which CAST and CONCAT_WS return NULL. */
   private static final int MAX_UNHASHED_BYTES = 1024;
 
-  /** Raises an error, so that a row whose values cannot be concatenated is not ignored. */
+  /** ER_DATA_OUT_OF_RANGE, with which a query fails if a row exceeds {@code max_allowed_packet}. */
+  static final int OVERFLOW_ERROR = 1690;
+
+  /** Raises {@link #OVERFLOW_ERROR}, so that such a row is not ignored. */
   private static final String OVERFLOW = "EXP(1000 + RAND())";
 
   /** The end of a current row's period, which MariaDB 11.5 moved. */
@@ -55,6 +58,11 @@ final class RowDigest {
         .formatted(ofRow(columns));
   }
 
+  /** Returns the number of rows behind a value of {@link #ofRows}. */
+  static long countRows(String digest) {
+    return Long.parseLong(digest.split(":", -1)[0]);
+  }
+
   /** Returns an expression for the hash of one row's values, as 16 hexadecimal digits. */
   static String ofRow(List<Column> columns) {
     String values =
@@ -71,8 +79,8 @@ final class RowDigest {
     if (column.isRowEnd()) {
       return "IF(%s IN (%s), NULL, %1$s)".formatted(name, ENDS_OF_TIME);
     }
-    if (column.type().equals("year")) {
-      return "YEAR(" + name + ")"; // A YEAR(2) stores a century that it does not display.
+    if (column.fullType().startsWith("year(2)")) {
+      return "YEAR(" + name + ")"; // It stores a century that it does not display.
     }
     String hash = "CAST(SHA2(" + name + ", 256) AS BINARY)";
     return ValueKind.of(column)
@@ -83,7 +91,11 @@ final class RowDigest {
                   case ORDINAL -> "CAST(" + name + " AS UNSIGNED)";
                   // A point holds all bits of a number, and is built much faster than its digits.
                   case FLOATING_POINT -> "CAST(POINT(" + name + " + 0e0, 0) AS BINARY)";
-                  case ENCODED, BINARY, JSON ->
+                  // MySQL turns a document whose text exceeds the limit into an empty string.
+                  case JSON ->
+                      "IF(JSON_STORAGE_SIZE(%s) > @@max_allowed_packet DIV 8 AND LENGTH(%1$s) = 0, %s, %s)"
+                          .formatted(name, OVERFLOW, hash);
+                  case ENCODED, BINARY ->
                       column.maxBytes() > 0 && column.maxBytes() <= MAX_UNHASHED_BYTES
                           ? "CAST(" + name + " AS BINARY)"
                           : hash;

@@ -11,6 +11,7 @@ import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 
@@ -70,6 +71,24 @@ abstract class DirectSqlCommand extends Subcommand {
   final void printAndFlush(String line) {
     out().println(line);
     out().flush();
+  }
+
+  /** Returns the servers of the named service, or of the only service if the name is empty. */
+  final List<Server> selectServiceServers(String service) throws InvalidSelectionException {
+    List<Server> all = servers.select(List.of());
+    List<String> names = all.stream().map(s -> s.service().name().name()).distinct().toList();
+    if (service.isEmpty() && names.size() > 1) {
+      throw new InvalidSelectionException("name the service: " + String.join(", ", names));
+    }
+    List<Server> matching =
+        all.stream()
+            .filter(s -> service.isEmpty() || s.service().name().name().equals(service))
+            .toList();
+    if (matching.isEmpty()) {
+      throw new InvalidSelectionException(
+          "there is no service " + service + "; available services: " + names);
+    }
+    return matching;
   }
 
   final ServerSession open(ServerAddress server, Credentials account) throws IOException {

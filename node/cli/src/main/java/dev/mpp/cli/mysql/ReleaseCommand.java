@@ -85,7 +85,7 @@ public final class ReleaseCommand extends DirectSqlCommand {
         dryRun ? audit.reason() : audit.requireReason("mpp service release", terminal());
     Map<ServerAddress, ServerSession> sessions = new LinkedHashMap<>();
     try {
-      List<Server> serviceServers = selectServiceServers();
+      List<Server> serviceServers = selectServiceServers(service);
       ConfiguredServers.requireFailoverService(
           serviceServers.getFirst().service(),
           "Remove the service from mpp.yml and drop MPP's account");
@@ -146,23 +146,6 @@ public final class ReleaseCommand extends DirectSqlCommand {
     } finally {
       sessions.values().forEach(ServerSession::close);
     }
-  }
-
-  private List<Server> selectServiceServers() throws InvalidSelectionException {
-    List<Server> all = servers.select(List.of());
-    List<String> names = all.stream().map(s -> s.service().name().name()).distinct().toList();
-    if (service.isEmpty() && names.size() > 1) {
-      throw new InvalidSelectionException("name the service: " + String.join(", ", names));
-    }
-    List<Server> matching =
-        all.stream()
-            .filter(s -> service.isEmpty() || s.service().name().name().equals(service))
-            .toList();
-    if (matching.isEmpty()) {
-      throw new InvalidSelectionException(
-          "there is no service " + service + "; available services: " + names);
-    }
-    return matching;
   }
 
   /**

@@ -17,6 +17,7 @@ import dev.mpp.proto.v1.StatusReply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -33,10 +34,17 @@ final class StatusLookup {
    */
   static ServerSession connectToActive(Cli cli, Server server, Duration timeout)
       throws IOException {
+    return connectToActive(cli, server, server.otherServers(), timeout);
+  }
+
+  /** Like {@link #connectToActive(Cli, Server, Duration)}, among the given servers. */
+  static ServerSession connectToActive(
+      Cli cli, Server server, Collection<ServerAddress> candidates, Duration timeout)
+      throws IOException {
     List<ServerSession> opened = new ArrayList<>();
     List<ServerSession> writable = new ArrayList<>();
     List<String> failures = new ArrayList<>();
-    for (ServerAddress other : server.otherServers()) {
+    for (ServerAddress other : candidates) {
       try {
         opened.add(ServerSession.open(other, server.mppCredentials(), timeout));
         if (opened.getLast().isWritable() || isSuspendedActive(cli, server.service(), other)) {
@@ -54,8 +62,11 @@ final class StatusLookup {
     }
     throw new IOException(
         writable.isEmpty()
-            ? "no other server of %s is writable, so there is nothing to compare with: %s"
-                .formatted(server.service().name(), String.join("; ", failures))
+            ? "no %sserver of %s is writable, so there is nothing to compare with: %s"
+                .formatted(
+                    candidates.contains(server.address()) ? "" : "other ",
+                    server.service().name(),
+                    String.join("; ", failures))
             : "more than one server is writable: "
                 + String.join(", ", writable.stream().map(s -> s.address().toString()).toList()));
   }

@@ -1,0 +1,3 @@
+package dev.mpp.node.mysql;
+
+class MariaDbComparisonBenchmarkIT extends ComparisonBenchmark {}

@@ -1,0 +1,4 @@
+package dev.mpp.node.mysql;
+
+@WithMySql
+class MySqlComparisonBenchmarkIT extends ComparisonBenchmark {}

@@ -35,13 +35,16 @@ import java.util.stream.Stream;
  *     servers. A note is a finding that has passed, and affects no result.
  * @param standbys every other server, with its own findings and its differences from the ACTIVE
  *     server
+ * @param reseed what a command needs to copy the ACTIVE server's tables
  */
 public record Readiness(
     Optional<StandbyReadiness.ActiveServer> active,
     List<Finding> activeFindings,
-    List<StandbyReadiness> standbys) {
+    List<StandbyReadiness> standbys,
+    ReseedAdvice reseed) {
   /** No server was inspected. */
-  public static final Readiness UNKNOWN = new Readiness(Optional.empty(), List.of(), List.of());
+  public static final Readiness UNKNOWN =
+      new Readiness(Optional.empty(), List.of(), List.of(), ReseedAdvice.NONE);
 
   public Readiness {
     activeFindings = List.copyOf(activeFindings);
@@ -129,7 +132,11 @@ public record Readiness(
     views.forEach(view -> findUncheckedAddress(service, view).ifPresent(activeFindings::add));
     reference.ifPresent(
         profile -> activeFindings.addAll(ExternalChannelCheck.run(profile, promotable, members)));
-    return new Readiness(active, filterAndSort(activeFindings, service, profiles), standbys);
+    return new Readiness(
+        active,
+        filterAndSort(activeFindings, service, profiles),
+        standbys,
+        ReseedAdvice.of(activeProfile));
   }
 
   /**
@@ -269,7 +276,8 @@ public record Readiness(
         standbys.stream()
             .map(
                 s -> new StandbyReadiness(s.site(), s.server(), s.compared(), redact(s.findings())))
-            .toList());
+            .toList(),
+        reseed.redacted());
   }
 
   /**

@@ -67,6 +67,8 @@ public record ServerProfile(
     APPLICATION_ACCOUNT("APPLICATION_ACCOUNT"),
     /** Measurements such as {@link #LAG} and {@link #DISK}. */
     MEASURE("MEASURE"),
+    /** The {@link ReseedAdvice} for a copy of this server's tables. */
+    RESEED("RESEED"),
     /** Checks that could not run, each with its remedy. */
     NOT_COMPARED("NOT_COMPARED");
 

@@ -35,7 +35,7 @@ final class SuggestedCommandsTest {
 
   /** Words that follow "mpp" where it is the name of a schema, a user or the like. */
   private static final Set<String> NO_COMMANDS =
-      Set.of("schema", "client", "retries", "epoch=", "epoch=%s");
+      Set.of("schema", "client", "login", "retries", "epoch=", "epoch=%s");
 
   /** The launcher script runs these itself. */
   private static final Set<String> LAUNCHER_COMMANDS = Set.of("compatibility", "demo");

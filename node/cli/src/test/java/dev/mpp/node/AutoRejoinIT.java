@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -152,6 +153,55 @@ final class AutoRejoinIT extends LoopbackSitesTestBase {
                     .matches(".*Action: run \\Q" + command + "\\E.*"));
     assertFalse(status().contains("wait for automatic rejoin"), status());
     assertEquals(List.of(), listExports());
+    awaitAction(command + " (first convert app.codes (MyISAM) to InnoDB)");
+  }
+
+  /** The seed command only records that it ran. A MEMORY table then rules it out. */
+  @Test
+  void printsAndUsesMethodThatCopiesTheSchema() throws Exception {
+    strandedStatement = "INSERT INTO app.search VALUES (4711)";
+    ServerProcess first = register(MariaDbProcess.start(63, "--ssl"));
+    ServerProcess second = register(MariaDbProcess.start(64, "--ssl"));
+    for (ServerProcess server : List.of(first, second)) {
+      server.executeLocally("CREATE TABLE app.search (v INT) ENGINE = MyISAM");
+    }
+    Files.createDirectory(dir.resolve("archive"));
+    ServerProcess old = crashAndRestartActive(first, second);
+    String command =
+        "rejoin %s --discard-errant --out discarded.sql --admin root".formatted(old.address());
+    awaitAction("mpp " + command + " --seed-command mpp-seed-ssh");
+    awaitReady("makes a logical copy fail; no seed command is configured");
+
+    Path record = dir.resolve("it's seeded");
+    String key = "seed-command: [/usr/bin/touch, \"%s\"]\n    auto-rejoin:".formatted(record);
+    Files.writeString(config, Files.readString(config).replace("auto-rejoin:", key));
+    cliAt("a").run("reload").assertExit(0);
+    awaitReady("makes a logical copy fail; a seed command is configured");
+    assertFalse(status().contains("--seed-command"), status());
+    String reseed =
+        "%s --admin-password-file %s --reseed --yes --config %s"
+            .formatted(
+                command.replace("--out ", "--out " + dir + "/"), dir.resolve("root"), config);
+    var withoutCopy = cliAt("a").run(reseed + " --restart-limit 0").assertExit(1);
+    assertTrue(Files.exists(record), withoutCopy::toString);
+
+    successor.execute("ALTER TABLE app.search ENGINE = MEMORY");
+    cliAt("a").run(reseed).assertExit(0).assertOutContains("seed-command is not used");
+  }
+
+  private void awaitAction(String command) {
+    Awaitility.await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertContains(
+                    status().replaceAll("\\s+", " ").replaceFirst(".*? Action: ", ""), command));
+  }
+
+  private void awaitReady(String text) {
+    Awaitility.await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertContains(ready().replaceAll("\\s+", " "), text));
   }
 
   /** A row that differs from the binary log lets each attempt fail after its export. */

@@ -63,7 +63,8 @@ record WorkerWiring(
     DivergedReplicaWarnings divergedReplicas = new DivergedReplicaWarnings(node, store);
     AutoRejoinWorker rejoins =
         resources.register(
-            new AutoRejoinWorker(node, store, hooks::archiveBinaryLogs, divergedReplicas));
+            new AutoRejoinWorker(
+                node, store, hooks::archiveBinaryLogs, divergedReplicas, serverProfiles));
     rejoins.start();
     resources
         .register(

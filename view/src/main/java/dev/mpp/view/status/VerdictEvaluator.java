@@ -66,7 +66,9 @@ public final class VerdictEvaluator {
                   RecentOutage.select(outageHistory.outages(service.name()), nowNanos))
               .withDetails(FailoverPrediction.describeCatchUp(snapshot, service, nowNanos));
     }
-    return new VerdictCaveats(evidence, problems).addTo(verdict);
+    verdict = new VerdictCaveats(evidence, problems).addTo(verdict);
+    return verdict.withRemedySteps(
+        verdict.remedySteps().stream().map(readiness.reseed()::complete).toList());
   }
 
   private static ServiceVerdict describe(

@@ -47,6 +47,7 @@ import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
 import dev.mpp.core.model.XaCompletion;
 import dev.mpp.core.readiness.Readiness;
+import dev.mpp.core.readiness.ReseedAdvice;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.settings.SiteSettings;
 import dev.mpp.view.snapshot.NodeSnapshot;
@@ -1347,7 +1348,8 @@ public class ServiceVerdictTest {
             Optional.of(
                 new StandbyReadiness.ActiveServer(snapshot.localView().site(), ACTIVE.address())),
             List.of(Finding.error(CheckId.CHANNEL_STOPPED, "channel etl is stopped", "start it")),
-            List.of());
+            List.of(),
+            ReseedAdvice.NONE);
     var verdict =
         VerdictEvaluator.evaluate(
             snapshot,
@@ -1507,7 +1509,8 @@ public class ServiceVerdictTest {
                 new StandbyReadiness.ActiveServer(
                     new SiteId("site1"), SnapshotFixtures.SITE1_PRIMARY)),
             List.of(stopped),
-            List.of());
+            List.of(),
+            ReseedAdvice.NONE);
     NodeSnapshot healthy = healthySnapshot();
     List<NetworkAlert> failing = alert(NetworkAlert.Kind.ADDRESS_FAILING, "refused");
     for (NodeSnapshot snapshot :

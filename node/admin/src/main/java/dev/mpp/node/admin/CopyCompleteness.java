@@ -120,7 +120,7 @@ public record CopyCompleteness(ServerReseeder reseeder, CopyMethod method) {
     return "Run ALTER TABLE … ENGINE=InnoDB for each of them on the ACTIVE server, and repeat the command"
         + (method == CopyMethod.PHYSICAL
                 && omitted.stream().allMatch(t -> CopyMethod.LOGICAL.copiesRowsOf(t.engine()))
-            ? "; or omit --seed-command"
+            ? "; or make a logical copy with --seed-command ''"
             : "; or restore a backup instead")
         + (omitted.stream().anyMatch(table -> table.storage() == Storage.MEMORY)
             ? ". If the MEMORY tables may be empty, as after a restart, add --allow-empty-memory-tables"
@@ -161,7 +161,7 @@ public record CopyCompleteness(ServerReseeder reseeder, CopyMethod method) {
     }
     if (!missing.isEmpty()) {
       throw new IOException(
-          "these tables have rows on the donor, but are missing, empty or unreadable in the copy: %s. Make the seed command copy their files, or omit --seed-command"
+          "these tables have rows on the donor, but are missing, empty or unreadable in the copy: %s. Make the seed command copy their files, or make a logical copy with --seed-command ''"
               .formatted(ApplicationTable.describe(missing)));
     }
   }

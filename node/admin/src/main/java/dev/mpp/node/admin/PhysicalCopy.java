@@ -100,7 +100,7 @@ public final class PhysicalCopy {
       new PoolMembership(recipient).requireDistinctFrom(donor);
       if (!ServerReseeder.isSameSeries(recipient, donor)) {
         throw new IOException(
-            "a physical copy needs the same release series, but %s runs %s and %s runs %s: omit --seed-command"
+            "a physical copy needs the same release series, but %s runs %s and %s runs %s: make a logical copy with --seed-command ''"
                 .formatted(
                     recipient.address(), recipient.version(), donor.address(), donor.version()));
       }

@@ -28,17 +28,15 @@ public final class Reseed {
 
   private final RepairServers servers;
   private final ServerAddress recipient;
-  private final ReseedOptions options;
+  private final ReseedOptions requested;
   private final ReseedSupervisor supervisor;
-  private final DonorSelector donors;
 
   /** Creates a reseed without connecting to a server. */
   public Reseed(RepairServers servers, ReseedOptions options, ReseedSupervisor supervisor) {
     this.servers = servers;
     this.recipient = servers.server();
-    this.options = options;
+    this.requested = options;
     this.supervisor = supervisor;
-    this.donors = new DonorSelector(servers, options, supervisor);
   }
 
   /**
@@ -57,14 +55,17 @@ public final class Reseed {
   }
 
   /**
-   * Selects the donor, without yet checking that a copy is possible.
+   * Selects the method and the donor, without yet checking that a copy is possible.
    *
    * @param active a session of MPP's account on the ACTIVE server, open until the copy has ended
    */
   public Copy selectDonor(ServerSession active) throws IOException {
-    supervisor.checkReplicationSettings(active);
+    ReseedOptions options = new CopyMethodSelector(servers, supervisor).select(requested, active);
+    supervisor.checkReplicationSettings(active, options.seedCommand().isPresent());
+    var donors = new DonorSelector(servers, options, supervisor);
     return new Copy(
         active,
+        donors,
         new ServerReseeder(
             recipient,
             donors.select(active),
@@ -78,10 +79,14 @@ public final class Reseed {
   /** A reseed from one donor. Only {@link #run} and {@link #restart} change anything. */
   public final class Copy {
     private final ServerSession active;
+    private final DonorSelector donors;
+    private final ReseedOptions options;
     private ServerReseeder reseeder;
 
-    private Copy(ServerSession active, ServerReseeder reseeder) {
+    private Copy(ServerSession active, DonorSelector donors, ServerReseeder reseeder) {
       this.active = active;
+      this.donors = donors;
+      this.options = donors.options();
       this.reseeder = reseeder;
     }
 
@@ -166,6 +171,11 @@ public final class Reseed {
      * operator gave up its data in the interrupted run.
      */
     public void restart(HoldPurpose purpose) throws IOException {
+      if (options.seedCommand().isEmpty()) {
+        throw new IOException(
+            recipient
+                + " does not accept MPP's login: start it, and run the command again with --seed-command ''");
+      }
       copyAndReplicate(Optional.empty(), List.of(), purpose);
     }
 

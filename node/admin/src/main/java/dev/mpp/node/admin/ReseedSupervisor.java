@@ -42,7 +42,7 @@ public interface ReseedSupervisor extends ProgressReporter {
   Optional<String> await(Duration timeout, Supplier<Optional<String>> findObstacle);
 
   /** Checks that the recipient will be able to replicate after the copy. */
-  void checkReplicationSettings(ServerSession active) throws IOException;
+  void checkReplicationSettings(ServerSession active, boolean hasSeedCommand) throws IOException;
 
   /** Checks that the recipient's node would accept a hold. */
   void requireReachableNode();

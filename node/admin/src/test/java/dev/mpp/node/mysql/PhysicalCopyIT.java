@@ -100,7 +100,7 @@ class PhysicalCopyIT extends CopyTestBase {
     assertContains(
         assertThrows(IOException.class, () -> copy(sshCommand())).getMessage(),
         "nothing was erased: app.cache (MEMORY).",
-        "omit --seed-command");
+        "make a logical copy with --seed-command ''");
     assertEquals(1, recipient.countRows("old.t"));
 
     donor.execute("DROP TABLE app.cache");

@@ -1,5 +1,8 @@
 package dev.mpp.cli.mysql;
 
+import static java.util.function.Predicate.not;
+import static java.util.stream.Collectors.joining;
+
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.admin.ReseedOptions;
@@ -7,6 +10,7 @@ import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of {@code mpp rejoin} and {@code mpp server add} that control a reseed. */
@@ -25,8 +29,9 @@ final class CopyOptions {
       paramLabel = "COMMAND",
       description =
           "MariaDB only: shell command that makes a physical copy instead of a dump, such as"
-              + " mpp-seed-ssh, which streams mariadb-backup over SSH. See docs/how-to/rejoin-server.md.")
-  private String seedCommand = "";
+              + " mpp-seed-ssh, which streams mariadb-backup over SSH (default: seed-command"
+              + " in mpp.yml; '' selects the dump). See docs/how-to/rejoin-server.md.")
+  private @Nullable String seedCommand;
 
   @Option(
       names = "--allow-empty-memory-tables",
@@ -49,7 +54,14 @@ final class CopyOptions {
   private int restartTimeoutMinutes = 30;
 
   boolean hasSeedCommand() {
-    return !seedCommand.isBlank();
+    return seedCommand != null && !seedCommand.isBlank();
+  }
+
+  /** Returns the shell command of the option, or else that of {@code mpp.yml}. */
+  Optional<String> findSeedCommand(Server server) {
+    String configured =
+        server.service().seedCommand().stream().map(ShellWords::quote).collect(joining(" "));
+    return Optional.of(seedCommand == null ? configured : seedCommand).filter(not(String::isBlank));
   }
 
   ReseedOptions toReseedOptions(Server server, boolean requiresTls) {
@@ -60,7 +72,8 @@ final class CopyOptions {
             .toList();
     return new ReseedOptions(
         parseDonor(),
-        Optional.of(seedCommand).filter(_ -> hasSeedCommand()),
+        findSeedCommand(server),
+        seedCommand == null,
         sameSite,
         server.service().semiSyncStrict(),
         requiresTls,

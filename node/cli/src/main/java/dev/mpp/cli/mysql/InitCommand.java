@@ -522,8 +522,6 @@ public final class InitCommand extends Subcommand {
   }
 
   private static String shellQuote(String file) {
-    return file.matches("[A-Za-z0-9_./+,@%-]+")
-        ? file
-        : "'" + CliText.sanitize(file).replace("'", "'\\''") + "'";
+    return ShellWords.quote(CliText.sanitize(file));
   }
 }

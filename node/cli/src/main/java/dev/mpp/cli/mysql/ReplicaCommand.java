@@ -72,19 +72,14 @@ abstract class ReplicaCommand extends DirectSqlCommand {
         repairServers,
         copyOptions.toReseedOptions(server, replication.requiresTls(server)),
         new TerminalReseedSupervisor(
-            cli(),
-            server,
-            repairServers,
-            replication,
-            copyOptions.hasSeedCommand(),
-            () -> afterCopy(server)));
+            cli(), server, repairServers, replication, () -> afterCopy(server)));
   }
 
   /**
-   * Returns whether a seed command is given and an interrupted copy has left the server unusable.
+   * Returns whether there is a seed command and an interrupted copy has left the server unusable.
    */
   final boolean isStoppedByInterruptedCopy(Server server) {
-    return copyOptions.hasSeedCommand()
+    return copyOptions.findSeedCommand(server).isPresent()
         && StatusLookup.findServerView(client().status(), server.address())
             .flatMap(ServerView::holdPurpose)
             .filter(HoldPurpose::isCopying)

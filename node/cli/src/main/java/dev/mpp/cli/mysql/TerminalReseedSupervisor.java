@@ -27,7 +27,6 @@ final class TerminalReseedSupervisor extends TerminalProgress implements ReseedS
   private final Server server;
   private final RepairServers servers;
   private final ReplicationStarter replication;
-  private final boolean hasSeedCommand;
   private final CopyAdaptation adaptation;
 
   TerminalReseedSupervisor(
@@ -35,14 +34,12 @@ final class TerminalReseedSupervisor extends TerminalProgress implements ReseedS
       Server server,
       RepairServers servers,
       ReplicationStarter replication,
-      boolean hasSeedCommand,
       CopyAdaptation adaptation) {
     super(cli.terminal());
     this.cli = cli;
     this.server = server;
     this.servers = servers;
     this.replication = replication;
-    this.hasSeedCommand = hasSeedCommand;
     this.adaptation = adaptation;
   }
 
@@ -69,7 +66,8 @@ final class TerminalReseedSupervisor extends TerminalProgress implements ReseedS
   }
 
   @Override
-  public void checkReplicationSettings(ServerSession active) throws IOException {
+  public void checkReplicationSettings(ServerSession active, boolean hasSeedCommand)
+      throws IOException {
     if (hasSeedCommand && !replication.hasAccount(server)) {
       throw CliFailure.usage(
           "a physical copy has no replication settings, and mpp.yml has no replication-account: give --replication-user and --replication-password-file");

@@ -243,6 +243,11 @@ public final class ConfigKeys {
           list.forEach(
               item ->
                   addOptionalValue(key + "[" + listEntryId(item) + "]", item, excluded, result));
+      // Command arguments may contain secrets.
+      case List<?> words when key.endsWith("-command") ->
+          result.put(
+              key,
+              new Value(words.getFirst() + (words.size() > 1 ? " …" : ""), canonicalForm(words)));
       case Map<?, ?> map ->
           map.forEach((name, item) -> addOptionalValue(key + "." + name, item, excluded, result));
       case RoleRule roles -> {

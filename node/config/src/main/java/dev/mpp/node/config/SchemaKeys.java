@@ -804,6 +804,14 @@ final class SchemaKeys {
             "the names of `mpp ready` findings to ignore, for example ENGINE"
                 + " (docs/concepts/status.md)"),
         key(
+            "services[].seed-command",
+            Structure.COMMAND,
+            NoDefault.OPTIONAL,
+            Restart.NO,
+            "MariaDB only: the program's absolute path and its arguments with which `mpp rejoin`"
+                + " and `mpp server add` make a physical copy, for example [/usr/bin/mpp-seed-ssh,"
+                + " --sudo]; nodes never run it (docs/how-to/rejoin-server.md#physical-copy)"),
+        key(
             "services[].auto-rejoin",
             Structure.BLOCK,
             NoDefault.OPTIONAL,

@@ -43,6 +43,7 @@ import java.util.stream.Stream;
  * @param replication the account for managed replication; empty if an administrator configures
  *     replication and MPP leaves it unchanged
  * @param autoRejoin empty if only operators revert errant transactions
+ * @param seedCommand MariaDB: the program and arguments of a physical copy; empty if there is none
  * @param outsideChannels the named replication channels that run only on the ACTIVE server
  * @param observe whether MPP leaves the servers unchanged until the sites agree to manage the
  *     service
@@ -78,6 +79,7 @@ public record ServiceConfig(
     @ConfigKey("allow-untested-series") List<String> allowedUntestedSeries,
     @ConfigKey("replication-account") Optional<MySqlConfig.Replication> replication,
     @ConfigKey("auto-rejoin") Optional<AutoRejoin> autoRejoin,
+    @ConfigKey("seed-command") List<String> seedCommand,
     @ConfigKey("outside-channels") List<String> outsideChannels,
     @ConfigKey("observe") boolean observe,
     @ConfigKey("sites") List<ServiceSite> sites) {

@@ -15,6 +15,7 @@ import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.admin.KeptFiles;
+import dev.mpp.node.admin.ReseedPlan;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
@@ -503,19 +504,31 @@ public final class ServerProfileCollector extends PeriodicWorker {
     }
   }
 
-  /** Adds what would force a reseed, and the files that earlier rejoins have left on this host. */
+  /**
+   * Adds what would force a reseed, how a reseed would copy the tables, and the files that earlier
+   * rejoins have left on this host.
+   */
   private ServerProfile addRejoinNotes(ServerProfile profile, InspectedServer inspected) {
     List<Finding> findings = new ArrayList<>(profile.findings());
+    ServiceConfig service = node.config().service(inspected.service).orElseThrow();
     // Another login with a faulty account could lock that account.
     if (findings.stream().noneMatch(finding -> finding.check().equals(CheckId.REJOIN_ACCOUNT))) {
-      ServiceConfig service = node.config().service(inspected.service).orElseThrow();
       new ConfiguredServers.Server(inspected.address, service)
           .rejoinLogin()
           .ifPresent(login -> findings.addAll(inspected.reseedForecast.refresh(login.account())));
     }
+    ReseedPlan plan =
+        ReseedPlan.choose(
+            profile.version().contains("MariaDB"),
+            profile.section(ServerProfile.Kind.ENGINE),
+            Optional.empty(),
+            !service.seedCommand().isEmpty());
+    if (profile.measurement(ServerProfile.WRITABLE) == 1) {
+      findings.add(plan.toFinding());
+    }
     Instant now = Instant.ofEpochMilli(node.time().wallMillis());
     findings.addAll(new KeptFiles(node.config().dataDir()).describe(site, now));
-    return profile.withFindings(findings);
+    return plan.toAdvice().addTo(profile.withFindings(findings));
   }
 
   /**

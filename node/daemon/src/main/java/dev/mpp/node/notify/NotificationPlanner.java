@@ -12,6 +12,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.readiness.Readiness;
+import dev.mpp.core.readiness.ReseedAdvice;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.NotifyConfig.Event;
@@ -782,7 +783,8 @@ final class NotificationPlanner {
                     + ": "
                     + fault.describe(outageHistory.faultDurationMillis(name, fault, nowNanos))
                     + " -> "
-                    + fault.remoteRemedy()),
+                    + ReseedAdvice.of(inspections.findProfile(site, name, serverView.address()))
+                        .complete(fault.remoteRemedy())),
         "%s at %s has recovered (%s)".formatted(serverView.address(), site, name));
   }
 }

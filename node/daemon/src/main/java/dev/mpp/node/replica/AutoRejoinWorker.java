@@ -8,6 +8,9 @@ import dev.mpp.core.model.LossReport;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.readiness.ReseedAdvice;
+import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.admin.BinlogArchive;
 import dev.mpp.node.admin.DivergedReplicaCheck;
 import dev.mpp.node.admin.Divergence;
@@ -83,6 +86,7 @@ public final class AutoRejoinWorker extends PeriodicWorker {
 
   private final RunningNode node;
   private final NodeStore store;
+  private final StandbyReadiness.ProfileSource profiles;
   private final BinaryLogArchiver archiver;
   private final DivergedReplicaWarnings divergedReplicas;
   private final Map<Job, Attempt> attempts = new ConcurrentHashMap<>();
@@ -94,10 +98,12 @@ public final class AutoRejoinWorker extends PeriodicWorker {
       RunningNode node,
       NodeStore store,
       BinaryLogArchiver archiver,
-      DivergedReplicaWarnings divergedReplicas) {
+      DivergedReplicaWarnings divergedReplicas,
+      StandbyReadiness.ProfileSource profiles) {
     super(Thread.ofVirtual().name("auto-rejoin"));
     this.node = node;
     this.store = store;
+    this.profiles = profiles;
     this.archiver = archiver;
     this.divergedReplicas = divergedReplicas;
     this.comparisons = new PendingComparisons(node);
@@ -252,7 +258,10 @@ public final class AutoRejoinWorker extends PeriodicWorker {
 
   /** Journals why an attempt has ended. */
   private RejoinProblem reportProblem(Job job, Exception failure, boolean repeated) {
-    var problem = RejoinProblem.of(node.config().site(), job.target().server(), failure, repeated);
+    SiteId site = node.config().site();
+    ServerAddress server = job.target().server();
+    var advice = ReseedAdvice.of(profiles.findProfile(site, job.target().service().name(), server));
+    var problem = RejoinProblem.of(site, server, advice, failure, repeated);
     job.target()
         .journal(node, problem.needsOperator() ? "REFUSED" : "FAILED", problem.warning().message());
     return problem;

@@ -4,6 +4,7 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.readiness.ReseedAdvice;
 import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
 import java.util.Set;
@@ -24,7 +25,11 @@ record RejoinProblem(NodeWarning warning, boolean isFinal) {
    * @param isRepeated whether an earlier attempt has failed too
    */
   static RejoinProblem of(
-      SiteId site, ServerAddress server, Exception failure, boolean isRepeated) {
+      SiteId site,
+      ServerAddress server,
+      ReseedAdvice advice,
+      Exception failure,
+      boolean isRepeated) {
     if (failure instanceof RepairRefusedException refusal) {
       boolean isFinal =
           refusal.isPermanent() || (isRepeated && refusal.reason() == Reason.EXPORT_INCOMPLETE);
@@ -35,7 +40,7 @@ record RejoinProblem(NodeWarning warning, boolean isFinal) {
         // The description of outside transactions has its own remedies.
         String remedy = isFinal ? "; " + code.remedyFor(site, server) : "";
         return new RejoinProblem(
-            new NodeWarning(code, server.toString(), message + remedy), isFinal);
+            new NodeWarning(code, server.toString(), advice.complete(message + remedy)), isFinal);
       }
     }
     return retried(

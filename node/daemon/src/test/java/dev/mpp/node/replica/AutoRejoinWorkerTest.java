@@ -18,6 +18,7 @@ import dev.mpp.core.model.ServerType;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.ServerView;
 import dev.mpp.core.model.Transactions;
+import dev.mpp.core.readiness.ReseedAdvice;
 import dev.mpp.node.admin.RepairRefusedException;
 import dev.mpp.node.admin.RepairRefusedException.Reason;
 import dev.mpp.node.config.ConfigFixtures;
@@ -146,7 +147,8 @@ final class AutoRejoinWorkerTest {
   }
 
   private static RejoinProblem problem(Exception failure, boolean isRepeated) {
-    return RejoinProblem.of(new SiteId("a"), SnapshotFixtures.SITE2_PRIMARY, failure, isRepeated);
+    return RejoinProblem.of(
+        new SiteId("a"), SnapshotFixtures.SITE2_PRIMARY, ReseedAdvice.NONE, failure, isRepeated);
   }
 
   private List<ServerAddress> selected(NodeSnapshot snapshot) {

@@ -63,12 +63,22 @@ class GeneratedCopyIT extends CopyTestBase {
 
   private void copyGeneratedCases(int firstSeed, int count) throws Exception {
     refusedCases.clear();
+    List<String> failures = new ArrayList<>();
     for (int seed = firstSeed; seed < firstSeed + count; seed += CASES_PER_COPY) {
-      copyCases(seed, Math.min(seed + CASES_PER_COPY, firstSeed + count));
+      try {
+        copyCases(seed, Math.min(seed + CASES_PER_COPY, firstSeed + count));
+      } catch (SQLException | AssertionError e) {
+        failures.add("seeds from %d: %.600s".formatted(seed, e));
+        System.out.println("seeds from " + seed + " failed: " + e);
+      }
+      for (int created = seed; created < seed + CASES_PER_COPY; created++) {
+        donor.execute("DROP DATABASE IF EXISTS r" + created);
+      }
     }
     System.out.printf(
         "%d cases on %s, of which %d had a refused table%n",
         count, donor.queryValue("SELECT VERSION()"), refusedCases.size());
+    assertEquals(List.of(), failures);
   }
 
   private void copyCases(int firstSeed, int endSeed) throws Exception {
@@ -95,7 +105,6 @@ class GeneratedCopyIT extends CopyTestBase {
       assertEquals(
           TableContents.read(donor, schema), TableContents.read(recipient, schema), schema);
       assertEquals(List.of(), TableContents.listDamaged(recipient, schema), schema);
-      donor.execute("DROP DATABASE " + schema);
     }
   }
 

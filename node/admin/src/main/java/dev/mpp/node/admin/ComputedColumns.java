@@ -76,7 +76,7 @@ final class ComputedColumns {
           "an index on a virtual column of %s depends on the donor's time zone or sql_mode"
               .formatted(table.name()));
     }
-    if (StoredColumnProbe.listStoredColumns(table).isEmpty()) {
+    if (StoredColumnProbe.listProbedColumns(table).isEmpty()) {
       return Optional.empty();
     }
     try (ServerSession session = probeSessions.open()) {

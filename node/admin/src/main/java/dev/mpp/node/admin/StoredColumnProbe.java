@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Computes a MariaDB table's stored generated columns again, and compares the results with the
- * stored values.
+ * Computes a MariaDB table's stored generated columns again, rounds its {@code DOUBLE(M,D)} values
+ * again, and compares the results with the stored values.
  *
  * <p>No CAST rounds and truncates exactly like an assignment to a column. Each result is therefore
  * inserted into a temporary table with the same column types. All rows have the same key, so that
@@ -35,6 +35,9 @@ final class StoredColumnProbe {
       Pattern.compile(
           "`[^`]*+`|'(?:[^'\\\\]++|\\\\.)*+'|" + Pattern.quote(EXPRESSION_START) + "|[()]",
           Pattern.DOTALL);
+
+  /** Rounding to many decimals a second time can change the last bit of a value. */
+  private static final Pattern FINELY_ROUNDED = Pattern.compile("double\\(\\d+,\\d\\d\\)");
 
   private static final String COLLATION_QUERY =
       "SELECT TABLE_COLLATION FROM information_schema.TABLES WHERE TABLE_SCHEMA = %s AND TABLE_NAME = %s";
@@ -52,18 +55,22 @@ final class StoredColumnProbe {
     session.execute(c -> Rows.query(c, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
   }
 
-  static List<Column> listStoredColumns(CopiedTable table) {
-    return table.columns().stream().filter(c -> c.storage() == Storage.STORED).toList();
+  /** Lists the columns whose values the server determines anew when a loader inserts a row. */
+  static List<Column> listProbedColumns(CopiedTable table) {
+    return table.columns().stream()
+        .filter(
+            column ->
+                column.storage() == Storage.STORED
+                    || (column.storage() == Storage.PLAIN
+                        && FINELY_ROUNDED.matcher(column.fullType()).lookingAt()))
+        .toList();
   }
 
   /** Returns a sentence about a column with another result, or about an error in an expression. */
   Optional<String> findDifference(CopiedTable table) throws IOException {
     try {
       return recompute(session.connection(), table)
-          .map(
-              column ->
-                  "the generated column %s of %s has values from another time zone, sql_mode or similar setting than the copy uses"
-                      .formatted(CopiedTable.display(column), table.name()));
+          .map(column -> describeDifference(table, column));
     } catch (SQLException e) {
       if (!ServerErrorText.quotesValue(e.getErrorCode(), String.valueOf(e.getSQLState()))) {
         throw session.wrapFailure(e);
@@ -74,9 +81,16 @@ final class StoredColumnProbe {
     }
   }
 
+  private static String describeDifference(CopiedTable table, Column column) {
+    return (column.storage() == Storage.STORED
+            ? "the generated column %s of %s has values from another time zone, sql_mode or similar setting than the copy uses"
+            : "the column %s of %s has values that the server would round again")
+        .formatted(CopiedTable.display(column), table.name());
+  }
+
   private static Optional<Column> recompute(Connection connection, CopiedTable table)
       throws SQLException {
-    List<Column> columns = listStoredColumns(table);
+    List<Column> columns = listProbedColumns(table);
     Map<Column, String> expressions = readExpressions(connection, table);
     var types = new StringBuilder();
     var values = new StringBuilder();
@@ -85,7 +99,11 @@ final class StoredColumnProbe {
       Column column = columns.get(i);
       String quoted = SqlQuoting.identifier(column.name());
       types.append(", %s AS kept%d, %s AS result%2$d".formatted(hash(column, quoted), i, quoted));
-      values.append(", %s, (%s)".formatted(hash(column, quoted), expressions.get(column)));
+      values.append(
+          ", %s, (%s)"
+              .formatted(
+                  hash(column, quoted),
+                  expressions.getOrDefault(column, CopiedTable.exactValue(column, quoted))));
       cases.append(
           " WHEN NOT (VALUES(kept%d) <=> %s) THEN %1$d"
               .formatted(i, hash(column, "VALUES(result" + i + ")")));

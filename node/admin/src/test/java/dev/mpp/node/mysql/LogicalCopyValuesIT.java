@@ -42,6 +42,8 @@ class LogicalCopyValuesIT extends CopyTestBase {
     assertRefused(
         "(a INT); INSERT INTO odd VALUES (1); ALTER TABLE odd ADD p POINT NOT NULL",
         "empty geometry in `p`");
+    assertRefused(
+        "(d DOUBLE(18, 15)); INSERT INTO odd VALUES (-7.467097600651003e0)", "round again");
     String oneInstant =
         "; SET timestamp = 1700000000; INSERT INTO odd (a) VALUES (1); DELETE FROM odd";
     assertRefused("(a INT) WITH SYSTEM VERSIONING" + oneInstant, "history row");
@@ -96,6 +98,7 @@ class LogicalCopyValuesIT extends CopyTestBase {
         INSERT INTO versions SELECT * FROM texts WHERE id > 80 ORDER BY FTS_DOC_ID;
         UPDATE versions SET filler = REPEAT('y', 60000); UPDATE versions SET filler = REPEAT('z', 60000);
         UPDATE versions SET filler = REPEAT('w', 60000);
+        CREATE TABLE fine (d DOUBLE(18, 15)) SELECT 52.520008 AS d;
         CREATE TABLE hidden (y YEAR(2), z YEAR, f FLOAT);
         INSERT INTO hidden VALUES (1901, 0, -1e-50), (2155, 2000, 0), (2000, NULL, NULL);
         CREATE TABLE mysql.notes (f FLOAT) ENGINE = Aria SELECT 1.2345678 AS f""");

@@ -9,26 +9,31 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
  * Tells operators which settings and tables would keep automatic rejoin from reverting a
  * transaction. The findings are notes: a failover works regardless, and many applications cannot do
- * without such tables. Stateless.
+ * without such tables. Immutable.
+ *
+ * @param notes empty if nothing applies
+ * @param logicalObstacle why a logical copy would be refused; see {@link ReseedPlan}
  */
-public final class ReseedForecast {
+public record ReseedForecast(List<Finding> notes, Optional<String> logicalObstacle) {
+  /** The tables have not been examined yet. */
+  public static final ReseedForecast UNKNOWN = new ReseedForecast(List.of(), Optional.empty());
+
   private static final CheckId NEEDS_RESEED = new CheckId("NEEDS_RESEED");
   private static final int MAX_LISTED_PER_KIND = 10;
 
-  private ReseedForecast() {}
-
   /**
-   * Returns no finding if nothing applies. Blocks, for several seconds if there are many tables.
+   * Examines the server. Blocks, for several seconds if there are many tables.
    *
    * @throws IOException if the server fails
    */
-  public static List<Finding> check(ServerSession server) throws IOException {
+  public static ReseedForecast of(ServerSession server) throws IOException {
     RevertSurvey.Result survey = new RevertSurvey(server).run();
     List<Finding> notes = new ArrayList<>();
     for (RevertRefusal setting : survey.settings()) {
@@ -51,7 +56,7 @@ public final class ReseedForecast {
       notes.add(
           note("tables that this account cannot read were not examined for automatic rejoin"));
     }
-    return notes;
+    return new ReseedForecast(notes, survey.logicalObstacle());
   }
 
   /** Returns the note for a survey that has failed. */

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -43,8 +44,13 @@ final class RevertSurvey {
    * What would force a reseed.
    *
    * @param unexaminedTables the number of tables whose definitions exceeded the survey's limit
+   * @param logicalObstacle why the definitions that were read rule out a logical copy, if they do
    */
-  record Result(List<RevertRefusal> settings, List<RevertRefusal> tables, int unexaminedTables) {}
+  record Result(
+      List<RevertRefusal> settings,
+      List<RevertRefusal> tables,
+      int unexaminedTables,
+      Optional<String> logicalObstacle) {}
 
   private final ServerSession server;
   private final RevertSafety safety;
@@ -69,12 +75,21 @@ final class RevertSurvey {
       }
     }
     Set<TableName> unusual = findUnusualTables(innoDb);
-    for (TableName table : unusual.stream().limit(MAX_DEFINITIONS).toList()) {
+    LogicalCopyObstacles obstacles = LogicalCopyObstacles.of(server);
+    Optional<String> logicalObstacle = Optional.empty();
+    for (TableName name : unusual.stream().limit(MAX_DEFINITIONS).toList()) {
+      TableDefinition table = TableDefinition.read(server, name);
       safety.checkTable(table).ifPresent(refusals::add);
+      if (server.isMariaDb() && logicalObstacle.isEmpty()) {
+        logicalObstacle = obstacles.findLikely(table);
+      }
     }
     refusals.addAll(ForeignKeyActions.listRefusals(server));
     return new Result(
-        safety.checkSettings(), refusals, Math.max(0, unusual.size() - MAX_DEFINITIONS));
+        safety.checkSettings(),
+        refusals,
+        Math.max(0, unusual.size() - MAX_DEFINITIONS),
+        logicalObstacle);
   }
 
   /** Returns definitions without columns and indexes. */

@@ -50,6 +50,21 @@ abstract class ReseedForecastContract extends RevertTestBase {
   }
 
   @Test
+  void rulesOutLogicalCopyOfLocalDatesOnlyOutsideUtc() throws Exception {
+    reset(List.of("CREATE TABLE zoned (t TIMESTAMP NULL, d DATE AS (DATE(t)) STORED)"));
+    try (ServerSession server = open(first)) {
+      first.execute("SET GLOBAL time_zone = '+00:00'");
+      assertTrue(ReseedForecast.of(server).logicalObstacle().isEmpty());
+      first.execute("SET GLOBAL time_zone = '+09:00'");
+      assertEquals(
+          server.isMariaDb(),
+          ReseedForecast.of(server).logicalObstacle().orElse("").contains("zoned"));
+    } finally {
+      first.execute("SET GLOBAL time_zone = DEFAULT");
+    }
+  }
+
+  @Test
   void namesSettingsAndTheTablesThatTheyAffect() throws Exception {
     reset(
         List.of(
@@ -140,7 +155,7 @@ abstract class ReseedForecastContract extends RevertTestBase {
 
   private List<String> forecast() throws Exception {
     try (ServerSession server = open(first)) {
-      return ReseedForecast.check(server).stream().map(Finding::description).toList();
+      return ReseedForecast.of(server).notes().stream().map(Finding::description).toList();
     }
   }
 }

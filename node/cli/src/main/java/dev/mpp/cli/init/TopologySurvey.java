@@ -125,7 +125,9 @@ public record TopologySurvey(
 
   private static List<Finding> forecastReseeds(SurveyedServer member) {
     try {
-      return member.session.isPresent() ? ReseedForecast.check(member.session.get()) : List.of();
+      return member.session.isPresent()
+          ? ReseedForecast.of(member.session.get()).notes()
+          : List.of();
     } catch (IOException e) {
       return List.of(ReseedForecast.describeFailure(e));
     }

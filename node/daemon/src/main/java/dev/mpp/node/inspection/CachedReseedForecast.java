@@ -1,6 +1,5 @@
 package dev.mpp.node.inspection;
 
-import dev.mpp.core.check.Finding;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.admin.ReseedForecast;
 import dev.mpp.node.mysql.account.Credentials;
@@ -25,12 +24,12 @@ final class CachedReseedForecast {
   /** Long, because failed logins can lock the account. */
   private static final long RETRY_DELAY_NANOS = Duration.ofMinutes(10).toNanos();
 
-  private record Result(List<Finding> notes, long dueNanos) {}
+  private record Result(ReseedForecast forecast, long dueNanos) {}
 
   private final ServerAddress server;
   private final LongSupplier nanos;
   private CompletableFuture<Result> newest;
-  private List<Finding> notes = List.of();
+  private ReseedForecast last = ReseedForecast.UNKNOWN;
 
   /** Whether the last forecast failed. Only one forecast runs at a time. */
   private boolean hasFailed;
@@ -38,7 +37,7 @@ final class CachedReseedForecast {
   CachedReseedForecast(ServerAddress server, LongSupplier nanos) {
     this.server = server;
     this.nanos = nanos;
-    this.newest = CompletableFuture.completedFuture(new Result(notes, nanos.getAsLong()));
+    this.newest = CompletableFuture.completedFuture(new Result(last, nanos.getAsLong()));
   }
 
   /**
@@ -46,10 +45,10 @@ final class CachedReseedForecast {
    *
    * @param account the account of automatic rejoin; MPP's own account cannot see the tables
    */
-  List<Finding> refresh(Credentials account) {
+  ReseedForecast refresh(Credentials account) {
     if (newest.isDone()) {
       Result result = newest.join();
-      notes = result.notes();
+      last = result.forecast();
       if (nanos.getAsLong() - result.dueNanos() >= 0) {
         newest =
             CompletableFuture.supplyAsync(
@@ -57,13 +56,13 @@ final class CachedReseedForecast {
                 .exceptionally(e -> retryLater(new IOException(e.getMessage(), e)));
       }
     }
-    return notes;
+    return last;
   }
 
   private Result forecast(Credentials account) {
     try (ServerSession session = ServerSession.open(server, account, CONNECT_TIMEOUT)) {
       long startNanos = nanos.getAsLong();
-      List<Finding> found = ReseedForecast.check(session);
+      ReseedForecast found = ReseedForecast.of(session);
       hasFailed = false;
       long endNanos = nanos.getAsLong();
       long intervalNanos = (endNanos - startNanos) * INTERVAL_TO_COST_RATIO;
@@ -80,7 +79,10 @@ final class CachedReseedForecast {
     boolean keepsNotes = !isRejected && !hasFailed;
     hasFailed = true;
     return new Result(
-        keepsNotes ? notes : List.of(ReseedForecast.describeFailure(failure)),
+        keepsNotes
+            ? last
+            : new ReseedForecast(
+                List.of(ReseedForecast.describeFailure(failure)), last.logicalObstacle()),
         nanos.getAsLong() + (isRejected ? RETRY_DELAY_NANOS : MIN_INTERVAL_NANOS));
   }
 }

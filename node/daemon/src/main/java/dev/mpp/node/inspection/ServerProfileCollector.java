@@ -15,6 +15,7 @@ import dev.mpp.core.readiness.ChannelOptions;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.ServerProfile;
 import dev.mpp.node.admin.KeptFiles;
+import dev.mpp.node.admin.ReseedForecast;
 import dev.mpp.node.admin.ReseedPlan;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -511,17 +512,21 @@ public final class ServerProfileCollector extends PeriodicWorker {
   private ServerProfile addRejoinNotes(ServerProfile profile, InspectedServer inspected) {
     List<Finding> findings = new ArrayList<>(profile.findings());
     ServiceConfig service = node.config().service(inspected.service).orElseThrow();
+    ReseedForecast forecast = ReseedForecast.UNKNOWN;
     // Another login with a faulty account could lock that account.
     if (findings.stream().noneMatch(finding -> finding.check().equals(CheckId.REJOIN_ACCOUNT))) {
-      new ConfiguredServers.Server(inspected.address, service)
-          .rejoinLogin()
-          .ifPresent(login -> findings.addAll(inspected.reseedForecast.refresh(login.account())));
+      forecast =
+          new ConfiguredServers.Server(inspected.address, service)
+              .rejoinLogin()
+              .map(login -> inspected.reseedForecast.refresh(login.account()))
+              .orElse(forecast);
     }
+    findings.addAll(forecast.notes());
     ReseedPlan plan =
         ReseedPlan.choose(
             profile.version().contains("MariaDB"),
             profile.section(ServerProfile.Kind.ENGINE),
-            Optional.empty(),
+            forecast.logicalObstacle(),
             !service.seedCommand().isEmpty());
     if (profile.measurement(ServerProfile.WRITABLE) == 1) {
       findings.add(plan.toFinding());

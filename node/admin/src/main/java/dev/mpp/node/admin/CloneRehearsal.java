@@ -31,24 +31,36 @@ final class CloneRehearsal {
 
   /** Throws an {@link IOException} with the reason if the clone would fail. Blocks. */
   static void run(ServerReseeder reseeder) throws IOException {
-    try (ServerSession recipient = reseeder.openAdminSession(reseeder.server());
-        ServerSession donor = reseeder.openAdminSession(reseeder.donor())) {
-      // CLONE does not compare this setting, but the copy would not start.
-      ServerReseeder.requireSameSetting(recipient, donor, "lower_case_table_names");
-      Connection connection = recipient.connection();
-      connection.setNetworkTimeout(Runnable::run, (int) TIMEOUT.toMillis());
-      String donorList = Rows.queryValue(connection, "SELECT @@clone_valid_donor_list");
-      allowDonors(connection, reseeder.donor().toString());
-      try {
-        attemptClone(connection, reseeder);
-      } finally {
-        allowDonors(connection, donorList);
-      }
-    } catch (SQLException e) {
+    try {
+      var _ =
+          ErrantTransactionReverter.runWithRetry(
+              () -> reseeder.openAdminSession(reseeder.server()),
+              recipient -> {
+                rehearse(reseeder, recipient);
+                return true;
+              });
+    } catch (IOException e) {
       throw new IOException(
           "%s cannot clone %s, so nothing was erased: %s"
               .formatted(reseeder.server(), reseeder.donor(), e.getMessage()),
           e);
+    }
+  }
+
+  private static void rehearse(ServerReseeder reseeder, ServerSession recipient)
+      throws IOException, SQLException {
+    try (ServerSession donor = reseeder.openAdminSession(reseeder.donor())) {
+      // CLONE does not compare this setting, but the copy would not start.
+      ServerReseeder.requireSameSetting(recipient, donor, "lower_case_table_names");
+    }
+    Connection connection = recipient.connection();
+    connection.setNetworkTimeout(Runnable::run, (int) TIMEOUT.toMillis());
+    String donorList = Rows.queryValue(connection, "SELECT @@clone_valid_donor_list");
+    allowDonors(connection, reseeder.donor().toString());
+    try {
+      attemptClone(connection, reseeder);
+    } finally {
+      allowDonors(connection, donorList);
     }
   }
 

@@ -33,6 +33,9 @@ class GeneratedCopyIT extends CopyTestBase {
       SELECT TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS
       WHERE TABLE_SCHEMA = '%s' AND DATA_TYPE = 'datetime' AND LOCATE('-02-31', COLUMN_DEFAULT)""";
 
+  /** A duplicate key, an overflow, and an empty period in the words of 10.11 and 11.8. */
+  private static final Set<Integer> REJECTED_ROW_ERRORS = Set.of(1062, 1690, 1525, 4112);
+
   /** The cases of one copy share the servers' settings. 21 copies have all combinations. */
   private static final List<String> TIME_ZONES = List.of("-08:00", "+00:00", "+05:30");
 
@@ -175,7 +178,7 @@ class GeneratedCopyIT extends CopyTestBase {
                     schema,
                     isVersioned ? " FOR SYSTEM_TIME ALL" : ""));
       } catch (SQLException e) {
-        assertTrue(Set.of(1062, 1525, 1690).contains(e.getErrorCode()), e::toString);
+        assertTrue(REJECTED_ROW_ERRORS.contains(e.getErrorCode()), e::toString);
         return false;
       }
       return TableContents.read(donor, schema)

@@ -13,8 +13,6 @@ import java.util.stream.Stream;
  * @param included empty for all tables
  */
 public record TableSelection(List<String> included, List<String> excluded) {
-  public static final TableSelection ALL = new TableSelection(List.of(), List.of());
-
   boolean contains(TableName table) {
     return (included.isEmpty() || included.stream().anyMatch(pattern -> matches(pattern, table)))
         && excluded.stream().noneMatch(pattern -> matches(pattern, table));

@@ -310,8 +310,35 @@ abstract class ComparisonContract extends ComparisonTestBase {
     assertGivesUp("delays replication by 3600 s");
   }
 
+  @Test
+  void readsNoFurtherTableWhileStandbyLags() throws Exception {
+    write("CREATE TABLE a (id INT); CREATE TABLE b (id INT); CREATE TABLE c (id INT)");
+    Connection lock = closeLater(connect(standby));
+    Rows.query(lock, "LOCK TABLES a READ");
+    afterTable =
+        () -> {
+          active.execute("INSERT INTO r.a VALUES (1)");
+          sleep(millis(1100));
+        };
+    assertGivesUp("has not caught up");
+    assertTrue(results.size() < 3);
+  }
+
+  @Test
+  void reportsNoDifferenceAfterStandbyHasBecomeWritable() throws Exception {
+    write("CREATE TABLE t (id INT PRIMARY KEY)");
+    closeLater(() -> standby.execute(standby.setReadOnlySql()));
+    standby.execute("SET GLOBAL read_only = 0");
+    standby.executeUnlogged("INSERT INTO r.t VALUES (1)");
+    assertGivesUp("is writable");
+    assertEquals(List.of(), rows);
+  }
+
   private void assertGivesUp(String reason) {
-    IOException e = assertThrows(IOException.class, () -> compare(TableSelection.ALL, seconds(1)));
+    IOException e =
+        assertThrows(
+            IOException.class,
+            () -> compare(new TableSelection(List.of("r"), List.of()), seconds(1)));
     assertContains(e.getMessage(), reason);
   }
 

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import dev.mpp.node.admin.StandbyComparison;
 import dev.mpp.node.admin.StandbyComparison.DifferingRow;
 import dev.mpp.node.admin.TableResult;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.function.Executable;
 
 /**
  * Compares a standby with its source, which differ in time zone and {@code sql_mode}. Each test
@@ -38,6 +41,9 @@ abstract class ComparisonTestBase extends RealServerTestBase {
   final List<TableResult> results = new ArrayList<>();
 
   final List<DifferingRow> rows = new ArrayList<>();
+
+  /** Runs between two tables of a comparison. */
+  Executable afterTable = () -> {};
 
   @BeforeAll
   void startReplication() throws Exception {
@@ -69,6 +75,7 @@ abstract class ComparisonTestBase extends RealServerTestBase {
 
   @BeforeEach
   void recreateSchema() throws Exception {
+    afterTable = () -> {};
     active.execute("DROP DATABASE IF EXISTS r; CREATE DATABASE r CHARACTER SET utf8mb4");
     awaitStandby();
   }
@@ -129,6 +136,7 @@ abstract class ComparisonTestBase extends RealServerTestBase {
                 @Override
                 public void onTable(TableResult result) {
                   results.add(result);
+                  assertDoesNotThrow(afterTable);
                 }
               });
     }

@@ -63,7 +63,7 @@ abstract class ComparisonTestBase extends RealServerTestBase {
             .formatted(byFlavor("SLAVE MONITOR", "REPLICATION CLIENT")));
     standby.execute(
         byFlavor(
-                "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = %d, MASTER_USER = 'root', MASTER_USE_GTID = slave_pos",
+                "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = %d, MASTER_USER = 'root', MASTER_USE_GTID = slave_pos, MASTER_SSL = 0, MASTER_SSL_VERIFY_SERVER_CERT = 0",
                 "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = %d, SOURCE_USER = 'root', SOURCE_AUTO_POSITION = 1, SOURCE_SSL = 1")
             .formatted(active.address().port()));
     standby.execute("SET GLOBAL read_only = 1; START REPLICA");

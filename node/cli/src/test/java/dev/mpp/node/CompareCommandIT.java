@@ -51,6 +51,7 @@ final class CompareCommandIT extends LoopbackSitesTestBase {
 
     standby.executeLocally("UPDATE app.users SET city = 'Rome'");
     Path keys = dir.resolve("keys.sql");
+    compare("--table `app`.`users`", 1);
     String output = compare("--keys " + keys, 1);
     System.out.println(output);
     assertContains(output, "DIFFERENT     `app`.`users`: 1 changed row (`city`)");
@@ -67,6 +68,7 @@ final class CompareCommandIT extends LoopbackSitesTestBase {
     assertEquals(1, json.at("/standbys/0/tables/0/changedRows").asInt());
 
     assertContains(compare("--keys " + keys, 2), "exists");
+    assertContains(compare("--exclude *", 2), "leaves no table");
     assertContains(compare("--table users", 2), "selects no table");
     assertContains(compare("--server " + active.address(), 2), "is the ACTIVE server");
     awaitOk();

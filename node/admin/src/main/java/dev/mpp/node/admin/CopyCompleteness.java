@@ -208,7 +208,7 @@ public record CopyCompleteness(ServerReseeder reseeder, CopyMethod method) {
           new EmptyTableComparison(standby, active).findEmptyTables(_ -> true);
       if (!empty.isEmpty()) {
         throw new IOException(
-            "these tables are empty or unreadable on %s, but not on ACTIVE %s: %s; use the ACTIVE server as the donor, and reseed %1$s too"
+            "these tables are empty or unreadable on %s, but not on ACTIVE %s: %s; use the ACTIVE server as the donor. Unless replication lag explains this, reseed %1$s too"
                 .formatted(standby.address(), active.address(), ApplicationTable.describe(empty)));
       }
     }

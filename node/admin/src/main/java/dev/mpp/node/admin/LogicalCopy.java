@@ -134,6 +134,7 @@ final class LogicalCopy {
         ServerReseeder.requirePrivilege(donorSession, privilege);
       }
       SystemTables.requireNoDowngrade(donorSession, recipient);
+      ServerReseeder.requirePrivilege(donorSession, "RELOAD");
       ServerReseeder.requireSameSetting(recipient, donorSession, "lower_case_table_names");
       String limitVariable =
           donorSession.query(connection -> Rows.queryValue(connection, ROW_LIMITS_QUERY));
@@ -398,6 +399,9 @@ final class LogicalCopy {
     }
 
     private void copyRows() throws IOException {
+      // To find the snapshot's GTID position, the donor reads its current binary log, and gives up
+      // at an event above max_allowed_packet. An update of a large row logs such an event.
+      reader.execute(connection -> Rows.query(connection, "FLUSH LOCAL BINARY LOGS"));
       ProcessBuilder read = client(donorOptions, "");
       read.command().addAll(List.of("--batch", "--quick", "--skip-column-names"));
       read.redirectInput(programs.writeFile("read.sql", rows.readScript()).toFile());

@@ -106,6 +106,11 @@ public final class StandbyComparison {
     return selection.findUnmatched(tables);
   }
 
+  /** Returns whether the selection's exclusions leave nothing to compare. */
+  public boolean excludesAllTables() {
+    return tables.isEmpty() && !selection.excluded().isEmpty();
+  }
+
   public String describeProgress() {
     Progress current = progress;
     return String.format(

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /**
  * Selects tables by patterns of the form {@code SCHEMA} or {@code SCHEMA.TABLE}, in which {@code *}
- * stands for any text. Patterns are case-sensitive.
+ * stands for any text. Patterns are case-sensitive. A table also matches as messages quote it.
  *
  * @param included empty for all tables
  */
@@ -28,7 +28,7 @@ public record TableSelection(List<String> included, List<String> excluded) {
   private static boolean matches(String pattern, TableName table) {
     String regex =
         Stream.of(pattern.split("\\*+", -1)).map(Pattern::quote).collect(Collectors.joining(".*"));
-    return Stream.of(table.schema(), table.schema() + "." + table.name())
+    return Stream.of(table.schema(), table.schema() + "." + table.name(), table.sql())
         .anyMatch(Pattern.compile(regex, Pattern.DOTALL).asMatchPredicate());
   }
 }

@@ -38,6 +38,20 @@ class LogicalCopyValuesIT extends CopyTestBase {
   }
 
   @Test
+  void copiesAfterDonorHasLoggedEventAboveMaxAllowedPacket() throws Exception {
+    setGlobal("max_allowed_packet = 4194304");
+    donor.execute(
+        """
+        CREATE TABLE app.files (id INT PRIMARY KEY, name TEXT, content LONGBLOB);
+        INSERT INTO app.files VALUES (1, 'a', REPEAT('a', 3000000));
+        UPDATE app.files SET name = 'b'""");
+
+    copyLogically();
+
+    assertEquals(1, recipient.countRows("app.files WHERE name = 'b'"));
+  }
+
+  @Test
   void refusesValuesThatCannotBeInserted() throws Exception {
     assertRefused(
         "(a INT); INSERT INTO odd VALUES (1); ALTER TABLE odd ADD p POINT NOT NULL",

@@ -189,6 +189,9 @@ public final class CompareCommand extends DirectSqlCommand {
             "--table %s selects no table; write SCHEMA or SCHEMA.TABLE"
                 .formatted(String.join(", ", unmatched)));
       }
+      if (comparison.excludesAllTables()) {
+        throw new InvalidSelectionException("--exclude leaves no table to compare");
+      }
       progress.set(comparison::describeProgress);
       comparison.run(
           checksActiveIndexes,

@@ -549,8 +549,10 @@ final class ConfigBlock {
       reportError(
           key,
           "@ begins with " + program + ", which is missing or not executable on this host",
-          "install the program at every site that may run it, and make it executable"
-              + " for the MPP user");
+          commandLine.size() == 1 && program.contains(" ")
+              ? "write a program with arguments as a list, such as [/usr/local/sbin/power-off, now]"
+              : "install the program at every site that may run it, and make it executable"
+                  + " for the MPP user");
     }
     return commandLine;
   }

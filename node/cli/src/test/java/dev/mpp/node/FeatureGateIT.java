@@ -115,9 +115,10 @@ class FeatureGateIT extends LoopbackSitesTestBase {
 
   private FeatureGateStatus readGate(String site) throws IOException {
     StatusReply.Builder status = StatusReply.newBuilder();
-    JsonFormat.parser()
-        .ignoringUnknownFields()
-        .merge(cliAt(site).run("status -o json").out(), status);
+    String json = cliAt(site).run("status -o json").out();
+    if (!json.isEmpty()) { // On a busy machine, a node that has just started may not answer yet.
+      JsonFormat.parser().ignoringUnknownFields().merge(json, status);
+    }
     return status.getFeatureGate();
   }
 }

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * through the expression. In doubt, it reports a dependency. Not thread-safe.
  */
 final class SessionDependence {
-  /** What an operand can be. An operand has a set of these, which is empty for {@code NULL}. */
+  /** The possible types of an operand. Each operand has a set of these, empty for {@code NULL}. */
   private enum Operand {
     /** A date, with or without a time of day. */
     DATE,

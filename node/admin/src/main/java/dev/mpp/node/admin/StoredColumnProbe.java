@@ -55,7 +55,7 @@ final class StoredColumnProbe {
     session.execute(c -> Rows.query(c, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
   }
 
-  /** Lists the columns whose values the server determines anew when a loader inserts a row. */
+  /** Lists the columns whose values the server recomputes when a loader inserts a row. */
   static List<Column> listProbedColumns(CopiedTable table) {
     return table.columns().stream()
         .filter(

@@ -21,9 +21,9 @@ import java.util.stream.Gatherers;
  * <p>The servers cannot be read at the same GTID without stopping replication. They are therefore
  * sampled repeatedly, each time after the standby has caught up. A value differs only if the
  * standby shows the same value in every sample, and the ACTIVE server shows it in none. Values are
- * judged separately, because a row may have both a busy counter and a wrong name. The ACTIVE server
- * is also read with uncommitted changes, because a standby can apply a transaction whose commit
- * still waits for another standby's ACK.
+ * compared separately, because a row may have both a busy counter and a wrong name. The ACTIVE
+ * server is also read with uncommitted changes, because a standby can apply a transaction whose
+ * commit still waits for another standby's ACK.
  *
  * <p>Methods block. Not thread-safe.
  */

@@ -159,19 +159,20 @@ class GeneratedCopyIT extends CopyTestBase {
           connection,
           """
           SET sql_mode = 'ALLOW_INVALID_DATES', time_zone = '+00:00', system_versioning_insert_history = 1;
-          CREATE OR REPLACE DATABASE twin; CREATE TABLE twin.%2$s LIKE %1$s.%2$s"""
+          CREATE OR REPLACE DATABASE reloaded; CREATE TABLE reloaded.%2$s LIKE %1$s.%2$s"""
               .formatted(schema, table));
       String columns =
-          Rows.queryRows(connection, "SHOW COLUMNS FROM twin." + table).stream()
+          Rows.queryRows(connection, "SHOW COLUMNS FROM reloaded." + table).stream()
               .filter(column -> !column.get("Extra").contains("GENERATED"))
               .map(column -> column.get("Field"))
               .collect(Collectors.joining(", "));
-      Map<String, String> definition = Rows.queryRow(connection, "SHOW CREATE TABLE twin." + table);
+      Map<String, String> definition =
+          Rows.queryRow(connection, "SHOW CREATE TABLE reloaded." + table);
       boolean isVersioned = definition.get("Create Table").contains("WITH SYSTEM VERSIONING");
       try {
         Rows.query(
             connection,
-            "INSERT INTO twin.%s (%s) SELECT %2$s FROM %s.%1$s%s"
+            "INSERT INTO reloaded.%s (%s) SELECT %2$s FROM %s.%1$s%s"
                 .formatted(
                     table,
                     columns + (isVersioned ? ", row_start, row_end" : ""),
@@ -183,10 +184,10 @@ class GeneratedCopyIT extends CopyTestBase {
       }
       return TableContents.read(donor, schema)
               .get(table)
-              .equals(TableContents.read(donor, "twin").get(table))
-          && TableContents.listDamaged(donor, "twin").isEmpty();
+              .equals(TableContents.read(donor, "reloaded").get(table))
+          && TableContents.listDamaged(donor, "reloaded").isEmpty();
     } finally {
-      donor.execute("DROP DATABASE IF EXISTS twin");
+      donor.execute("DROP DATABASE IF EXISTS reloaded");
     }
   }
 }

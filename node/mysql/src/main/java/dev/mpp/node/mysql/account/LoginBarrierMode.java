@@ -1,6 +1,6 @@
 package dev.mpp.node.mysql.account;
 
-/** What a node does with the login barrier of a MariaDB server (rule R39). */
+/** The action that a node takes on the login barrier of a MariaDB server (rule R39). */
 public enum LoginBarrierMode {
   /** Keeps the barrier installed and its watcher running. */
   ON,

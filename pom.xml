@@ -29,6 +29,7 @@
     <module>node/daemon</module>
     <module>node/cli</module>
     <module>client</module>
+    <module>router</module>
     <module>deploy</module>
     <module>chaos-tests</module>
   </modules>
@@ -40,7 +41,7 @@
     <coverage.agent />
     <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
-    <test.jvm>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</test.jvm>
+    <test.jvm>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.transport.noNative=true -Dmpp.seeds.times=${seeds.times} ${test.options}</test.jvm>
     <!-- JUnit tag expression that selects the tests. docs/testing.md describes the tags. -->
     <test.tags>!soak &amp; !benchmark</test.tags>
     <!-- ./mpp test sets one of these if a part has only unit tests, or only integration tests. -->
@@ -307,6 +308,11 @@
       <dependency>
         <groupId>dev.mpp</groupId>
         <artifactId>mpp-daemon</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mpp</groupId>
+        <artifactId>mpp-router</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

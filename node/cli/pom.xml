@@ -16,6 +16,10 @@
       <artifactId>mpp-daemon</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-router</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>

@@ -105,9 +105,8 @@
       </activation>
       <dependencies>
         <dependency>
-          <groupId>dev.mpp</groupId>
-          <artifactId>mpp-client</artifactId>
-          <version>${project.version}</version>
+          <groupId>com.zaxxer</groupId>
+          <artifactId>HikariCP</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

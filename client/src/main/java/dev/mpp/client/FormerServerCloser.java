@@ -1,7 +1,10 @@
 package dev.mpp.client;
 
-import dev.mpp.client.RoutingReport.Destination;
-import dev.mpp.client.RoutingState.Route;
+import dev.mpp.client.routing.AllowedServers;
+import dev.mpp.client.routing.RoutingReport.Destination;
+import dev.mpp.client.routing.RoutingState;
+import dev.mpp.client.routing.RoutingState.Route;
+import dev.mpp.client.routing.WriterState;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.Socket;
@@ -11,13 +14,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Closes the sockets to a server that is no longer ACTIVE, so that statements that wait for a lost
- * server do not occupy the pool. Thread-safe; runs on its own thread until it is interrupted.
+ * Closes the sockets to a server that is fenced or no longer ACTIVE, so that statements that wait
+ * for a lost server do not occupy the pool. Thread-safe; runs on its own thread until it is
+ * interrupted.
  */
 final class FormerServerCloser implements Runnable {
-  /** Lets short transactions finish on a former Galera writer, which can still commit. */
-  private static final Duration GRACE = Duration.ofSeconds(1);
-
   private static final System.Logger LOG = System.getLogger(FormerServerCloser.class.getName());
 
   private final RoutingState routing;
@@ -43,10 +44,15 @@ final class FormerServerCloser implements Runnable {
       Route known = routing.route();
       while (true) {
         routing.awaitChange(known, Duration.ofMinutes(1));
-        Destination former = known.destination();
+        Route former = known;
         known = routing.route();
-        if (!former.equals(Destination.UNKNOWN) && !former.equals(known.destination())) {
-          Thread.sleep(GRACE.toMillis());
+        if (known.state() == WriterState.FENCED && former.state() != WriterState.FENCED) {
+          serversBySocket.keySet().forEach(FormerServerCloser::reset);
+        } else if (!former.destination().equals(Destination.UNKNOWN)
+            && !former.destination().equals(known.destination())) {
+          if (known.isGalera()) {
+            Thread.sleep(RoutingState.GALERA_GRACE.toMillis());
+          }
           serversBySocket.forEach(this::closeIfFormer);
         }
       }
@@ -61,7 +67,13 @@ final class FormerServerCloser implements Runnable {
         servers.isEmpty()
             ? current.endpoints().stream().anyMatch(endpoint -> isConnectedTo(socket, endpoint))
             : servers.stream().anyMatch(current.servers()::contains);
-    if (leadsToCurrent || socket.isClosed()) {
+    if (!leadsToCurrent) {
+      reset(socket);
+    }
+  }
+
+  private static void reset(Socket socket) {
+    if (socket.isClosed()) {
       return;
     }
     LOG.log(Level.INFO, "closing a connection to a former ACTIVE server: {0}", socket);

@@ -3,23 +3,22 @@ package dev.mpp.client;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.pool.HikariPool;
-import dev.mpp.client.RoutingState.Route;
+import dev.mpp.client.routing.AllowedServers;
+import dev.mpp.client.routing.RoutingState;
+import dev.mpp.client.routing.RoutingState.Route;
+import dev.mpp.client.routing.ServiceNodes;
 import java.io.Closeable;
 import java.io.PrintWriter;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -49,15 +48,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The pool connects to the address that the nodes report, so the JVM's DNS cache has no effect.
  * During a planned switchover, {@link #getConnection()} waits while borrowed connections finish
- * their work. After a switchover or failover, all connections are replaced, and those still in use
- * at the former server are closed after one second. Statements are never retried.
+ * their work. It also waits while the nodes warn of a fence. After a fence or a change of the
+ * ACTIVE server, all connections are replaced, and those still in use at the former server are
+ * closed. Statements are never retried.
  *
  * <p>If no node is reachable, the pool uses the last reported address, and then the host in the
  * JDBC URL. A new connection is used only if its server has {@code read_only} turned off.
  */
 public final class MppDataSource implements DataSource, Closeable {
   private static final Duration FIRST_ROUTE_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration NODE_CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration UNCONFIRMED_CHECK_INTERVAL = Duration.ofMillis(500);
   private static final long CLOSE_TIMEOUT_SECONDS = 2;
 
@@ -72,7 +71,7 @@ public final class MppDataSource implements DataSource, Closeable {
   /** The route generation at the last eviction. */
   private volatile long poolGeneration;
 
-  private MppDataSource(Builder builder, HikariConfig template) {
+  private MppDataSource(Builder builder, ServiceNodes nodes, HikariConfig template) {
     String threadName = "mpp-client-" + builder.service;
     executor =
         Executors.newCachedThreadPool(
@@ -81,7 +80,9 @@ public final class MppDataSource implements DataSource, Closeable {
               thread.setDaemon(true);
               return thread;
             });
-    routing = new RoutingState(builder.service, builder.maxHold, System::nanoTime);
+    routing =
+        new RoutingState(
+            builder.service, builder.nodes.size(), builder.maxHold, System::nanoTime, () -> {});
     maxHold = builder.maxHold;
     FormerServerCloser closer = new FormerServerCloser(routing);
     connector =
@@ -91,7 +92,7 @@ public final class MppDataSource implements DataSource, Closeable {
     template.copyStateTo(config);
     config.setDataSource(connector);
     try {
-      startWatchers(builder, watcherName(template.getPoolName()));
+      startWatchers(nodes, builder.allowedServers);
       executor.execute(closer);
       poolGeneration = routing.route().generation();
       pool = new HikariDataSource(config);
@@ -114,31 +115,11 @@ public final class MppDataSource implements DataSource, Closeable {
     return new Builder(service);
   }
 
-  /** Returns a unique name by which operators can recognize the pool. */
-  static String watcherName(@Nullable String poolName) {
-    String name = poolName == null ? "java" : poolName.replaceAll("[^\\w.-]", "-");
-    return name.substring(0, Math.min(name.length(), 50))
-        + "-"
-        + UUID.randomUUID().toString().substring(0, 8);
-  }
-
-  private void startWatchers(Builder builder, String name) {
-    HttpClient.Builder settings =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .proxy(HttpClient.Builder.NO_PROXY)
-            .connectTimeout(NODE_CONNECT_TIMEOUT);
-    if (builder.sslContext != null) {
-      settings.sslContext(builder.sslContext);
-    }
-    HttpClient http = settings.build();
-    for (URI node : builder.nodes) {
-      NodeApi api = new NodeApi(http, node, builder.service, name, builder.token);
-      executor.execute(
-          new NodeWatcher(api, builder.allowedServers, routing, connections, executor));
-    }
+  private void startWatchers(ServiceNodes nodes, AllowedServers allowedServers) {
+    nodes.watch(
+        routing, allowedServers::restrict, holdId -> !connections.isAnyBorrowed(), executor);
     try {
-      routing.awaitFirstRoute(builder.nodes.size(), FIRST_ROUTE_TIMEOUT);
+      routing.awaitFirstRoute(FIRST_ROUTE_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -194,7 +175,7 @@ public final class MppDataSource implements DataSource, Closeable {
       return borrowBeforeDeadline();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new SQLException("interrupted while waiting for a switchover to finish", e);
+      throw new SQLException("interrupted while waiting for a role change to finish", e);
     } catch (SQLTransientConnectionException timeout) {
       SQLException cause = connector.lastFailure().orElseThrow(() -> timeout);
       throw new SQLTransientConnectionException(
@@ -219,7 +200,7 @@ public final class MppDataSource implements DataSource, Closeable {
     long startNanos = System.nanoTime();
     long heldNanos = 0;
     while (true) {
-      if (routing.route().holdId().isPresent() && connections.countBorrowedByCurrentThread() == 0) {
+      if (routing.route().isPaused() && connections.countBorrowedByCurrentThread() == 0) {
         long holdStartNanos = System.nanoTime();
         routing.awaitRelease(maxHold.toNanos() - heldNanos);
         heldNanos += System.nanoTime() - holdStartNanos;
@@ -253,7 +234,7 @@ public final class MppDataSource implements DataSource, Closeable {
     // sees the hold.
     long generation = connections.markBorrowed(physical, handle);
     Route route = routing.route();
-    if (obeyHold && route.holdId().isPresent() && connections.countBorrowedByCurrentThread() <= 1) {
+    if (obeyHold && route.isPaused() && connections.countBorrowedByCurrentThread() <= 1) {
       handle.close();
       return Optional.empty();
     }
@@ -343,11 +324,7 @@ public final class MppDataSource implements DataSource, Closeable {
     private @Nullable Supplier<String> token;
 
     private Builder(String service) {
-      if (!service.matches("[\\w-]+(\\.[\\w-]+)*")) {
-        throw new IllegalArgumentException(
-            "the service must be a name from mpp.yml, such as db.example.com");
-      }
-      this.service = service.toLowerCase(Locale.ROOT);
+      this.service = ServiceNodes.parseServiceName(service);
     }
 
     /**
@@ -359,20 +336,7 @@ public final class MppDataSource implements DataSource, Closeable {
      * @throws IllegalArgumentException if a URL is malformed
      */
     public Builder nodes(String... urls) {
-      List<URI> parsed = new ArrayList<>();
-      for (String url : urls) {
-        String base = url.strip().replaceFirst("/$", "");
-        if (!base.matches("https?://[^/?#@\\s]+")
-            || URI.create(base).getHost() == null
-            || URI.create(base).getPort() > 65_535) {
-          throw new IllegalArgumentException(
-              "node URL "
-                  + (parsed.size() + 1)
-                  + " must look like http://10.1.0.10:7480, without a path or credentials");
-        }
-        parsed.add(URI.create(base));
-      }
-      nodes = parsed.stream().distinct().toList();
+      nodes = ServiceNodes.parseUrls(List.of(urls));
       return this;
     }
 
@@ -397,8 +361,9 @@ public final class MppDataSource implements DataSource, Closeable {
     }
 
     /**
-     * Limits how long switchovers can make one call of {@link MppDataSource#getConnection()} wait,
-     * whatever the nodes report. After the limit, waiting threads borrow from the pool as usual.
+     * Limits how long switchovers and warnings of a fence can make one call of {@link
+     * MppDataSource#getConnection()} wait, whatever the nodes report. After the limit, waiting
+     * threads borrow from the pool as usual.
      *
      * @param limit more than zero and at most 10 minutes; the default is 15 seconds
      * @return this builder
@@ -464,10 +429,8 @@ public final class MppDataSource implements DataSource, Closeable {
       if (nodes.isEmpty()) {
         throw new IllegalArgumentException("no MPP node is configured; call nodes(...)");
       }
-      if (token != null && nodes.stream().anyMatch(node -> node.getScheme().equals("http"))) {
-        throw new IllegalArgumentException(
-            "the token would be sent unencrypted; use https node URLs or remove the token");
-      }
+      String label = Objects.requireNonNullElse(config.getPoolName(), "java");
+      var serviceNodes = new ServiceNodes(service, nodes, label, sslContext, token);
       if (config.getDataSource() != null
           || config.getDataSourceClassName() != null
           || config.getDataSourceJNDI() != null) {
@@ -481,7 +444,7 @@ public final class MppDataSource implements DataSource, Closeable {
             "the driver would verify certificates against whatever address a node reports;"
                 + " call allowedServers(...) with the service's addresses at all sites");
       }
-      return new MppDataSource(this, config);
+      return new MppDataSource(this, serviceNodes, config);
     }
   }
 }

@@ -1,7 +1,8 @@
 package dev.mpp.client;
 
 import com.zaxxer.hikari.HikariConfig;
-import dev.mpp.client.RoutingState.Route;
+import dev.mpp.client.routing.RoutingState;
+import dev.mpp.client.routing.RoutingState.Route;
 import java.io.PrintWriter;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariConfig;
+import dev.mpp.client.routing.AllowedServers;
+import dev.mpp.client.routing.RoutingReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +42,9 @@ class InputValidationTest {
             REPORT
                 + "endpoints=192.0.2.1:3306,[2001:db8::1]:3306\nhold=h-1\nhold-millis=20\nnew=1\n");
     assertEquals(List.of("192.0.2.1:3306", "[2001:db8::1]:3306"), report.destination().endpoints());
-    assertEquals(Optional.of(new RoutingReport.Hold("h-1", Duration.ofMillis(20))), report.hold());
+    assertEquals(
+        Optional.of(new RoutingReport.Hold("h-1", Duration.ZERO, Duration.ofMillis(20))),
+        report.hold());
   }
 
   @ParameterizedTest
@@ -136,10 +140,5 @@ class InputValidationTest {
     var error =
         assertThrows(IllegalArgumentException.class, () -> builder.build(new HikariConfig()));
     assertTrue(error.getMessage().contains("unencrypted"));
-  }
-
-  @Test
-  void derivesValidWatcherNameFromAnyPoolName() {
-    assertTrue(MppDataSource.watcherName("Bücher / ".repeat(20)).matches("[A-Za-z0-9._-]{1,64}"));
   }
 }

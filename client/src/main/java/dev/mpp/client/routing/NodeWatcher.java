@@ -1,4 +1,4 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -7,36 +7,41 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
- * Passes one node's reports to the {@link RoutingState} and tells that node when the pool has
- * drained. Runs on its own thread until it is interrupted.
+ * Passes one node's reports to the {@link RoutingState} and tells that node when the connections
+ * have drained. Runs on its own thread until it is interrupted.
  */
 final class NodeWatcher implements Runnable {
   private static final System.Logger LOG = System.getLogger(NodeWatcher.class.getName());
   private static final long MIN_RETRY_MILLIS = 100;
   private static final long MAX_RETRY_MILLIS = 1_000;
+
+  /** Without a watch, a warning must still arrive well before the fence that it announces. */
+  private static final long UNREGISTERED_POLL_MILLIS = 400;
+
   private static final long DRAIN_POLL_MILLIS = 5;
 
   /** Keeps a node that answers every long poll at once from occupying a processor. */
   private static final long MIN_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final NodeApi api;
-  private final AllowedServers allowedServers;
+  private final ServiceNodes.ReportFilter filter;
   private final RoutingState routing;
-  private final ConnectionTracker connections;
+  private final Predicate<String> isDrained;
   private final ExecutorService executor;
 
   NodeWatcher(
       NodeApi api,
-      AllowedServers allowedServers,
+      ServiceNodes.ReportFilter filter,
       RoutingState routing,
-      ConnectionTracker connections,
+      Predicate<String> isDrained,
       ExecutorService executor) {
     this.api = api;
-    this.allowedServers = allowedServers;
+    this.filter = filter;
     this.routing = routing;
-    this.connections = connections;
+    this.isDrained = isDrained;
     this.executor = executor;
   }
 
@@ -59,7 +64,7 @@ final class NodeWatcher implements Runnable {
     while (!executor.isShutdown()) {
       try {
         long startNanos = System.nanoTime();
-        RoutingReport report = allowedServers.restrict(api.poll(version));
+        RoutingReport report = filter.apply(api.poll(version));
         if (retryMillis > 0) {
           LOG.log(Level.INFO, "watching MPP node {0} again", api.node());
         }
@@ -74,12 +79,14 @@ final class NodeWatcher implements Runnable {
             retryMillis == 0 ? Level.WARNING : Level.DEBUG,
             "cannot watch MPP node {0}, retrying in the background: {1}",
             api.node(),
-            e.toString());
+            ServiceNodes.describeFailure(e));
         version = "";
-        if (!(e instanceof NodeApi.RefusedException && readWithoutWatching())) {
+        if (e instanceof NodeApi.RefusedException && readWithoutWatching()) {
+          retryMillis = UNREGISTERED_POLL_MILLIS;
+        } else {
           routing.onUnreachable(api.node());
+          retryMillis = Math.min(MAX_RETRY_MILLIS, Math.max(MIN_RETRY_MILLIS, 2 * retryMillis));
         }
-        retryMillis = Math.min(MAX_RETRY_MILLIS, Math.max(MIN_RETRY_MILLIS, 2 * retryMillis));
         Thread.sleep(retryMillis);
       }
     }
@@ -88,7 +95,7 @@ final class NodeWatcher implements Runnable {
   /** Follows failovers at a node that refuses the watch. Returns false if this fails too. */
   private boolean readWithoutWatching() throws InterruptedException {
     try {
-      routing.onReport(api.node(), allowedServers.restrict(api.read()));
+      routing.onReport(api.node(), filter.apply(api.read()));
       return true;
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "cannot read the routing from MPP node " + api.node(), e);
@@ -99,7 +106,7 @@ final class NodeWatcher implements Runnable {
   private void acknowledgeWhenDrained(String holdId) {
     try {
       while (routing.route().holdId().equals(Optional.of(holdId))) {
-        if (connections.isAnyBorrowed()) {
+        if (!isDrained.test(holdId)) {
           Thread.sleep(DRAIN_POLL_MILLIS);
           continue;
         }

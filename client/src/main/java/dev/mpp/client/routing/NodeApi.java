@@ -1,4 +1,4 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
 import java.io.IOException;
 import java.net.URI;
@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class NodeApi {
   /** A node answers a long poll after at most 10 seconds. */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(13);
+
+  /** For an answer that the node gives at once. Includes the first TLS handshake of a new JVM. */
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
@@ -45,13 +48,15 @@ final class NodeApi {
    * @param knownVersion the version of the last report, or an empty string for an immediate answer
    */
   RoutingReport poll(String knownVersion) throws IOException, InterruptedException {
-    String query = knownVersion.isEmpty() ? "" : "?version=" + knownVersion;
-    return RoutingReport.parse(send("PUT", watcherUrl + query, POLL_TIMEOUT));
+    return RoutingReport.parse(
+        knownVersion.isEmpty()
+            ? send("PUT", watcherUrl, READ_TIMEOUT)
+            : send("PUT", watcherUrl + "?version=" + knownVersion, POLL_TIMEOUT));
   }
 
   /** Returns the routing at once, without registering. */
   RoutingReport read() throws IOException, InterruptedException {
-    return RoutingReport.parse(send("GET", routingUrl, REQUEST_TIMEOUT));
+    return RoutingReport.parse(send("GET", routingUrl, READ_TIMEOUT));
   }
 
   void acknowledge(String holdId) throws IOException, InterruptedException {

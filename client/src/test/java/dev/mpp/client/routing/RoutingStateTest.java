@@ -1,12 +1,12 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.client.RoutingReport.Destination;
-import dev.mpp.client.RoutingReport.Hold;
+import dev.mpp.client.routing.RoutingReport.Destination;
+import dev.mpp.client.routing.RoutingReport.Hold;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -25,11 +25,20 @@ class RoutingStateTest {
   private static final List<String> SERVER2 = List.of("192.0.2.2:3306");
 
   private long nowNanos;
-  private final RoutingState state = new RoutingState("db", Duration.ofSeconds(15), () -> nowNanos);
+  private final RoutingState state =
+      new RoutingState("db", 3, Duration.ofSeconds(15), () -> nowNanos, () -> {});
 
   private static RoutingReport active(long epoch, long sequence, List<String> server) {
     return new RoutingReport(
-        "v", epoch, sequence, new Destination(server, server), true, Optional.empty());
+        "v",
+        epoch,
+        sequence,
+        new Destination(server, server),
+        true,
+        Optional.empty(),
+        WriterState.SERVING,
+        0,
+        Optional.empty());
   }
 
   private static RoutingReport hold(long seconds) {
@@ -43,7 +52,10 @@ class RoutingStateTest {
         1,
         new Destination(SERVER1, SERVER1),
         true,
-        Optional.of(new Hold(id, Duration.ofSeconds(seconds))));
+        Optional.of(new Hold(id, Duration.ZERO, Duration.ofSeconds(seconds))),
+        WriterState.SERVING,
+        0,
+        Optional.empty());
   }
 
   private boolean isHeld() {
@@ -135,7 +147,16 @@ class RoutingStateTest {
     long generation = state.route().generation();
     state.onReport(
         NODE1,
-        new RoutingReport("v", 1, 2, new Destination(SERVER2, SERVER1), true, Optional.empty()));
+        new RoutingReport(
+            "v",
+            1,
+            2,
+            new Destination(SERVER2, SERVER1),
+            true,
+            Optional.empty(),
+            WriterState.SERVING,
+            0,
+            Optional.empty()));
     assertNotEquals(generation, state.route().generation());
   }
 
@@ -187,7 +208,8 @@ class RoutingStateTest {
 
   @Test
   void waitingThreadIsReleasedWithoutFurtherReports() throws InterruptedException {
-    RoutingState timed = new RoutingState("db", Duration.ofMillis(200), System::nanoTime);
+    RoutingState timed =
+        new RoutingState("db", 1, Duration.ofMillis(200), System::nanoTime, () -> {});
     timed.onReport(NODE1, hold(3600));
     timed.awaitRelease(Duration.ofHours(1).toNanos());
     assertEquals(Optional.empty(), timed.route().holdId());

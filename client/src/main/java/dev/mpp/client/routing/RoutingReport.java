@@ -1,4 +1,4 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
 import java.io.IOException;
 import java.io.StringReader;
@@ -14,15 +14,20 @@ import java.util.regex.Pattern;
  * @param version identifies the answer in the next request to the same node
  * @param sequence orders the destinations within an epoch
  * @param writable whether the node has current evidence that the destination accepts writes
+ * @param stateSequence orders the states within an epoch
+ * @param details empty in the answer of a node of release 0.2
  */
-record RoutingReport(
+public record RoutingReport(
     String version,
     long epoch,
     long sequence,
     Destination destination,
     boolean writable,
-    Optional<Hold> hold) {
-  private static final int MAX_ADDRESSES = 64;
+    Optional<Hold> hold,
+    WriterState state,
+    long stateSequence,
+    Optional<ServiceDetails> details) {
+  private static final int MAX_ADDRESSES = 256;
   private static final Pattern IDENTIFIER = Pattern.compile("[\\w.~-]{1,256}");
 
   /** Addresses become part of a JDBC URL, where any other character could set a driver option. */
@@ -36,19 +41,33 @@ record RoutingReport(
    * @param servers the server itself, which can change behind an unchanged load balancer
    * @param endpoints the addresses to which clients connect
    */
-  record Destination(List<String> servers, List<String> endpoints) {
-    static final Destination UNKNOWN = new Destination(List.of(), List.of());
+  public record Destination(List<String> servers, List<String> endpoints) {
+    public static final Destination UNKNOWN = new Destination(List.of(), List.of());
   }
 
-  /** A request to start no new work because of a switchover. */
-  record Hold(String id, Duration remaining) {}
+  /**
+   * A request to start no new work because of a switchover.
+   *
+   * @param drain the time until the switchover continues without an acknowledgement
+   */
+  public record Hold(String id, Duration drain, Duration remaining) {}
+
+  /**
+   * The service's servers, as lists of {@code host:port}, and its kind.
+   *
+   * @param readers the servers for reads, the best first; empty if unknown
+   * @param pool all configured servers
+   * @param observed whether MPP only observes the service, and so fences no former writer
+   */
+  public record ServiceDetails(
+      List<String> readers, List<String> pool, boolean observed, boolean galera) {}
 
   /**
    * Parses a response body and ignores unknown keys. The format is flat, so nothing can be nested.
    *
    * @throws IOException if a key is missing or malformed
    */
-  static RoutingReport parse(String body) throws IOException {
+  public static RoutingReport parse(String body) throws IOException {
     Properties values = new Properties();
     try {
       values.load(new StringReader(body));
@@ -59,15 +78,42 @@ record RoutingReport(
         values.containsKey("hold")
             ? Optional.of(
                 new Hold(
-                    identifier(values, "hold"), Duration.ofMillis(number(values, "hold-millis"))))
+                    identifier(values, "hold"),
+                    Duration.ofMillis(numberOrZero(values, "drain-millis")),
+                    Duration.ofMillis(number(values, "hold-millis"))))
+            : Optional.empty();
+    boolean writable = isTrue(values, "writable");
+    boolean hasState = values.containsKey("state");
+    Optional<ServiceDetails> details =
+        hasState
+            ? Optional.of(
+                new ServiceDetails(
+                    addresses(values, "readers"),
+                    addresses(values, "pool"),
+                    isTrue(values, "observed"),
+                    isTrue(values, "galera")))
             : Optional.empty();
     return new RoutingReport(
         identifier(values, "version"),
         number(values, "epoch"),
         number(values, "sequence"),
         new Destination(addresses(values, "servers"), addresses(values, "endpoints")),
-        Boolean.parseBoolean(values.getProperty("writable")),
-        hold);
+        writable,
+        hold,
+        switch (values.getProperty("state", writable ? "serving" : "unknown")) {
+          case "serving" -> WriterState.SERVING;
+          case "doubt" -> WriterState.DOUBT;
+          case "fenced" -> WriterState.FENCED;
+          default -> WriterState.UNKNOWN;
+        },
+        numberOrZero(values, "state-sequence"),
+        details);
+  }
+
+  /** Tests for a well-formed {@code host:port}. */
+  public static boolean isAddress(String text) {
+    return ADDRESS.matcher(text).matches()
+        && Integer.parseInt(text.substring(text.lastIndexOf(':') + 1)) <= 65_535;
   }
 
   boolean isOlderThan(RoutingReport other) {
@@ -76,6 +122,10 @@ record RoutingReport(
 
   boolean announces(String holdId) {
     return hold.isPresent() && hold.get().id().equals(holdId);
+  }
+
+  private static boolean isTrue(Properties values, String key) {
+    return Boolean.parseBoolean(values.getProperty(key));
   }
 
   private static String identifier(Properties values, String key) throws IOException {
@@ -94,11 +144,15 @@ record RoutingReport(
     return Long.parseLong(value);
   }
 
+  private static long numberOrZero(Properties values, String key) throws IOException {
+    return values.containsKey(key) ? number(values, key) : 0;
+  }
+
   private static List<String> addresses(Properties values, String key) throws IOException {
     String value = values.getProperty(key, "");
     List<String> addresses = value.isEmpty() ? List.of() : List.of(value.split(","));
     if (addresses.size() > MAX_ADDRESSES
-        || !addresses.stream().allMatch(ADDRESS.asMatchPredicate())) {
+        || !addresses.stream().allMatch(RoutingReport::isAddress)) {
       throw malformed(key);
     }
     return addresses;

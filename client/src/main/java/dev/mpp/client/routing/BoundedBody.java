@@ -1,4 +1,4 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
 import java.io.IOException;
 import java.net.http.HttpResponse;

@@ -1,4 +1,4 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -69,6 +69,11 @@ class NodeApiTest {
     } finally {
       release.release(workers);
     }
+  }
+
+  @Test
+  void derivesValidWatcherNameFromAnyPoolName() {
+    assertTrue(ServiceNodes.watcherName("Bücher / ".repeat(20)).matches("[A-Za-z0-9._-]{1,64}"));
   }
 
   private static NodeApi connectTo(ServerSocket listener) {

@@ -1,7 +1,8 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
-import dev.mpp.client.RoutingReport.Destination;
-import dev.mpp.client.RoutingReport.Hold;
+import dev.mpp.client.routing.RoutingReport.Destination;
+import dev.mpp.client.routing.RoutingReport.Hold;
+import dev.mpp.client.routing.RoutingReport.ServiceDetails;
 import java.lang.System.Logger.Level;
 import java.net.URI;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,19 +28,26 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The destination is the one that most reachable nodes report as writable. The newest epoch
  * decides a tie, unless its destination has failed. No report counts after its node has replaced
- * it, so a false report has no lasting effect.
+ * it, so a false report has no lasting effect. While no node reports a writable destination, the
+ * last one stays, unless a node knows one from a newer epoch.
  *
  * <p>A hold makes connection requests wait during a switchover. A hold starts when any node
  * announces it, and never restarts. It ends when a node withdraws it, the destination changes, no
  * reachable node announces it, or its deadline passes. A node cannot extend a hold by changing its
  * ID.
  */
-final class RoutingState {
+public final class RoutingState {
   /**
    * For this long after a change of destination, one node's older report is taken for a delayed
    * report. Later, it shows that the newer epoch was false or that the lease store was recreated.
    */
   static final Duration REPORT_DELAY = Duration.ofSeconds(5);
+
+  /** Lets short transactions finish on a former Galera writer, which can still commit. */
+  public static final Duration GALERA_GRACE = Duration.ofSeconds(1);
+
+  /** How soon a waiting thread notices that a hold or a doubt has expired. */
+  private static final long EXPIRY_CHECK_NANOS = Duration.ofMillis(50).toNanos();
 
   private static final int REMEMBERED_HOLDS = 16;
   private static final System.Logger LOG = System.getLogger(RoutingState.class.getName());
@@ -49,19 +58,43 @@ final class RoutingState {
    * @param generation grows whenever all existing connections must be replaced
    * @param confirmed whether a reachable node reports that the endpoints accept writes
    * @param holdId the hold in effect, if any
+   * @param drainDeadlineNanos when the hold's switchover continues without an acknowledgement
+   * @param details the last known details; empty until a node has sent them
    */
-  record Route(
-      long generation, Destination destination, boolean confirmed, Optional<String> holdId) {
-    List<String> endpoints() {
+  public record Route(
+      long generation,
+      Destination destination,
+      boolean confirmed,
+      WriterState state,
+      Optional<String> holdId,
+      long drainDeadlineNanos,
+      Optional<ServiceDetails> details) {
+    public List<String> endpoints() {
       return destination.endpoints();
+    }
+
+    /** Returns whether new work should wait for a switchover, or for the end of a doubt. */
+    public boolean isPaused() {
+      return holdId.isPresent() || state == WriterState.DOUBT;
+    }
+
+    public boolean isGalera() {
+      return details.filter(ServiceDetails::galera).isPresent();
     }
   }
 
-  private record Received(RoutingReport report, long atNanos) {}
+  /**
+   * One node's current report.
+   *
+   * @param changeNumber orders the reports by when their content last changed
+   */
+  private record Received(RoutingReport report, long atNanos, long changeNumber) {}
 
   private final String service;
+  private final int nodeCount;
   private final Duration maxHold;
   private final LongSupplier clockNanos;
+  private final Runnable onChange;
 
   // A monitor would pin waiting virtual threads to their carriers before Java 24.
   private final ReentrantLock lock = new ReentrantLock();
@@ -71,6 +104,8 @@ final class RoutingState {
   private final Deque<String> seenHolds = new ArrayDeque<>();
   private @Nullable RoutingReport newest;
   private long adoptedAtNanos;
+  private long changeCount;
+  private final FenceWarning warning = new FenceWarning();
 
   /** Reported destinations at which the last attempt found no writable server. */
   private final Set<Destination> failedDestinations = new HashSet<>();
@@ -80,18 +115,36 @@ final class RoutingState {
 
   private @Nullable String holdId;
   private long holdDeadlineNanos;
+  private long drainDeadlineNanos;
   private long generation;
-  private volatile Route route = new Route(0, Destination.UNKNOWN, false, Optional.empty());
+  private volatile Route route =
+      new Route(
+          0,
+          Destination.UNKNOWN,
+          false,
+          WriterState.UNKNOWN,
+          Optional.empty(),
+          0,
+          Optional.empty());
 
-  RoutingState(String service, Duration maxHold, LongSupplier clockNanos) {
+  /**
+   * Starts without a destination.
+   *
+   * @param onChange called under a lock after the route has changed or a node was first contacted;
+   *     must not block. Nothing calls it at a time limit, which only {@link #route} notices
+   */
+  public RoutingState(
+      String service, int nodeCount, Duration maxHold, LongSupplier clockNanos, Runnable onChange) {
     this.service = service;
+    this.nodeCount = nodeCount;
     this.maxHold = maxHold;
     this.clockNanos = clockNanos;
+    this.onChange = onChange;
   }
 
-  /** Returns the current route, which never has an expired hold. */
-  Route route() {
-    if (route.holdId().isPresent()) {
+  /** Returns the current route, which never has an expired hold or warning. */
+  public Route route() {
+    if (route.holdId().isPresent() || route.state().isWarning()) {
       update(
           () -> {
             if (holdId != null && clockNanos.getAsLong() - holdDeadlineNanos >= 0) {
@@ -106,12 +159,44 @@ final class RoutingState {
     return route;
   }
 
+  /** Returns the number of nodes that answered their last request. */
+  public int countReachableNodes() {
+    lock.lock();
+    try {
+      return reports.size();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether every node has been tried, and the last request to each has failed. */
+  public boolean haveAllNodesFailed() {
+    lock.lock();
+    try {
+      return contactedNodes.size() == nodeCount && reports.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   void onReport(URI node, RoutingReport report) {
     update(
         () -> {
           contactedNodes.add(node);
-          Received previous = reports.put(node, new Received(report, clockNanos.getAsLong()));
+          Received previous = reports.get(node);
+          long changeNumber =
+              previous != null && previous.report().version().equals(report.version())
+                  ? previous.changeNumber()
+                  : ++changeCount;
+          reports.put(node, new Received(report, clockNanos.getAsLong(), changeNumber));
           chooseDestination();
+          // Failsafe heartbeats prove a writer without a view, so that no sequence orders them.
+          if (previous != null
+              && previous.report().state().isWarning()
+              && report.state() == WriterState.SERVING
+              && isAboutDestination(report)) {
+            warning.clear();
+          }
           if (holdId != null
               && previous != null
               && previous.report().announces(holdId)
@@ -140,7 +225,7 @@ final class RoutingState {
   }
 
   /** Records whether a destination's endpoints led to a writable server. */
-  void onConnectResult(Destination destination, boolean writable) {
+  public void onConnectResult(Destination destination, boolean writable) {
     update(
         () -> {
           if (writable) {
@@ -153,23 +238,22 @@ final class RoutingState {
   }
 
   /** Waits until the route is confirmed, every node has answered or failed, or the time is up. */
-  void awaitFirstRoute(int nodeCount, Duration limit) throws InterruptedException {
+  public void awaitFirstRoute(Duration limit) throws InterruptedException {
     await(() -> route.confirmed() || contactedNodes.size() == nodeCount, limit);
   }
 
   /** Waits until the route differs from the given route, or the time is up. */
-  void awaitChange(Route known, Duration limit) throws InterruptedException {
+  public void awaitChange(Route known, Duration limit) throws InterruptedException {
     await(() -> !route.equals(known), limit);
   }
 
-  /** Waits until no hold is in effect, or the time is up. */
-  void awaitRelease(long limitNanos) throws InterruptedException {
+  /** Waits until the route is not paused, or the time is up. */
+  public void awaitRelease(long limitNanos) throws InterruptedException {
     long deadlineNanos = clockNanos.getAsLong() + limitNanos;
     lock.lockInterruptibly();
     try {
-      while (route().holdId().isPresent() && deadlineNanos - clockNanos.getAsLong() > 0) {
-        long nowNanos = clockNanos.getAsLong();
-        changed.awaitNanos(Math.min(deadlineNanos - nowNanos, holdDeadlineNanos - nowNanos));
+      while (route().isPaused() && deadlineNanos - clockNanos.getAsLong() > 0) {
+        changed.awaitNanos(Math.min(deadlineNanos - clockNanos.getAsLong(), EXPIRY_CHECK_NANOS));
       }
     } finally {
       lock.unlock();
@@ -200,10 +284,31 @@ final class RoutingState {
               && currentReports()
                   .anyMatch(
                       report -> report.writable() && report.destination().equals(destination));
-      Route next = new Route(generation, destination, confirmed, Optional.ofNullable(holdId));
+      WriterState state =
+          warning.update(currentReports().filter(this::isAboutDestination), clockNanos.getAsLong());
+      if (state == WriterState.FENCED && route.state() != WriterState.FENCED) {
+        generation++;
+      }
+      if (state != route.state() && (state.isWarning() || route.state().isWarning())) {
+        LOG.log(
+            Level.INFO,
+            "{0}: the state of the ACTIVE server is {1}",
+            service,
+            state.name().toLowerCase(Locale.ROOT));
+      }
+      Route next =
+          new Route(
+              generation,
+              destination,
+              confirmed,
+              state,
+              Optional.ofNullable(holdId),
+              drainDeadlineNanos,
+              chooseDetails().or(route::details));
       if (!next.equals(route) || contactedNodes.size() != contactedBefore) {
         route = next;
         changed.signalAll();
+        onChange.run();
       }
     } finally {
       lock.unlock();
@@ -216,6 +321,25 @@ final class RoutingState {
 
   private Stream<RoutingReport> currentReports() {
     return reports.values().stream().map(Received::report);
+  }
+
+  private boolean isAboutDestination(RoutingReport report) {
+    return newest != null
+        && report.destination().servers().equals(destination().servers())
+        && report.epoch() >= newest.epoch();
+  }
+
+  /** Prefers the latest news, because the last report of a lost node stays for a whole poll. */
+  private Optional<ServiceDetails> chooseDetails() {
+    return reports.values().stream()
+        .filter(received -> received.report().details().isPresent())
+        .max(
+            Comparator.<Received, Boolean>comparing(
+                    received -> !received.report().details().orElseThrow().readers().isEmpty())
+                .thenComparing(received -> isAboutDestination(received.report()))
+                .thenComparing(received -> received.report().state() != WriterState.UNKNOWN)
+                .thenComparingLong(Received::changeNumber))
+        .flatMap(received -> received.report().details());
   }
 
   private long countVotes(Destination destination) {
@@ -249,7 +373,20 @@ final class RoutingState {
                 .thenComparingLong(received -> received.report().epoch())
                 .thenComparingLong(received -> received.report().sequence())
                 .thenComparingLong(received -> received.atNanos() - adoptedAtNanos))
-        .ifPresent(received -> adoptDestination(received.report()));
+        .map(Received::report)
+        .or(this::findNewerLastKnown)
+        .ifPresent(this::adoptDestination);
+  }
+
+  /** Waits for all nodes, because the first answer may come from an isolated former ACTIVE site. */
+  private Optional<RoutingReport> findNewerLastKnown() {
+    return currentReports()
+        .filter(report -> contactedNodes.size() == nodeCount)
+        .filter(report -> !report.destination().endpoints().isEmpty())
+        .filter(report -> newest == null || report.epoch() > newest.epoch())
+        .max(
+            Comparator.comparingLong(RoutingReport::epoch)
+                .thenComparingLong(RoutingReport::sequence));
   }
 
   private void adoptDestination(RoutingReport report) {
@@ -262,6 +399,7 @@ final class RoutingState {
           Long.toString(report.epoch()));
       adoptedAtNanos = clockNanos.getAsLong();
       generation++;
+      warning.clear();
       endHold("the ACTIVE server changed");
     }
     newest = report;
@@ -281,7 +419,10 @@ final class RoutingState {
     if (replacesHold) {
       return;
     }
-    holdDeadlineNanos = clockNanos.getAsLong() + limit.toNanos();
+    long nowNanos = clockNanos.getAsLong();
+    holdDeadlineNanos = nowNanos + limit.toNanos();
+    drainDeadlineNanos =
+        nowNanos + (hold.drain().compareTo(limit) < 0 ? hold.drain() : limit).toNanos();
     LOG.log(Level.INFO, "{0}: holding connection requests for a switchover", service);
   }
 

@@ -1,6 +1,6 @@
-package dev.mpp.client;
+package dev.mpp.client.routing;
 
-import dev.mpp.client.RoutingReport.Destination;
+import dev.mpp.client.routing.RoutingReport.Destination;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -11,8 +11,8 @@ import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The addresses to which a node may send the pool. Immutable; never resolves a name. */
-final class AllowedServers {
+/** The addresses to which a node may send connections. Immutable; never resolves a name. */
+public final class AllowedServers {
   private static final Pattern RULE =
       Pattern.compile("([\\w.-]+|\\[[\\p{XDigit}:.]+])(?:/(\\d{1,3}))?(?::(\\d{1,5}))?");
   private static final String OCTET = "(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
@@ -23,20 +23,21 @@ final class AllowedServers {
   private final List<BiPredicate<String, String>> rules;
 
   /**
-   * Parses the rules of {@link MppDataSource.Builder#allowedServers}. An empty list allows all.
+   * Parses host names, addresses and CIDR networks, each with an optional port. An empty list
+   * allows all.
    *
    * @throws IllegalArgumentException if a rule is malformed
    */
-  AllowedServers(List<String> rules) {
+  public AllowedServers(List<String> rules) {
     this.rules = rules.stream().map(AllowedServers::parseRule).toList();
   }
 
-  boolean isUnrestricted() {
+  public boolean isUnrestricted() {
     return rules.isEmpty();
   }
 
   /** Tests a well-formed {@code host:port}. */
-  boolean contains(String endpoint) {
+  public boolean contains(String endpoint) {
     int colon = endpoint.lastIndexOf(':');
     return isUnrestricted()
         || rules.stream()
@@ -49,7 +50,7 @@ final class AllowedServers {
    *
    * @throws IOException if the report has endpoints and none is allowed
    */
-  RoutingReport restrict(RoutingReport report) throws IOException {
+  public RoutingReport restrict(RoutingReport report) throws IOException {
     List<String> reported = report.destination().endpoints();
     List<String> allowed = reported.stream().filter(this::contains).toList();
     if (allowed.isEmpty() && !reported.isEmpty()) {
@@ -64,7 +65,10 @@ final class AllowedServers {
         report.sequence(),
         new Destination(report.destination().servers(), allowed),
         report.writable(),
-        report.hold());
+        report.hold(),
+        report.state(),
+        report.stateSequence(),
+        report.details());
   }
 
   private static BiPredicate<String, String> parseRule(String text) {
@@ -98,7 +102,7 @@ final class AllowedServers {
   }
 
   /** Parses an IPv4 address or a bracketed IPv6 address. Returns empty for any other text. */
-  static Optional<InetAddress> parseIpAddress(String host) {
+  public static Optional<InetAddress> parseIpAddress(String host) {
     try {
       return IP_ADDRESS.matcher(host).matches()
           ? Optional.of(InetAddress.getAllByName(host)[0])

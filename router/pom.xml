@@ -32,6 +32,11 @@
       <artifactId>netty-codec-http</artifactId>
     </dependency>
     <dependency>
+      <!-- For the client networks. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+    </dependency>
+    <dependency>
       <!-- NIO can neither set TCP_USER_TIMEOUT nor accept on several sockets from systemd. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>

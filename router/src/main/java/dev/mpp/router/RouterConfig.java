@@ -1,11 +1,16 @@
 package dev.mpp.router;
 
+import dev.mpp.client.routing.AllowedServers;
+import dev.mpp.client.routing.ServiceNodes;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 
 /**
  * The settings of a {@link Router}, which checks them when it starts or is reconfigured.
@@ -27,6 +32,35 @@ public record RouterConfig(
     clientNetworks = List.copyOf(clientNetworks);
   }
 
+  /** Throws {@link IllegalArgumentException} for the first problem that needs no lookup. */
+  void validate() {
+    require(!services.isEmpty(), "the router needs at least one service");
+    Set<String> names = new HashSet<>();
+    Set<Integer> ports = new HashSet<>();
+    metricsPort.ifPresent(port -> claimPort(ports, port));
+    for (Service service : services) {
+      String name = ServiceNodes.parseServiceName(service.name());
+      require(names.add(name), "the service " + name + " is listed twice");
+      require(!service.nodeUrls().isEmpty(), name + " needs the addresses of its nodes");
+      require(
+          !new AllowedServers(service.allowedServers()).isUnrestricted(),
+          name + " needs a list of the servers that the router may connect to");
+      claimPort(ports, service.writePort());
+      service.readPort().ifPresent(port -> claimPort(ports, port));
+    }
+  }
+
+  private static void claimPort(Set<Integer> ports, int port) {
+    require(port >= 0 && port <= 65_535, "the port " + port + " must be between 1 and 65535");
+    require(port == 0 || ports.add(port), "the port " + port + " is used twice");
+  }
+
+  private static void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new IllegalArgumentException(problem);
+    }
+  }
+
   /**
    * One service. Port 0 selects a free port.
    *
@@ -46,8 +80,14 @@ public record RouterConfig(
       Optional<Path> tokenFile,
       Optional<Path> caFile) {
     public Service {
+      name = name.toLowerCase(Locale.ROOT);
       nodes = List.copyOf(nodes);
       allowedServers = List.copyOf(allowedServers);
+    }
+
+    /** Returns the distinct nodes, or throws {@link IllegalArgumentException}. */
+    List<URI> nodeUrls() {
+      return ServiceNodes.parseUrls(nodes.stream().map(URI::toString).toList());
     }
   }
 }

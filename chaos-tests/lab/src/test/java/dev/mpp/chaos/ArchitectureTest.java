@@ -167,6 +167,25 @@ class ArchitectureTest {
   }
 
   @Test
+  void routerUsesOnlyNettyAndSharedWatcher() {
+    mayUseOnly(
+        inPackages("dev.mpp.client.routing"),
+        "dev.mpp.client.routing",
+        "java..",
+        "javax.net..",
+        "org.jspecify..");
+    mayUseOnly(
+        inPackages("dev.mpp.router.."),
+        "dev.mpp.router..",
+        "dev.mpp.client.routing",
+        "java..",
+        "javax.net..",
+        "com.sun.management",
+        "io.netty..",
+        "org.jspecify..");
+  }
+
+  @Test
   void dnsResponderHasNoMppDependencies() {
     mustNotUse(inPackages("dev.mpp.dns.."), mppClassesExcept("dev.mpp.dns.."));
   }

@@ -608,6 +608,8 @@ public final class ServerProfileComparator {
         ? List.of()
         : first.section(kind).keySet().stream()
             .filter(name -> !second.section(kind).containsKey(name))
+            // MariaDB's name for a directory that is not a schema, such as lost+found.
+            .filter(name -> kind != Kind.SCHEMA || !name.startsWith("#mysql50#"))
             .filter(
                 name ->
                     kind != Kind.GRANT

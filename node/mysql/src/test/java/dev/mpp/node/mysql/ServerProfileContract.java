@@ -12,6 +12,8 @@ import dev.mpp.core.readiness.ServerProfileComparator;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.ServerTraitsReader;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +49,9 @@ abstract class ServerProfileContract extends RealServerTestBase {
     ServerProcess active = startPrepared(1);
     ServerProcess other = startPrepared(2);
     active.executeLocally("SET GLOBAL read_only = 0");
+    // MariaDB lists this directory as a schema. It exists where the data directory is a mount
+    // point.
+    Files.createDirectories(Path.of(active.queryValue("SELECT @@datadir"), "lost+found"));
     assertEquals(
         List.of(), differences(active, other).stream().filter(d -> d.hasFailed()).toList());
 

@@ -2,7 +2,7 @@ package dev.mpp.core.model;
 
 /**
  * A server's counters of the commits that have waited for a semi-sync ACK. The counters restart
- * with the server and with {@code FLUSH STATUS}. For display only.
+ * with the server and with {@code FLUSH STATUS}. No role decision uses them.
  *
  * @param commits {@code Rpl_semi_sync_source_tx_waits}
  * @param totalMicros {@code Rpl_semi_sync_source_tx_wait_time}

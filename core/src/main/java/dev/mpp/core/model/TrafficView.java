@@ -9,9 +9,13 @@ import java.util.Optional;
  *
  * @param holds the holds in force at the site, including those that other sites coordinate
  * @param addresses the results of the node's probes of the service addresses
+ * @param writers the site's statements about the writers that it runs or fences
  */
 public record TrafficView(
-    List<TrafficHold> holds, List<RouterReport> routers, List<AddressReport> addresses) {
+    List<TrafficHold> holds,
+    List<RouterReport> routers,
+    List<AddressReport> addresses,
+    List<WriterReport> writers) {
   /** The view of a site without routers or holds. */
   public static final TrafficView NONE = new TrafficView(List.of(), List.of());
 
@@ -22,6 +26,13 @@ public record TrafficView(
         addresses instanceof ServiceIndexedList
             ? addresses
             : new ServiceIndexedList<>(addresses, AddressReport::service);
+    writers = new ServiceIndexedList<>(writers, WriterReport::service);
+  }
+
+  /** Creates a view without writer reports. */
+  public TrafficView(
+      List<TrafficHold> holds, List<RouterReport> routers, List<AddressReport> addresses) {
+    this(holds, routers, addresses, List.of());
   }
 
   /** Creates a view without probe results. */
@@ -39,6 +50,14 @@ public record TrafficView(
 
   public Optional<TrafficHold> findHold(ServiceName service) {
     return holds.stream().filter(hold -> hold.service().equals(service)).findFirst();
+  }
+
+  public TrafficView withWriters(List<WriterReport> reports) {
+    return new TrafficView(holds, routers, addresses, reports);
+  }
+
+  public Optional<WriterReport> findWriter(ServiceName service) {
+    return ((ServiceIndexedList<WriterReport>) writers).find(service);
   }
 
   public Optional<RouterReport> findRouters(ServiceName service) {

@@ -46,6 +46,7 @@ import dev.mpp.core.service.operator.FailoverPhaseReporter;
 import dev.mpp.core.service.operator.ForcedTakeoverHandler;
 import dev.mpp.core.service.operator.ServiceRequestHandler;
 import dev.mpp.core.service.operator.ServiceViewBuilder;
+import dev.mpp.core.service.operator.WriterObserver;
 import dev.mpp.core.service.promotion.AdoptionCoordinator;
 import dev.mpp.core.service.promotion.DeadManLockRenewer;
 import dev.mpp.core.service.promotion.GiveBackController;
@@ -124,6 +125,7 @@ final class ServiceComponents {
   final SwitchoverController switchoverController;
   final PlannedStopController plannedStops;
   final ServiceViewBuilder viewBuilder;
+  final WriterObserver writerObserver;
   final ForcedTakeoverHandler forcedTakeover;
   final ServiceRequestHandler operatorCommands;
   final UnmanageController unmanageController;
@@ -329,6 +331,15 @@ final class ServiceComponents {
             candidates,
             eligibility,
             switchoverController);
+    writerObserver =
+        new WriterObserver(
+            context,
+            pairPeer,
+            strictMode,
+            inSyncController,
+            continuity,
+            switchoverController,
+            localSwitchover);
     forcedTakeover =
         new ForcedTakeoverHandler(
             context,

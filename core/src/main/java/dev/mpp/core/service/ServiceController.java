@@ -22,12 +22,14 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SwitchoverPhase;
 import dev.mpp.core.model.TrafficHold;
+import dev.mpp.core.model.WriterFacts;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.ReachAssessment;
 import dev.mpp.core.service.lifecycle.PoolReloadValidator;
 import dev.mpp.core.service.lifecycle.ProcessHandover;
 import dev.mpp.core.service.network.PairPeerTracker;
+import dev.mpp.core.service.operator.WriterObserver;
 import dev.mpp.core.service.role.ServiceRole;
 import dev.mpp.core.service.server.FenceReason;
 import dev.mpp.core.service.server.LocalServerState;
@@ -577,6 +579,7 @@ public final class ServiceController implements RunningService {
       // An inherited role was confirmed by the previous process and is not confirmed again.
       context.ownership().markServing(step.nowNanos());
     }
+    components.writerObserver.update(step);
     components.viewBuilder.invalidate();
     nextDeadlineNanos = computeNextDeadline(step.nowNanos());
   }
@@ -707,6 +710,12 @@ public final class ServiceController implements RunningService {
   @Override
   public String summary(long nowNanos) {
     return components.viewBuilder.summary(components.roleDecider.lastDecision(), nowNanos);
+  }
+
+  /** See {@link WriterObserver#facts}. */
+  public Optional<WriterFacts> writerFacts(ReachAssessment expectedReach, long nowNanos) {
+    return components.writerObserver.facts(
+        expectedReach, processHandover().isRestartInProgress(), nowNanos);
   }
 
   /** Returns whether this site reports that it could take over from another site. */

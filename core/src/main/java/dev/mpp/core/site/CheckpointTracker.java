@@ -226,11 +226,6 @@ public final class CheckpointTracker {
     if (rule.reach().isSufficientFor(required)) {
       return new ReachAssessment(Level.FAILING, summarize(required), Set.of());
     }
-    long failingSinceNanos =
-        checkpointsProving(required)
-            .mapToLong(entry -> entry.failingSinceNanos)
-            .max()
-            .orElseThrow();
     long failedAtNanos =
         checkpointsProving(required)
             .mapToLong(entry -> entry.failedProbeStartNanos)
@@ -239,7 +234,32 @@ public final class CheckpointTracker {
     return new ReachAssessment(
         Level.INSUFFICIENT,
         summarize(required),
-        comparison.connectedSites(required, failingSinceNanos, failedAtNanos));
+        comparison.connectedSites(required, allFailingSinceNanos(required), failedAtNanos));
+  }
+
+  /** Like {@link #assess}, but assumes that each failing checkpoint fails one more probe. */
+  ReachAssessment forecast(SiteSettings.Service service, long nowNanos) {
+    ReachAssessment current = assess(service);
+    if (current.level() == Level.SUFFICIENT) {
+      return current;
+    }
+    Reach required = rule.provableReach(service.requireReachability());
+    if (checkpointsProving(required)
+        .anyMatch(
+            entry -> entry.state.consecutiveFailures() + 1 < entry.spec.thresholds().fail())) {
+      return current;
+    }
+    return new ReachAssessment(
+        Level.INSUFFICIENT,
+        current.summary(),
+        comparison.connectedSites(required, allFailingSinceNanos(required), nowNanos));
+  }
+
+  private long allFailingSinceNanos(Reach required) {
+    return checkpointsProving(required)
+        .mapToLong(entry -> entry.failingSinceNanos)
+        .max()
+        .orElseThrow();
   }
 
   /** Describes the checkpoint classes from the outside in, up to the first class that answers. */

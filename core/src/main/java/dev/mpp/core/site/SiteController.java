@@ -16,6 +16,7 @@ import dev.mpp.core.journal.JournalKind;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.SiteMaintenance;
 import dev.mpp.core.model.OperatorResult;
 import dev.mpp.core.model.PromotionBlocker;
@@ -27,6 +28,7 @@ import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.model.WriterFacts;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reachability.AddressHealth;
@@ -696,6 +698,24 @@ public final class SiteController {
   public boolean isReadyToTakeOver(ServiceName service, long nowNanos) {
     ServiceController controller = services.managed.get(service);
     return controller != null && controller.isReadyToTakeOver(nowNanos);
+  }
+
+  /**
+   * Returns what this process knows about the service's last confirmed writer. Empty for a service
+   * that it does not fence, and for a server that it leaves writable as it exits.
+   */
+  public Optional<WriterFacts> writerFacts(ServiceName service, long nowNanos) {
+    ServiceController controller = services.managed.get(service);
+    if (controller == null || !services.isActing()) {
+      return Optional.empty();
+    }
+    return controller
+        .writerFacts(checkpoints.forecast(controller.service(), nowNanos), nowNanos)
+        .filter(facts -> !process.exiting || facts instanceof WriterFacts.Fenced);
+  }
+
+  public LeaseTiming timing() {
+    return services.config.timing();
   }
 
   /**

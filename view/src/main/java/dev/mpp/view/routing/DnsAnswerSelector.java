@@ -9,6 +9,7 @@ import dev.mpp.view.snapshot.GaleraClusters;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.Service;
 import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
+import dev.mpp.view.snapshot.WriterReports;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -122,6 +123,7 @@ public record DnsAnswerSelector(long leaseNanos, long maxLagSeconds, boolean kee
    */
   private static boolean isAboutToMove(Service service, NodeSnapshot snapshot) {
     return service.entry().switchover().isPresent()
+        || WriterReports.hasWarning(snapshot, service)
         || service
             .entry()
             .holder()

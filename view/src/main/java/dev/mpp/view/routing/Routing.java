@@ -3,6 +3,7 @@ package dev.mpp.view.routing;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.WriterState;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +21,7 @@ import java.util.Optional;
  *     false, the destination is only the last known one
  * @param leaseHolder whether this process holds the service's valid lease
  * @param hold the traffic hold of a planned switchover; empty if no hold is in force
+ * @param advice what only the routing API passes on; publishers ignore it
  */
 public record Routing(
     ServiceName service,
@@ -30,7 +32,8 @@ public record Routing(
     List<ServerAddress> endpoints,
     boolean writable,
     boolean leaseHolder,
-    Optional<Hold> hold) {
+    Optional<Hold> hold,
+    Advice advice) {
   public Routing {
     servers = List.copyOf(servers);
     endpoints = List.copyOf(endpoints);
@@ -44,4 +47,30 @@ public record Routing(
    * @param expiresAtNanos when the router must release the traffic at the latest
    */
   public record Hold(String id, long drainDeadlineNanos, long expiresAtNanos) {}
+
+  /**
+   * What a router needs besides the destination.
+   *
+   * @param state the state of the routing's servers in the routing's epoch
+   * @param stateSequence orders the states of one epoch across nodes; 0 if nothing orders it
+   * @param readers the servers for reads, best first
+   * @param pool the service's configured servers at all sites
+   * @param observed whether MPP only observes the service
+   * @param galera whether the service is a Galera cluster
+   */
+  public record Advice(
+      WriterState state,
+      long stateSequence,
+      List<ServerAddress> readers,
+      List<ServerAddress> pool,
+      boolean observed,
+      boolean galera) {
+    public static final Advice NONE =
+        new Advice(WriterState.UNKNOWN, 0, List.of(), List.of(), false, false);
+
+    public Advice {
+      readers = List.copyOf(readers);
+      pool = List.copyOf(pool);
+    }
+  }
 }

@@ -5,7 +5,10 @@ import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.WriterReport;
+import dev.mpp.core.model.WriterState;
 import dev.mpp.view.snapshot.NodeSnapshot;
+import dev.mpp.view.snapshot.WriterReports;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -22,6 +25,7 @@ public final class RoutingResolver {
       List<ServerAddress> endpoints) {}
 
   private final long leaseNanos;
+  private final ReaderSelector readers;
   private Destination destination = new Destination(0, Optional.empty(), List.of(), List.of());
 
   /**
@@ -30,14 +34,24 @@ public final class RoutingResolver {
    */
   private long sequence;
 
-  public RoutingResolver(long leaseNanos) {
-    this.leaseNanos = leaseNanos;
+  /**
+   * Starts without a destination.
+   *
+   * @param check supplies the lease duration and decides which servers are fit for reads
+   */
+  public RoutingResolver(LoadBalancerCheck check) {
+    this.leaseNanos = check.lease().toNanos();
+    this.readers = new ReaderSelector(check);
   }
 
   public Routing resolve(NodeSnapshot snapshot, NodeSnapshot.Service service, long nowNanos) {
     boolean writable =
         updateDestination(snapshot, service, nowNanos)
             || updateFromFailsafeWriter(snapshot, service, nowNanos);
+    List<WriterReport> reports = WriterReports.findCurrent(snapshot, service, nowNanos);
+    if (!writable && !reports.isEmpty()) {
+      updateFromWarning(reports.getFirst(), service);
+    }
     SiteView self = snapshot.localView();
     boolean leaseHolder =
         !self.passive()
@@ -63,7 +77,57 @@ public final class RoutingResolver {
         destination.endpoints(),
         writable,
         leaseHolder,
-        hold);
+        hold,
+        advise(snapshot, service, reports, writable));
+  }
+
+  /** Without a report about the destination, as from an older node, nothing warns of a fence. */
+  private Routing.Advice advise(
+      NodeSnapshot snapshot,
+      NodeSnapshot.Service service,
+      List<WriterReport> reports,
+      boolean writable) {
+    Optional<WriterReport> report = reports.stream().filter(this::isAboutDestination).findFirst();
+    return new Routing.Advice(
+        report
+            .map(WriterReport::state)
+            .orElse(writable ? WriterState.SERVING : WriterState.UNKNOWN),
+        report.map(WriterReport::sequence).orElse(writable ? sequence : WriterReport.UNORDERED),
+        readers.select(snapshot, service),
+        service.addresses().stream().flatMap(site -> site.pool().stream()).distinct().toList(),
+        snapshot.isObserveOnly(service),
+        snapshot.kindOf(service).allowsSeveralWriters());
+  }
+
+  private boolean isAboutDestination(WriterReport report) {
+    return report.epoch() == destination.epoch()
+        && destination.servers().equals(List.of(report.server()));
+  }
+
+  /**
+   * Makes the subject of a newer warning the last known destination. This node may never have seen
+   * that server writable, for example because strict mode has promoted it read-only.
+   */
+  private void updateFromWarning(WriterReport report, NodeSnapshot.Service service) {
+    long reportSequence =
+        report.sequence() == WriterReport.FINAL ? WriterReport.UNORDERED : report.sequence();
+    boolean newer =
+        report.epoch() > destination.epoch()
+            || (report.epoch() == destination.epoch() && reportSequence > sequence);
+    if (!report.state().isWarning() || !newer || isAboutDestination(report)) {
+      return;
+    }
+    for (NodeSnapshot.SiteAddress site : service.addresses()) {
+      if (site.pool().contains(report.server())) {
+        List<ServerAddress> endpoints =
+            endpointsOf(report.server(), service, site).distinct().toList();
+        destination =
+            new Destination(
+                report.epoch(), Optional.of(site.site()), List.of(report.server()), endpoints);
+        sequence = reportSequence;
+        return;
+      }
+    }
   }
 
   /** Returns whether the snapshot proves a writable destination, and records that destination. */

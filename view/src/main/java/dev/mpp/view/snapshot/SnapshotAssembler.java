@@ -52,26 +52,29 @@ public final class SnapshotAssembler {
       LeaseStoreHealth leaseStoreHealth, List<NodeFault> problems, long lastEventSequence) {}
 
   private final SiteController controller;
+  private final WriterReporter writerReporter;
   private final ActiveServerResolver activeServers = new ActiveServerResolver();
   private long firstSnapshotNanos = LeaseClock.NEVER;
 
   public SnapshotAssembler(SiteController controller) {
     this.controller = controller;
+    this.writerReporter = new WriterReporter(controller);
   }
 
   /**
    * Returns the next snapshot.
    *
    * @param controllerView the controller's view at {@code nowNanos}; the snapshot's local view adds
-   *     the status of the process to it
+   *     the status of the process and the writer reports to it
    */
   public NodeSnapshot assemble(
       SiteView controllerView, Configuration configuration, ProcessStatus status, long nowNanos) {
     SiteView view =
-        controllerView.withPoolsAndNodeState(
-            controllerView.pools(),
-            Optional.of(leaseStoreReplicaView(status.leaseStoreHealth(), nowNanos)),
-            status.problems());
+        addWriterReports(controllerView, nowNanos)
+            .withPoolsAndNodeState(
+                controllerView.pools(),
+                Optional.of(leaseStoreReplicaView(status.leaseStoreHealth(), nowNanos)),
+                status.problems());
     List<NodeSnapshot.Service> services = new ArrayList<>();
     configuration
         .services()
@@ -94,6 +97,16 @@ public final class SnapshotAssembler {
         status.lastEventSequence(),
         controller.instanceElection().map(election -> peerInstanceSnapshot(election, nowNanos)),
         OptionalLong.of(firstSnapshotNanos));
+  }
+
+  /** Returns the controller's view with the reports that warn routers of a fence. */
+  public SiteView addWriterReports(SiteView controllerView, long nowNanos) {
+    return writerReporter.addReports(controllerView, nowNanos);
+  }
+
+  /** Returns whether the next snapshot would report another state of the service's writer. */
+  public boolean hasWriterChanged(ServiceName service, long nowNanos) {
+    return writerReporter.hasNewReport(service, nowNanos);
   }
 
   private SiteView.LeaseStoreReplicaView leaseStoreReplicaView(

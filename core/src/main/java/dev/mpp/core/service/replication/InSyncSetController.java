@@ -111,6 +111,7 @@ public final class InSyncSetController {
   private boolean commitsBlockedDuringAssignment;
 
   private boolean needsQuickEvaluation;
+  private boolean replicaFailing;
 
   public InSyncSetController(
       ServiceContext context,
@@ -177,6 +178,7 @@ public final class InSyncSetController {
     LocalServerState active = localPool.activeServer();
     boolean canAct = lease.canActAsHolder(step.nowNanos());
     inSyncSet.clearResolvedInvalidation();
+    replicaFailing = false;
     if (canAct && active != null && !active.fence.isPending()) {
       if (active.polls.wasPolledSince(active.writability.promotedAtNanos())) {
         if (topology.service().usesSemiSyncReplica()) {
@@ -253,6 +255,11 @@ public final class InSyncSetController {
         .findFirst();
   }
 
+  /** Whether the last evaluation found a fault of the semi-sync replica. */
+  public boolean isReplicaFailing() {
+    return replicaFailing;
+  }
+
   /** Whether a timeout shorter than the poll interval is running. */
   public boolean needsQuickEvaluation() {
     return needsQuickEvaluation;
@@ -284,6 +291,9 @@ public final class InSyncSetController {
 
   private void maintainSemiSync(LocalServerState active, StepContext step) {
     Observation observation = observe(active, step);
+    SemiSyncProblem problem = observation.problems().replica();
+    replicaFailing =
+        !problem.isNone() && problem.kind() != Kind.REPLACED && !plannedReplacement.isInProgress();
     Decision decision = decide(active, observation, step);
     boolean suspendsMaintenance =
         decision.action() instanceof FenceUnprotectedServer

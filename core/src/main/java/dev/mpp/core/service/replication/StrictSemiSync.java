@@ -49,6 +49,9 @@ public final class StrictSemiSync {
   /** Includes the ACKs for the commits that precede the first client write. */
   private static final long RESUME_BUDGET_NANOS = 2_500_000_000L;
 
+  /** How long before the fence for an unknown replica's ACKs that fence counts as expected. */
+  private static final long FENCE_NOTICE_NANOS = 1_500_000_000L;
+
   private final ServiceTopology topology;
   private final LeaseClock lease;
   private final CommandIds commandIds;
@@ -135,6 +138,23 @@ public final class StrictSemiSync {
       fenceReason = Optional.of(new FenceReason("semi-sync-strict: " + reason));
       localPool.pollWithin(active, 0, step);
     }
+  }
+
+  /**
+   * Returns whether the ACTIVE server is losing the replica without which it must be fenced. The
+   * replica's own node often reports the loss before the next poll of the ACTIVE server does.
+   *
+   * @param replicaFailing whether the semi-sync replica is being dropped for a fault
+   */
+  public boolean isLosingReplica(
+      LocalServerState active, boolean replicaFailing, StepContext step) {
+    return forbidsAsync()
+        && active.polls.isSemiSyncSourceEnabled()
+        && (replicaFailing
+            || (unverifiedSinceNanos != LeaseClock.NEVER
+                && step.nowNanos() - unverifiedSinceNanos
+                    >= UnknownReplicaCounter.STALE_SESSION_NANOS - FENCE_NOTICE_NANOS)
+            || isOnlyReplicaDown(active, step));
   }
 
   public void onAdopted(long nowNanos) {

@@ -46,7 +46,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,6 +170,9 @@ public final class SwitchoverController {
 
   private long stableSinceNanos = LeaseClock.NEVER;
   private int automaticCount;
+
+  /** When this site last proposed an automatic switchover. */
+  private long proposedAtNanos = LeaseClock.NEVER;
 
   private long nextStopAttemptNanos = LeaseClock.NEVER;
   private long nextIsolationAttemptNanos = LeaseClock.NEVER;
@@ -690,6 +695,44 @@ public final class SwitchoverController {
             new LeaseCommand.CancelSwitchover(origin, topology.name(), switchover.id(), reason));
   }
 
+  // Forecasts, which change nothing
+
+  /**
+   * Returns whether a switchover that holds no traffic may fence at any moment: it has just begun,
+   * or waits only for the target to apply its last transactions.
+   */
+  public boolean isAboutToFenceWithoutHold(long nowNanos) {
+    boolean near =
+        ownership.switchoverPhase() == SwitchoverPhase.CATCH_UP
+            ? cancelReason.isEmpty()
+                && (markedAtNanos != LeaseClock.NEVER
+                    || nowNanos - startedAtNanos < STALL_TIMEOUT_NANOS)
+            : proposedAtNanos != LeaseClock.NEVER
+                && proposedAtNanos > startedAtNanos
+                && nowNanos - proposedAtNanos < COMMAND_RETRY_NANOS;
+    return near && (isolation.isUnreachableForClients() || !trafficDrain.isRequired(nowNanos));
+  }
+
+  /** Returns the sites to which the role could move once this site's checkpoints have failed. */
+  public Set<SiteId> findIsolationTargets(StepContext step) {
+    if (!isolation.affectsClients()
+        || ownership.isPaused()
+        || lease.entry().switchover().isPresent()
+        || isActiveServerPinned()
+        || (!isolationAttemptId.isEmpty()
+            && step.nowNanos() + COMMAND_RETRY_NANOS < nextIsolationAttemptNanos)) {
+      return Set.of();
+    }
+    return topology
+        .otherSites()
+        .filter(site -> isEligibleTarget(site, step))
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  private boolean isActiveServerPinned() {
+    return localPool.pool().active().filter(server -> server.override().pinsActive()).isPresent();
+  }
+
   // Automatic switchovers
 
   /**
@@ -769,7 +812,7 @@ public final class SwitchoverController {
 
   /** Starts a switchover to a connected site. Returns why that is not possible, or "". */
   private String leaveUnreachableSite(StepContext step) {
-    if (localPool.pool().active().filter(server -> server.override().pinsActive()).isPresent()) {
+    if (isActiveServerPinned()) {
       return "an operator has pinned its ACTIVE server";
     }
     ServiceAddressMonitor address = isolation.address();
@@ -925,6 +968,7 @@ public final class SwitchoverController {
             true,
             false);
     long epoch = lease.entry().epoch();
+    proposedAtNanos = step.nowNanos();
     journal.append(step, JournalKind.SWITCHOVER, target.name(), "REQUESTED", reason);
     step.propose(
         origin -> new LeaseCommand.StartSwitchover(origin, topology.name(), epoch, switchover));

@@ -22,6 +22,7 @@ import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ReplicationStatus;
 import dev.mpp.core.model.ServerState;
 import dev.mpp.core.model.ServerType;
+import dev.mpp.core.model.WriterState;
 import dev.mpp.core.pool.PoolMessage;
 import dev.mpp.proto.v1.ApplyBacklogState;
 import dev.mpp.proto.v1.BinlogProblemKind;
@@ -51,6 +52,18 @@ final class ProtoEnums {
                 case NONE -> dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_UNSPECIFIED;
                 case READY -> dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_READY;
                 case RUNNING -> dev.mpp.proto.v1.FailsafeState.FAILSAFE_STATE_RUNNING;
+              });
+
+  static final WireEnum<WriterState, dev.mpp.proto.v1.WriterState> WRITER_STATE =
+      new WireEnum<>(
+          WriterState.UNKNOWN,
+          dev.mpp.proto.v1.WriterState.WRITER_STATE_UNSPECIFIED,
+          state ->
+              switch (state) {
+                case UNKNOWN -> dev.mpp.proto.v1.WriterState.WRITER_STATE_UNSPECIFIED;
+                case SERVING -> dev.mpp.proto.v1.WriterState.WRITER_STATE_SERVING;
+                case DOUBT -> dev.mpp.proto.v1.WriterState.WRITER_STATE_DOUBT;
+                case FENCED -> dev.mpp.proto.v1.WriterState.WRITER_STATE_FENCED;
               });
 
   private ProtoEnums() {}

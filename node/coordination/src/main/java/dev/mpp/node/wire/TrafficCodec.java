@@ -3,13 +3,15 @@ package dev.mpp.node.wire;
 import dev.mpp.core.model.AddressObservation;
 import dev.mpp.core.model.AddressReport;
 import dev.mpp.core.model.RouterReport;
+import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.model.TrafficView;
+import dev.mpp.core.model.WriterReport;
 import dev.mpp.proto.v1.AddressState;
 
-/** Converts the holds, router reports and address reports of a site view to and from protobuf. */
+/** Converts the holds and the reports in a {@link TrafficView} to and from protobuf. */
 final class TrafficCodec {
   private TrafficCodec() {}
 
@@ -30,6 +32,14 @@ final class TrafficCodec {
           .setCount(report.count())
           .setHoldId(report.holdId())
           .addAllPending(report.pending());
+    }
+    for (WriterReport report : traffic.writers()) {
+      view.addWriterReportsBuilder()
+          .setService(report.service().name())
+          .setEpoch(report.epoch())
+          .setServer(report.server().toString())
+          .setState(ProtoEnums.WRITER_STATE.encode(report.state()))
+          .setSequence(report.sequence());
     }
     for (AddressReport report : traffic.addresses()) {
       var encoded = view.addAddressReportsBuilder().setService(report.service().name());
@@ -59,7 +69,17 @@ final class TrafficCodec {
     return new TrafficView(
         view.getTrafficHoldsList().stream().map(TrafficCodec::decode).toList(),
         view.getRoutersList().stream().map(TrafficCodec::decode).toList(),
-        view.getAddressReportsList().stream().map(TrafficCodec::decode).toList());
+        view.getAddressReportsList().stream().map(TrafficCodec::decode).toList(),
+        view.getWriterReportsList().stream().map(TrafficCodec::decode).toList());
+  }
+
+  private static WriterReport decode(dev.mpp.proto.v1.WriterReport report) {
+    return new WriterReport(
+        new ServiceName(report.getService()),
+        report.getEpoch(),
+        ServerAddress.parse(report.getServer()),
+        ProtoEnums.WRITER_STATE.decode(report.getState()),
+        report.getSequence());
   }
 
   private static TrafficHold decode(dev.mpp.proto.v1.TrafficHold hold) {

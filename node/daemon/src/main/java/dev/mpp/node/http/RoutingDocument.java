@@ -2,6 +2,7 @@ package dev.mpp.node.http;
 
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.WriterState;
 import dev.mpp.view.routing.Routing;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -36,6 +37,7 @@ final class RoutingDocument {
   }
 
   private static String formatState(Routing routing) {
+    Routing.Advice advice = routing.advice();
     return """
     epoch=%s
     sequence=%s
@@ -43,6 +45,12 @@ final class RoutingDocument {
     servers=%s
     endpoints=%s
     writable=%s
+    state=%s
+    state-sequence=%s
+    readers=%s
+    pool=%s
+    observed=%s
+    galera=%s
     """
             .formatted(
                 routing.epoch(),
@@ -50,8 +58,23 @@ final class RoutingDocument {
                 routing.site().map(SiteId::name).orElse(""),
                 join(routing.servers()),
                 join(routing.endpoints()),
-                routing.writable())
+                routing.writable(),
+                nameOf(advice.state()),
+                advice.stateSequence(),
+                join(advice.readers()),
+                join(advice.pool()),
+                advice.observed(),
+                advice.galera())
         + routing.hold().map(hold -> "hold=" + hold.id() + "\n").orElse("");
+  }
+
+  private static String nameOf(WriterState state) {
+    return switch (state) {
+      case SERVING -> "serving";
+      case DOUBT -> "doubt";
+      case FENCED -> "fenced";
+      case UNKNOWN -> "unknown";
+    };
   }
 
   private static String join(List<ServerAddress> addresses) {

@@ -396,7 +396,9 @@ public final class NodeLoop implements AutoCloseable {
     }
     PoolState before = controller.pool(service);
     List<OperatorResult> unused = dispatch(event);
-    if (!sameRoles(before, controller.pool(service)) || hasLeftPublishedPhase(service)) {
+    if (!sameRoles(before, controller.pool(service))
+        || hasLeftPublishedPhase(service)
+        || assembler.hasWriterChanged(service, time.nanos())) {
       snapshotScheduler.markUrgent();
     } else if (!snapshotScheduler.isChangePending() && !matchesPublishedView(service)) {
       snapshotScheduler.markProgress();

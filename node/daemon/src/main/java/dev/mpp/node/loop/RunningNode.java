@@ -16,6 +16,7 @@ import dev.mpp.node.peers.PeerExchangeConfig;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.routing.RouterRegistry;
 import dev.mpp.node.wiring.ServiceWiring;
+import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
 import java.security.SecureRandom;
@@ -101,7 +102,9 @@ public final class RunningNode {
 
   public RunningNode(MppConfig initialConfig) {
     settings = Settings.of(initialConfig, Optional.empty());
-    routers = new RouterRegistry(initialConfig.lease().duration(), time::nanos, this::post);
+    var check =
+        new LoadBalancerCheck(initialConfig.lease().duration(), () -> config().readLagLimit());
+    routers = new RouterRegistry(check, time::nanos, this::post);
   }
 
   public Settings settings() {

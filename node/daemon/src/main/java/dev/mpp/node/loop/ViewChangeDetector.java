@@ -33,6 +33,7 @@ final class ViewChangeDetector {
     return before.reach() != after.reach()
         || before.passive() != after.passive()
         || !before.roles().equals(after.roles())
+        || !before.traffic().writers().equals(after.traffic().writers())
         || !before.traffic().addresses().equals(after.traffic().addresses())
         || !equivalent(
             before.traffic().holds(), after.traffic().holds(), ViewChangeDetector::sameHold)

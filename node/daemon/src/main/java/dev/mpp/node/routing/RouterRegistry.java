@@ -3,6 +3,7 @@ package dev.mpp.node.routing;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.RouterReport;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.routing.Routing;
 import dev.mpp.view.routing.RoutingResolver;
 import dev.mpp.view.snapshot.NodeSnapshot;
@@ -41,7 +42,7 @@ public final class RouterRegistry {
     void close();
   }
 
-  private final long leaseNanos;
+  private final LoadBalancerCheck check;
   private final LongSupplier nanoClock;
   private final Consumer<SiteEvent> eventLoop;
   private final Map<ServiceName, ServiceRouters> services = new LinkedHashMap<>();
@@ -52,12 +53,13 @@ public final class RouterRegistry {
   /**
    * Creates an empty registry.
    *
-   * @param lease the configured lease duration
+   * @param check supplies the lease duration and decides which servers are fit for reads
    * @param nanoClock the monotonic clock that snapshots use
    * @param eventLoop receives reports after the first snapshot; may block
    */
-  public RouterRegistry(Duration lease, LongSupplier nanoClock, Consumer<SiteEvent> eventLoop) {
-    this.leaseNanos = lease.toNanos();
+  public RouterRegistry(
+      LoadBalancerCheck check, LongSupplier nanoClock, Consumer<SiteEvent> eventLoop) {
+    this.check = check;
     this.nanoClock = nanoClock;
     this.eventLoop = eventLoop;
   }
@@ -121,8 +123,7 @@ public final class RouterRegistry {
   }
 
   private ServiceRouters routersOf(ServiceName service) {
-    return services.computeIfAbsent(
-        service, _ -> new ServiceRouters(new RoutingResolver(leaseNanos)));
+    return services.computeIfAbsent(service, _ -> new ServiceRouters(new RoutingResolver(check)));
   }
 
   private void scheduleReport() {

@@ -13,6 +13,7 @@ import dev.mpp.node.http.login.HttpProblemException;
 import dev.mpp.node.http.login.OpenIdProvider;
 import dev.mpp.node.routing.RouterRegistry;
 import dev.mpp.testsupport.FloodingServer;
+import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.io.IOException;
@@ -95,7 +96,7 @@ final class HttpMemoryIT {
     var admitted = new AtomicInteger();
     var registry =
         new RouterRegistry(
-            Duration.ofSeconds(6),
+            new LoadBalancerCheck(Duration.ofSeconds(6), () -> Duration.ofSeconds(10)),
             () -> SnapshotFixtures.NOW_NANOS,
             event ->
                 ((SiteEvent.RoutersChanged) event)

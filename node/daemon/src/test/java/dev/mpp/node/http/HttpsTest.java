@@ -22,6 +22,7 @@ import dev.mpp.tls.PeerAuthorizer;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TestCertificates;
 import dev.mpp.tls.TlsFiles;
+import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -77,7 +78,11 @@ final class HttpsTest {
                 new AccessToken(
                     "eve", AccessRole.VIEWER, Optional.empty(), AccessToken.hashSecret(SECRET))));
 
-    var routers = new RouterRegistry(Duration.ofSeconds(6), System::nanoTime, _ -> {});
+    var routers =
+        new RouterRegistry(
+            new LoadBalancerCheck(Duration.ofSeconds(6), () -> Duration.ofSeconds(10)),
+            System::nanoTime,
+            _ -> {});
     routers.onSnapshot(CONTROL.snapshot());
     port = FreePorts.next();
     httpServer =

@@ -16,6 +16,7 @@ import dev.mpp.core.model.TrafficHold;
 import dev.mpp.core.model.TrafficView;
 import dev.mpp.node.routing.RouterRegistry;
 import dev.mpp.node.wire.ConnectionLimit;
+import dev.mpp.view.routing.LoadBalancerCheck;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.io.IOException;
@@ -43,7 +44,7 @@ final class RoutingControllerTest {
   private volatile List<RouterReport> reports = List.of();
   private final RouterRegistry registry =
       new RouterRegistry(
-          Duration.ofSeconds(6),
+          new LoadBalancerCheck(Duration.ofSeconds(6), () -> Duration.ofSeconds(10)),
           clock::get,
           event -> reports = ((SiteEvent.RoutersChanged) event).reports());
   private final RoutingWatchers.Limits limits =
@@ -137,7 +138,9 @@ final class RoutingControllerTest {
     assertContains(
         poll.join(),
         "epoch=7\nsequence=1\nsite=site1\nservers=10.1.0.1:3306\n",
-        "endpoints=192.0.2.1:3306\nwritable=true\n",
+        "endpoints=192.0.2.1:3306\nwritable=true\nstate=serving\nstate-sequence=1\n",
+        "readers=10.1.0.1:3306\npool=10.1.0.1:3306,10.1.0.2:3306\n",
+        "observed=false\ngalera=false\n",
         "hold=h1\ndrain-millis=2900\nhold-millis=10900\n");
     awaitReport("h1", "shop@127.0.0.1");
     assertEquals(204, status("PUT", "/watchers/shop/drained/h1"));

@@ -45,7 +45,9 @@ final class FailsafeRoutingTest {
   }
 
   private static Routing routing(NodeSnapshot snapshot) {
-    var registry = new RouterRegistry(LEASE, () -> NOW_NANOS, _ -> {});
+    var registry =
+        new RouterRegistry(
+            new LoadBalancerCheck(LEASE, () -> Duration.ofSeconds(10)), () -> NOW_NANOS, _ -> {});
     registry.onSnapshot(snapshot);
     return registry.routing(SERVICE).orElseThrow();
   }

@@ -121,7 +121,8 @@ final class PublishingNode {
                 servers,
                 writable,
                 false,
-                hold));
+                hold,
+                Routing.Advice.NONE));
     publisher.onRoutingChanged();
     return this;
   }

@@ -123,7 +123,7 @@ final class AnswerRecorder {
   private void writeRouting(NodeAnswers answers, NodeSnapshot.Service service, long nowNanos) {
     Routing routing =
         routingResolvers
-            .computeIfAbsent(service.name(), _ -> new RoutingResolver(answers.lease().toNanos()))
+            .computeIfAbsent(service.name(), _ -> answers.newRoutingResolver())
             .resolve(answers.snapshot(), service, nowNanos);
     write(routing.epoch(), routing.sequence(), routing.site().map(SiteId::name));
     write(names(routing.servers()), names(routing.endpoints()));

@@ -3,6 +3,7 @@ package dev.mpp.chaos.sim.base;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.view.routing.DnsAnswerSelector;
 import dev.mpp.view.routing.LoadBalancerCheck;
+import dev.mpp.view.routing.RoutingResolver;
 import dev.mpp.view.routing.ServiceAnswers;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import java.time.Duration;
@@ -25,7 +26,15 @@ public record NodeAnswers(NodeSnapshot snapshot, Duration lease) {
   /** Runs a load balancer check of a server. */
   public LoadBalancerCheck.Verdict check(
       LoadBalancerCheck.Kind kind, ServerAddress server, long nowNanos) {
-    return new LoadBalancerCheck(lease, () -> READ_LAG_LIMIT)
-        .evaluate(kind, server, Optional.empty(), snapshot, nowNanos);
+    return newCheck().evaluate(kind, server, Optional.empty(), snapshot, nowNanos);
+  }
+
+  /** Returns a resolver for the routing API's answers about one service. */
+  public RoutingResolver newRoutingResolver() {
+    return new RoutingResolver(newCheck());
+  }
+
+  private LoadBalancerCheck newCheck() {
+    return new LoadBalancerCheck(lease, () -> READ_LAG_LIMIT);
   }
 }

@@ -6,6 +6,7 @@ import static dev.mpp.router.protocol.Packets.READ_ONLY_TEXT;
 import static dev.mpp.router.protocol.Packets.SSL;
 import static dev.mpp.router.protocol.Packets.error;
 import static dev.mpp.router.protocol.Packets.ok;
+import static dev.mpp.router.protocol.Packets.packet;
 import static dev.mpp.router.protocol.Packets.query;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -155,6 +156,24 @@ class RoleChangeTest extends RouterFixture {
     }
     expectClosed(link.client());
     await(() -> node.isDrained("h"));
+  }
+
+  @Test
+  void holdWaitsLongerForEncryptedSessionThatAnswersInPieces() throws Exception {
+    start();
+    Link link = logIn(connect(), first, SSL);
+    link.request(query("CALL report_and_commit()"));
+    link.respond(packet(1, "rows"));
+    Thread.sleep(2_000);
+    link.respond(ok(AUTOCOMMIT));
+    link.request(query("CALL report_and_commit()"));
+    startHold(60_000);
+    link.respond(packet(1, "rows"));
+    expectSilence(link.client());
+    expectSilence(link.client());
+    link.respond(ok(AUTOCOMMIT));
+    link.client().getOutputStream().write(query("CALL report_and_commit()"));
+    link.expectBothClosed();
   }
 
   @Test

@@ -29,7 +29,7 @@ public final class Session {
   /** A younger connection may serve one web request, and a drain lets it end by itself. */
   private static final long YOUNG_NANOS = MILLISECONDS.toNanos(500);
 
-  /** An opaque reply counts as complete after this much silence. */
+  /** An opaque reply counts as complete after at least this much silence. */
   private static final long QUIET_NANOS = MILLISECONDS.toNanos(100);
 
   /**
@@ -59,6 +59,7 @@ public final class Session {
   private boolean closed;
   private long attachedAtNanos;
   private long lastResponseNanos;
+  private long longestPauseInReplyNanos;
   private CloseReason withholdReason = CloseReason.READ_ONLY;
 
   private @Nullable ByteBuf heldRequests;
@@ -143,9 +144,18 @@ public final class Session {
         idle
             && nowNanos - attachedAtNanos >= YOUNG_NANOS
             && quietNanos >= QUIET_NANOS * patienceNanos / PATIENCE_NANOS;
-    if (drained && idle && (!isOpaque() || quietNanos >= QUIET_NANOS)) {
+    if (drained && idle && (!isOpaque() || quietNanos >= silenceAfterReplyNanos())) {
       close(CloseReason.DRAINED);
     }
+  }
+
+  /**
+   * Returns the silence after which an opaque reply counts as complete. A procedure with several
+   * results, or a pipelined batch, answers in pieces and may commit after the first piece.
+   */
+  private long silenceAfterReplyNanos() {
+    boolean clientMovedOn = heldRequests != null;
+    return clientMovedOn ? QUIET_NANOS : Math.max(QUIET_NANOS, 2 * longestPauseInReplyNanos);
   }
 
   void cancelDrain() {
@@ -249,8 +259,12 @@ public final class Session {
     boolean greeting = !attached;
     attached = true;
     port.countResponseBytes(data.readableBytes());
+    long nowNanos = System.nanoTime();
+    if (isOpaque() && conversation.isAnswered()) {
+      longestPauseInReplyNanos = Math.max(longestPauseInReplyNanos, nowNanos - lastResponseNanos);
+    }
     ByteBuf passed = conversation.scanResponse(data);
-    lastResponseNanos = System.nanoTime();
+    lastResponseNanos = nowNanos;
     if (greeting) {
       attachedAtNanos = lastResponseNanos;
       port.onAttached(this, attachedAtNanos);

@@ -36,6 +36,12 @@ class InputValidationTest {
   }
 
   @Test
+  void parsesHighestStateSequence() throws IOException {
+    String state = "state=fenced\nstate-sequence=" + Long.MAX_VALUE;
+    assertEquals(Long.MAX_VALUE, RoutingReport.parse(REPORT + state).stateSequence());
+  }
+
+  @Test
   void parsesReportWithIpv6AndUnknownKeys() throws IOException {
     RoutingReport report =
         RoutingReport.parse(
@@ -52,6 +58,7 @@ class InputValidationTest {
       strings = {
         "endpoints=a:1/?allowLoadLocalInfile=true",
         "epoch=x",
+        "epoch=9223372036854775808",
         "hold=h\nhold-millis=-9223372036854775807",
         "hold=h",
         "version=a b"

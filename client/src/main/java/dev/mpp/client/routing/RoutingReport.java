@@ -138,7 +138,7 @@ public record RoutingReport(
 
   private static long number(Properties values, String key) throws IOException {
     String value = values.getProperty(key, "");
-    if (!value.matches("\\d{1,18}")) {
+    if (!value.matches("\\d{1,19}") || Long.parseUnsignedLong(value) < 0) {
       throw malformed(key);
     }
     return Long.parseLong(value);

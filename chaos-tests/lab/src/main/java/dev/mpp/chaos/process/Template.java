@@ -30,8 +30,7 @@ public final class Template {
       }
       String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
       if (text.contains(READ_ONLY_PLACEHOLDER)) {
-        String expression =
-            fill("/mysql/read-only.sql", Map.of()).replaceAll("(?m)^--.*", "").strip();
+        String expression = fillSql("/mysql/read-only.sql", Map.of()).strip();
         text = text.replace(READ_ONLY_PLACEHOLDER, expression);
       }
       text = fillText(text, values);
@@ -39,10 +38,15 @@ public final class Template {
       return INCLUDE
           .matcher(text)
           .replaceAll(
-              include -> Matcher.quoteReplacement(fill(directory + include.group(1), values)));
+              include -> Matcher.quoteReplacement(fillSql(directory + include.group(1), values)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Omits the file's unindented comments, because the file may become part of a string. */
+  private static String fillSql(String resource, Map<String, ?> values) {
+    return fill(resource, values).replaceAll("(?m)^--.*\n", "");
   }
 
   /**

@@ -137,15 +137,26 @@ attach_driver_source() {
       "Its build.xml has the version '$built_version'. Pass the right archive with --driver-source."
 }
 
+# extract_router_libraries LIB: lets the router start where no writable directory allows execution.
+extract_router_libraries() (
+  cd "$1"
+  for jar in netty-transport-native-epoll-*-linux-*.jar; do
+    "$JAVA_HOME/bin/jar" --extract --file "$jar" META-INF/native
+  done
+  mv META-INF/native .
+  rmdir META-INF
+)
+
 # assemble_distribution DIR: creates the contents of the portable archive.
 assemble_distribution() {
   install -D -m 755 -t "$1/bin" "$parts"/{mpp,mpp-lab,mpp-seed-ssh,mpp-stop-hook}
   ln -s bin/mpp "$1/mpp" # The demo and its guide suggest commands that start with ./mpp.
   install -D -m 644 -t "$1/lib" "$libraries"/*.jar .mvn/wrapper/find-jdk.sh "$parts"/{java-options,find-demo}.sh
   install -m 755 "$parts"/create-{aot,command}-cache.sh "$1/lib"
+  extract_router_libraries "$1/lib"
   install -D -m 644 -t "$1/lab" "${lab_jars[@]}"
   install -D -m 644 -t "$1/client" "$client_jar"
-  install -D -m 644 -t "$1/conf" "$parts"/{mpp.example.yml,mpp.service,mpp.default,mpp-started.target,database-unit.conf}
+  install -D -m 644 -t "$1/conf" "$parts"/{mpp.example.yml,mpp{,-router}.service,mpp.default,mpp-started.target,database-unit.conf}
   tar -C deploy --dereference --exclude target --exclude node_modules --exclude __pycache__ -cf - ansible integrations monitoring | tar -C "$1" -xf -
   cp -R client/examples "$1/client"
   install_manual "$1"
@@ -179,7 +190,7 @@ assemble_package_tree() {
   mv "$installed/man" "$tree/usr/share/man/man1"
   gzip -n "$tree"/usr/share/man/man1/*.1
   mv "$installed/completion" "$tree/usr/share/bash-completion/completions"
-  mv "$installed"/conf/{mpp.service,mpp-started.target} "$tree/usr/lib/systemd/system"
+  mv "$installed"/conf/{mpp.service,mpp-router.service,mpp-started.target} "$tree/usr/lib/systemd/system"
   for unit in {mariadb,mysql,mysqld}{,@}; do
     install -D -m 644 "$parts/database-unit.conf" "$tree/usr/lib/systemd/system/$unit.service.d/mpp.conf"
   done

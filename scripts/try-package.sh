@@ -14,6 +14,8 @@ source "$scripts/package-test/system.sh"
 source "$scripts/package-test/checks.sh"
 # shellcheck source=scripts/package-test/socket-activation.sh
 source "$scripts/package-test/socket-activation.sh"
+# shellcheck source=scripts/package-test/router.sh
+source "$scripts/package-test/router.sh"
 
 admin=(--admin root --admin-password-file /root/.mysql-root)
 usage='Usage: scripts/try-package.sh SUITE PACKAGE.deb [NEWER.deb]
@@ -130,8 +132,8 @@ test_local_access() {
 
 # Follows docs/how-to/upgrade.md, except that the ACTIVE site is upgraded first.
 test_upgrade() {
-  local old_pid version
-  old_pid=$(node_pid)
+  local old_pid old_router_pid version
+  old_pid=$(node_pid) old_router_pid=$(router_pid)
   version=$(dpkg-deb --field "$root/root/newer.deb" Version)
   check "$version is a higher version" \
     dpkg --compare-versions "$version" gt "$(dpkg-deb --field "$root/root/first.deb" Version)"
@@ -141,6 +143,8 @@ test_upgrade() {
   check "the old process keeps its runtime and jars" has_intact_files "$old_pid"
   check "the new version is configured" inside dpkg --configure mpp
   check "the upgrade restarts the ACTIVE site's node" has_replaced_process "$old_pid"
+  check "the router keeps running, with its client" has_router_session "$old_router_pid"
+  check "the router keeps its runtime and jars" has_intact_files "$old_router_pid"
   check "the node runs the new version" prints "MPP ${version//\~/-} at site1" inside mpp status --all
   check "the node uses the AOT cache" inside grep '\.aot$' "/proc/$(node_pid)/maps"
   check_writes_were_not_interrupted
@@ -152,6 +156,7 @@ test_failover() {
   inside systemctl kill --signal=KILL db1
   check "the client writes after the ACTIVE server is killed" await_more_writes
   check "site2 is ACTIVE" until_true 30 prints "writable at site2" inside mpp status --json
+  check "the router leads to site2" is_routed_to 3306 2
   touch "$root/root/stop-writer"
   check "the client stops" until_true 30 exits_with '3|4' inside systemctl is-active writer
   query 2 'SELECT id FROM shop.orders' | sort >"$work/rows"
@@ -176,6 +181,8 @@ test_package_lifecycle() {
     has_intact_files "$(inside systemctl show -P MainPID mpp-witness)"
   sed -i 's/^misspelled:/deployment:/' "$root/etc/mpp/mpp.yml"
 
+  check "the router keeps the files of the first version" has_intact_files "$(router_pid)"
+  inside systemctl restart mpp-router
   inside systemctl stop mpp mpp-site2 mpp-witness
   rm -r "$root"/etc/mpp-* "$root"/etc/systemd/system/{mpp-*.service,db1.service.d}
   check "the node exits cleanly" has_unit_property Result success
@@ -186,7 +193,9 @@ test_package_lifecycle() {
   check "the node stays stopped" has_unit_property ActiveState inactive
   check "unused snapshots are deleted" test "$(find "$root"/usr/lib/mpp/snapshots/* -prune | wc -l)" = 2
   check "the package is removed" inside dpkg --remove mpp
+  check "the router has stopped" exits_with '3|4' inside systemctl is-active mpp-router.socket mpp-router.service
   check "the package is installed again" inside dpkg -i /root/newer.deb
+  check "the router runs again" inside systemctl is-active mpp-router.service
   check "the node runs again" has_unit_property ActiveState active
   check "the package is purged" inside dpkg --purge mpp
   check "nothing is left" prints_nothing inside find /etc /usr /var/lib -name 'mpp*' -not -path '/var/lib/systemd/*'
@@ -269,6 +278,7 @@ test_installation
 test_socket_activation
 test_adoption
 test_local_access
+test_router
 test_upgrade
 test_failover
 test_package_lifecycle

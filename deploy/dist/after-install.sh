@@ -10,6 +10,10 @@ run_as_node() {
   systemd-run --quiet --wait --pipe --collect -p User=mpp -p Group=mpp -p EnvironmentFile=-/etc/default/mpp "$@"
 }
 
+has_only_router() {
+  [ -e /etc/mpp-router/router.yml ] && [ ! -e /etc/mpp/mpp.yml ]
+}
+
 # A JVM opens jars and parts of its runtime long after it has started. MPP therefore runs from a snapshot of hard links,
 # which the next upgrade leaves intact. See docs/releasing.md.
 activate_new_snapshot() {
@@ -19,7 +23,8 @@ activate_new_snapshot() {
   cp -al $home/bin $home/lib $home/lab $home/runtime "$snapshot"
   # Create the AOT caches first, because the node's cache shortens the restart. MPP also works without them.
   if [ -d /run/systemd/system ]; then
-    run_as_node -p PrivateNetwork=yes -p RuntimeMaxSec=10min "$snapshot/lib/create-aot-cache.sh" || true
+    has_only_router ||
+      run_as_node -p PrivateNetwork=yes -p RuntimeMaxSec=10min "$snapshot/lib/create-aot-cache.sh" || true
     # Root also runs commands, so the user mpp must not write their cache. Commands use the bundled runtime.
     systemd-run --quiet --wait --pipe --collect -p PrivateNetwork=yes -p RuntimeMaxSec=10min \
       -p EnvironmentFile=-/etc/default/mpp -p UnsetEnvironment=MPP_JAVA_HOME \
@@ -65,6 +70,10 @@ activate_new_snapshot
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 [ "${1:-}" != upgrade ] || stop_disabled_database_socket
+if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp-router.service; then
+  echo "mpp: the router keeps running the previous version, because a restart closes its connections." \
+    "At a convenient time, run: systemctl restart mpp-router"
+fi
 if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp.service; then
   # The site keeps its lease only if the new process starts, so validate the configuration and data first.
   if run_as_node /usr/bin/mpp config check --restart --config /etc/mpp/mpp.yml >/dev/null; then

@@ -3,6 +3,8 @@
 
 flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
   -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-CreateCoredumpOnCrash)
+# gRPC and Micronaut would load the native library of Netty, which only the router needs. The router overrides this.
+flags+=(-Dio.netty.transport.noNative=true)
 
 # Added for `mpp node`, and for the training run of its AOT cache.
 node_flags=(-Xms32m -XX:+UseCompactObjectHeaders)

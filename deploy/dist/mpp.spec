@@ -17,7 +17,7 @@ Requires: glibc >= 2.17, bash, coreutils, findutils, gawk, shadow-utils, util-li
 %description
 MPP monitors the database servers at each site, elects one writable server
 and keeps all others read-only. It fails over automatically and directs
-applications to the writable server through DNS or health checks.
+applications to the writable server through its router, DNS or health checks.
 The package includes its own Java runtime.
 
 %install
@@ -40,7 +40,9 @@ if [ "$1" -eq 1 ]; then systemctl preset mpp.service >/dev/null 2>&1 || :; fi
 
 %preun
 if [ "$1" -eq 0 ]; then
-  systemctl --no-reload disable --now mpp.service >/dev/null 2>&1 || :
+  for unit in mpp.service mpp-router.socket mpp-router.service; do
+    systemctl --no-reload disable --now $unit >/dev/null 2>&1 || :
+  done
   rm -rf /usr/lib/mpp/current /usr/lib/mpp/snapshots
 fi
 
@@ -57,6 +59,7 @@ if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then systemctl daemon-reload ||
 /usr/bin/mpp-seed-ssh
 /usr/lib/mpp
 /usr/lib/systemd/system/mpp.service
+/usr/lib/systemd/system/mpp-router.service
 /usr/lib/systemd/system/mpp-started.target
 /usr/lib/systemd/system/*.service.d
 /usr/share/bash-completion/completions/mpp

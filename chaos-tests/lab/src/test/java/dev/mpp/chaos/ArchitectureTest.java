@@ -245,8 +245,8 @@ class ArchitectureTest {
   }
 
   /**
-   * CLI code that starts a node, logs in to servers, queries name servers or accesses a node's
-   * files.
+   * CLI code that starts a node or a router, logs in to servers, queries name servers or accesses a
+   * node's files.
    */
   private static final DescribedPredicate<JavaClass> TOOLS =
       inPackages(
@@ -257,6 +257,7 @@ class ArchitectureTest {
               "dev.mpp.cli.install..",
               "dev.mpp.cli.mysql..",
               "dev.mpp.cli.plan..",
+              "dev.mpp.cli.router..",
               "dev.mpp.cli.token..",
               "dev.mpp.cli.training..")
           .or(nameMatching("dev[.]mpp[.]cli[.](Main|NodeCommand)"));

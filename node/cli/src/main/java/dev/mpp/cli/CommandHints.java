@@ -12,7 +12,8 @@ import org.jspecify.annotations.NullMarked;
 final class CommandHints {
   /** Silence is normal for these commands, because they wait for events or read standard input. */
   static final Set<String> UNREPORTED =
-      Set.of("mpp node", "mpp dns", "mpp watch", "mpp journal", "mpp service simulate");
+      Set.of(
+          "mpp node", "mpp router", "mpp dns", "mpp watch", "mpp journal", "mpp service simulate");
 
   /** The commands that wait for anything other than the reply of a node. */
   static final Map<String, String> HINTS =
@@ -34,6 +35,8 @@ final class CommandHints {
           entry("mpp node restart", "waiting for the node to restart"),
           entry("mpp rejoin", "inspecting and rejoining the server"),
           entry("mpp reload", "reloading the configuration"),
+          entry("mpp router install", "asking the nodes and setting up the router"),
+          entry("mpp router uninstall", "removing the router"),
           entry("mpp server add", "inspecting and adding the server"),
           entry("mpp server errant", "looking for errant transactions"),
           entry("mpp server prepare-stop", "preparing the server to stop"),

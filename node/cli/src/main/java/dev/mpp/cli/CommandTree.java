@@ -29,6 +29,8 @@ import dev.mpp.cli.operator.GeneratedOperatorCommand;
 import dev.mpp.cli.operator.PrepareStopCommand;
 import dev.mpp.cli.plan.IntegrationsCommand;
 import dev.mpp.cli.plan.SimulatePoolCommand;
+import dev.mpp.cli.router.RouterCommand;
+import dev.mpp.cli.router.RouterInstallCommands;
 import dev.mpp.cli.show.CompletionNamesCommand;
 import dev.mpp.cli.show.ReadinessCommands;
 import dev.mpp.cli.show.ShowCommands;
@@ -95,6 +97,7 @@ public final class CommandTree {
 
       Setup:
         init        Generate each host's configuration from running servers
+        router      Install or run the router, through which applications connect
         mysql       Prepare and check servers, and rotate passwords
         config      Install, check, explain or compare the configuration; set up integrations
         certs       Create and check TLS certificates
@@ -130,6 +133,11 @@ public final class CommandTree {
       case "ready" -> new ReadinessCommands.Ready();
       case "switchover" -> new CustomOperatorCommands.Switchover();
       case "init" -> new InitCommand();
+      case "router" ->
+          withSubcommands(
+              new RouterCommand(),
+              new RouterInstallCommands.Install(),
+              new RouterInstallCommands.Uninstall());
       case "mysql" ->
           group(
               "Prepare and check database servers, and rotate their passwords. To test a new server"

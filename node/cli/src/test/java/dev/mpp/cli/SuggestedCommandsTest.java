@@ -154,7 +154,7 @@ final class SuggestedCommandsTest {
 
   private static boolean needsSubcommand(CommandLine command) {
     return !command.getSubcommands().isEmpty()
-        && !Set.of("node", "dns").contains(command.getCommandName());
+        && !Set.of("node", "dns", "router").contains(command.getCommandName());
   }
 
   private static String fillPlaceholder(String word, ArgSpec option) {

@@ -141,6 +141,8 @@ final class LauncherIT {
     String option = "-XX:TieredStopAtLevel=1";
     assertTrue(launchStatus(0, home, environment).contains(option));
     assertTrue(launch(0, home, environment, "server", "is-active").contains(option));
+    assertTrue(launch(0, home, environment, "router", "install").contains(option));
+    assertFalse(launch(0, home, environment, "router", "--config=x").contains(option));
     assertFalse(launch(0, home, environment, "rejoin", "db1:3306").contains(option));
     assertFalse(launch(0, home, environment, "server", "add", "db1:3306").contains(option));
     assertFalse(launch(0, home, environment, "server", "errant", "db1:3306").contains(option));

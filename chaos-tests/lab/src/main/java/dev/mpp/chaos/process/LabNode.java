@@ -41,6 +41,7 @@ public final class LabNode extends RestartableProcess {
           new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
       command.add("--enable-native-access=ALL-UNNAMED");
       command.add("--sun-misc-unsafe-memory-access=allow");
+      command.add("-Dio.netty.transport.noNative=true");
       command.addAll(List.of("-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError"));
       command.addAll(options);
       command.add(main);

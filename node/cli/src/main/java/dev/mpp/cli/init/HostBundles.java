@@ -1,9 +1,9 @@
 package dev.mpp.cli.init;
 
 import dev.mpp.core.model.RemoteRejoinUser;
+import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
-import dev.mpp.node.config.yaml.ConfigProblem;
 import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.tls.CertificateIdentity;
 import dev.mpp.tls.TlsConfigException;
@@ -118,7 +118,7 @@ public final class HostBundles {
     for (String site : config.hosts().keySet()) {
       directory.add(pathOf(site, ConfigFile.SITE_FILE), site + "\n");
       directory.add(pathOf(site, "mpp.yml"), config.text());
-      validate(site).forEach(warning -> warnings.add(config.describe(warning)));
+      load(site).warnings().forEach(warning -> warnings.add(config.describe(warning)));
       requireReplaceable(pathOf(site, "mpp.yml"), config.text());
     }
     return warnings;
@@ -178,10 +178,14 @@ public final class HostBundles {
     }
   }
 
-  private List<ConfigProblem> validate(String site) {
+  /** Returns the staged configuration, as the first site reads it. */
+  public MppConfig loadStagedConfig() {
+    return load(config.hosts().keySet().iterator().next()).config();
+  }
+
+  private ConfigFile.Loaded load(String site) {
     try {
-      return ConfigFile.load(directory.staged(pathOf(site, "mpp.yml")), Optional.empty())
-          .warnings();
+      return ConfigFile.load(directory.staged(pathOf(site, "mpp.yml")), Optional.empty());
     } catch (ConfigException e) {
       throw new IllegalArgumentException(
           e.problems().stream()

@@ -4,7 +4,7 @@ import dev.mpp.cli.terminal.CliText;
 import java.util.Set;
 
 /** Formats untrusted text safely as YAML scalars and comments. */
-final class YamlQuoting {
+public final class YamlQuoting {
   /** Words that some YAML parsers read as booleans or null. */
   private static final Set<String> RESERVED_WORDS =
       Set.of("true", "false", "yes", "no", "on", "off", "null", "y", "n");
@@ -12,7 +12,7 @@ final class YamlQuoting {
   private YamlQuoting() {}
 
   /** Returns a single-line scalar, double-quoted unless the plain form is unambiguous. */
-  static String scalar(String text) {
+  public static String scalar(String text) {
     String sanitized = CliText.sanitize(text);
     boolean plain =
         sanitized.matches("<?[A-Za-z][A-Za-z0-9._/>-]*|[0-9]{1,3}(\\.[0-9]{1,3}){3}(:[0-9]+)?")

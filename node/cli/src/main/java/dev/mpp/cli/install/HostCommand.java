@@ -11,11 +11,11 @@ import java.util.concurrent.TimeUnit;
  *
  * @param output stdout and stderr, without surrounding whitespace
  */
-record HostCommand(boolean succeeded, String output) {
+public record HostCommand(boolean succeeded, String output) {
   private static final long TIMEOUT_SECONDS = 90;
 
   /** Runs a program without a shell, and kills it after 90 s. */
-  static HostCommand run(String... command) throws IOException {
+  public static HostCommand run(String... command) throws IOException {
     return run(new ProcessBuilder(command).redirectErrorStream(true));
   }
 
@@ -39,7 +39,7 @@ record HostCommand(boolean succeeded, String output) {
   }
 
   /** Like {@link #run(String...)}, but throws with the program's output if the program fails. */
-  static void runOrThrow(String... command) throws IOException {
+  public static void runOrThrow(String... command) throws IOException {
     HostCommand result = run(command);
     if (!result.succeeded()) {
       throw new IOException(String.join(" ", command) + " failed: " + result.output());

@@ -14,7 +14,7 @@ import java.util.Objects;
  * Collects the changes and the findings of an installation, so that nothing changes until every
  * check has passed. Each action is idempotent. Not thread-safe.
  */
-final class InstallPlan {
+public final class InstallPlan {
   /** The failed checks, each with its remedy. */
   final List<String> problems = new ArrayList<>();
 
@@ -31,8 +31,8 @@ final class InstallPlan {
   }
 
   /** A file's numeric owner and group, and its permission bits. */
-  record Ownership(int uid, int gid, int mode) {
-    static Ownership of(Path path) throws IOException {
+  public record Ownership(int uid, int gid, int mode) {
+    public static Ownership of(Path path) throws IOException {
       var attributes = Files.readAttributes(path, "unix:uid,gid,mode");
       return new Ownership(
           (int) Objects.requireNonNull(attributes.get("uid")),
@@ -41,7 +41,7 @@ final class InstallPlan {
     }
 
     /** Returns the user and the group of this process. */
-    static Ownership ofCurrentUser(int mode) throws IOException {
+    public static Ownership ofCurrentUser(int mode) throws IOException {
       return of(Path.of("/proc/self")).withMode(mode);
     }
 
@@ -49,7 +49,7 @@ final class InstallPlan {
       return new Ownership(uid, gid, newMode);
     }
 
-    void applyTo(Path path) throws IOException {
+    public void applyTo(Path path) throws IOException {
       Files.setAttribute(path, "unix:uid", uid, LinkOption.NOFOLLOW_LINKS);
       Files.setAttribute(path, "unix:gid", gid, LinkOption.NOFOLLOW_LINKS);
       Files.setAttribute(path, "unix:mode", mode);
@@ -85,7 +85,7 @@ final class InstallPlan {
   }
 
   /** Replaces a file atomically. No other user can read it before it has its final owner. */
-  static void write(Path file, byte[] content, Ownership ownership) throws IOException {
+  public static void write(Path file, byte[] content, Ownership ownership) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     Path partial = Files.createTempFile(Files.createDirectories(directory), ".mpp-", ".part");
     try {

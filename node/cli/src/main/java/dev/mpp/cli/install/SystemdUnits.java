@@ -18,28 +18,28 @@ import java.util.stream.Stream;
  * <p>The database's unit is ordered after mpp-started.target. Ordering it after the node's own unit
  * would delay the database for minutes while a node fails to start.
  */
-final class SystemdUnits {
+public final class SystemdUnits {
   static final String NODE_UNIT = "mpp.service";
 
   private static final Path UNIT_DIRECTORY = Path.of("/etc/systemd/system");
   private static final Path PACKAGE_HOME = Path.of("/usr/lib/mpp");
   private static final Path PACKAGE_LAUNCHER = Path.of("/usr/bin/mpp");
 
-  private final InstallPlan plan;
-
   /** The directory with MPP's {@code bin} and {@code conf}. */
-  private final Path home = findHome();
+  private static final Path HOME = findHome();
+
+  private final InstallPlan plan;
 
   SystemdUnits(InstallPlan plan) {
     this.plan = plan;
   }
 
-  static boolean isRunning() {
+  public static boolean isRunning() {
     return Files.isDirectory(Path.of("/run/systemd/system"));
   }
 
   /** Returns a property of a unit; empty without systemd. */
-  static String show(String unit, String property) throws IOException {
+  public static String show(String unit, String property) throws IOException {
     if (!isRunning()) {
       return "";
     }
@@ -66,23 +66,19 @@ final class SystemdUnits {
   void planNodeUnit(Path configDirectory, String user, boolean isNewNode) throws IOException {
     boolean installsUnit =
         show(NODE_UNIT, "LoadState").equals("not-found")
-            && Files.exists(home.resolve("conf/" + NODE_UNIT));
+            && Files.exists(HOME.resolve("conf/" + NODE_UNIT));
     if (installsUnit) {
-      if (Stream.of("/home", "/root", "/tmp", "/var/tmp").anyMatch(home::startsWith)) {
-        plan.problems.add(
-            "the systemd service cannot read " + home + ": unpack the archive in /opt instead");
-      }
+      findHomeProblem().ifPresent(plan.problems::add);
       for (String unit : List.of(NODE_UNIT, "mpp-started.target")) {
         addUnitFile(
             UNIT_DIRECTORY.resolve(unit),
             readTemplate(unit)
-                .replace(PACKAGE_LAUNCHER.toString(), home.resolve("bin/mpp").toString())
                 .replaceAll("(?m)^Group=mpp\n", user.equals("mpp") ? "$0" : "")
                 .replace("User=mpp\n", "User=" + user + "\n"));
       }
       // The unit can write only there. The stop hook looks for mpp in the usual directories.
       planLink(configDirectory.resolve("data"), Path.of("/var/lib/mpp"));
-      planLink(Path.of("/usr/local/bin/mpp"), home.resolve("bin/mpp"));
+      planLink(Path.of("/usr/local/bin/mpp"), HOME.resolve("bin/mpp"));
     }
     if (installsUnit || (isNewNode && show(NODE_UNIT, "UnitFileState").equals("disabled"))) {
       plan.add(
@@ -119,7 +115,7 @@ final class SystemdUnits {
   /** Runs the hook's own test, which changes nothing, and adds a warning if the test fails. */
   void testStopHook(String unit) throws IOException {
     if (hasStopHook(unit)) {
-      String hook = home.resolve("bin/mpp-stop-hook").toString();
+      String hook = HOME.resolve("bin/mpp-stop-hook").toString();
       HostCommand result = HostCommand.run(hook, "--check", unit);
       if (!result.succeeded()) {
         plan.warnings.add(
@@ -194,8 +190,32 @@ final class SystemdUnits {
     return Optional.empty();
   }
 
-  private String readTemplate(String name) throws IOException {
-    return Files.readString(home.resolve("conf/" + name)).replace(PACKAGE_HOME + "/", home + "/");
+  /**
+   * Returns the text with which to install one of MPP's units from an archive. Returns empty for a
+   * package, which has installed the unit.
+   */
+  public static Optional<String> readUnitOfArchive(String name) throws IOException {
+    if (!Files.exists(HOME.resolve("conf/" + name))) {
+      return Optional.empty();
+    }
+    Optional<String> problem = findHomeProblem();
+    if (problem.isPresent()) {
+      throw new IOException(problem.get());
+    }
+    return Optional.of(readTemplate(name));
+  }
+
+  private static Optional<String> findHomeProblem() {
+    return Stream.of("/home", "/root", "/tmp", "/var/tmp").anyMatch(HOME::startsWith)
+        ? Optional.of(
+            "the systemd service cannot read " + HOME + ": unpack the archive in /opt instead")
+        : Optional.empty();
+  }
+
+  private static String readTemplate(String name) throws IOException {
+    return Files.readString(HOME.resolve("conf/" + name))
+        .replace(PACKAGE_HOME + "/", HOME + "/")
+        .replace(PACKAGE_LAUNCHER.toString(), HOME.resolve("bin/mpp").toString());
   }
 
   private void addUnitFile(Path file, String text) {

@@ -9,6 +9,7 @@ import dev.mpp.cli.init.InitAnswers;
 import dev.mpp.cli.init.InitialConfigWriter;
 import dev.mpp.cli.init.StagedDirectory;
 import dev.mpp.cli.init.TopologySurvey;
+import dev.mpp.cli.router.RouterAdvice;
 import dev.mpp.cli.terminal.CliText;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.model.HostName;
@@ -217,6 +218,7 @@ public final class InitCommand extends Subcommand {
         verifyPasswords(survey, bundles, passwords, deployment.connectionSecurity(knownServers));
     warnings.addAll(bundles.stage(passwords, authority));
     List<String> files = directory.changedFiles();
+    List<String> routerCommands = RouterAdvice.listInstallCommands(bundles.loadStagedConfig());
     if (!dryRun) {
       try {
         directory.publish();
@@ -237,7 +239,7 @@ public final class InitCommand extends Subcommand {
       if (config.usesAutoRejoin()) {
         out().print(AUTO_REJOIN_NOTICE);
       }
-      printResult(config.hosts(), files, survey.kind());
+      printResult(config.hosts(), files, survey.kind(), routerCommands);
     }
     out().flush();
     return survey.hasBlockers() ? EXIT_HAS_BLOCKERS : 0;
@@ -461,7 +463,11 @@ public final class InitCommand extends Subcommand {
     out().println(root.toPrettyString());
   }
 
-  private void printResult(Map<String, String> hosts, List<String> files, ServiceKind kind) {
+  private void printResult(
+      Map<String, String> hosts,
+      List<String> files,
+      ServiceKind kind,
+      List<String> routerCommands) {
     if (dryRun) {
       printLine("Would write %d files to %s", files.size(), outputDirectory);
       files.forEach(file -> printLine("  %s", file));
@@ -513,6 +519,8 @@ public final class InitCommand extends Subcommand {
 """;
         };
     out().print(remainingSteps);
+    printLine("Finally, install the package on every application's host, and set up the router:");
+    routerCommands.forEach(command -> printLine("     %s", command));
   }
 
   private int fail(String reason) {

@@ -4,6 +4,7 @@ import dev.mpp.cli.client.AuditOptions;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorClient;
 import dev.mpp.cli.client.OperatorRequests;
+import dev.mpp.cli.router.RouterAdvice;
 import dev.mpp.core.model.HostName;
 import dev.mpp.core.model.ServerAddress;
 import dev.mpp.node.config.DnsConfig;
@@ -486,6 +487,8 @@ public abstract class NodeChangeCommand extends DirectSqlCommand {
                 DnsConfig.delegationRecords(dns.zone(), dns.nameServers())
                     .forEach(line -> printAndFlush("  " + line));
               });
+      printAndFlush("If applications use the router, update its list of nodes on their hosts:");
+      RouterAdvice.listInstallCommands(config).forEach(line -> printAndFlush("  " + line));
       followUps.forEach(line -> printAndFlush("ACTION NEEDED: " + line));
     }
   }

@@ -432,6 +432,8 @@ public final class ServerAddCommand extends ReplicaCommand {
 
   private int awaitReady(Server server, PoolChange change) {
     printAndFlush(
+        "Routers connect only to pinned servers. On every host with a router, run: mpp router install");
+    printAndFlush(
         "waiting up to %d s until %s is ready"
             .formatted(replication.waitSeconds(), server.address()));
     Optional<String> obstacle =

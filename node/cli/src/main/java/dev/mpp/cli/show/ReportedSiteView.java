@@ -61,7 +61,7 @@ public record ReportedSiteView(SiteView view, boolean stale, long ageMillis) {
         .findFirst()
         .map(
             report ->
-                "routers at %s: %d (%s)"
+                "drain participants at %s: %d (%s)"
                     .formatted(view.getSite(), report.getCount(), describeProgress(report)));
   }
 

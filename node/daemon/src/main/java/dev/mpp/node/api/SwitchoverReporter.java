@@ -74,7 +74,7 @@ final class SwitchoverReporter implements SwitchoverAdmission.Listener {
         switch (phase) {
           case NONE -> "request committed; waiting for the ACTIVE site";
           case CATCH_UP -> "the target is catching up; writes continue";
-          case DRAIN_TRAFFIC -> "routers are holding new work while open transactions finish";
+          case DRAIN_TRAFFIC -> "routers and proxies hold new work while open transactions finish";
           case FENCE -> "fencing the source; writes pause";
           case POSITION -> "reading the source's final GTID position";
           case APPLY -> "the target is applying the remaining transactions";

@@ -100,7 +100,7 @@ public final class ConfigFile {
    * Reads the file as UTF-8, or records an error and returns empty if it is unreadable or too
    * large. Warns if other users can write it.
    */
-  private static Optional<String> readText(Path file, ConfigProblemCollector findings) {
+  public static Optional<String> readText(Path file, ConfigProblemCollector findings) {
     try (InputStream in = Files.newInputStream(file)) {
       // Write access controls which servers are promoted and which programs run.
       if (ValueParsers.hasAnyPermission(file, "----w--w-")) {

@@ -10,6 +10,8 @@ import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.LabFlavor;
 import dev.mpp.chaos.process.LabNode.Program;
+import dev.mpp.chaos.process.LabRouter;
+import dev.mpp.chaos.process.LocalPorts;
 import dev.mpp.chaos.process.ProcessIdentity;
 import dev.mpp.chaos.process.UncheckedIo;
 import dev.mpp.servers.InstalledServer;
@@ -17,6 +19,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -146,7 +149,9 @@ public final class Demo {
   }
 
   static void requireFreePorts(LabTopology topology) {
-    List<String> taken = topology.portsInUse();
+    LabPorts ports = topology.ports();
+    List<String> taken = new ArrayList<>(topology.portsInUse());
+    taken.addAll(LocalPorts.tcpPortsInUse(LabRouter.ADDRESS, ports.mysql(), ports.routerReads()));
     if (!taken.isEmpty()) {
       throw new LabException(
           "these ports are in use: " + String.join(", ", taken),

@@ -8,8 +8,12 @@ import dev.mpp.chaos.lab.ProcessKind.Action;
 import dev.mpp.chaos.lab.ServiceEndpoints;
 import dev.mpp.chaos.process.ChildProcess;
 import dev.mpp.chaos.process.DatabaseServer;
+import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabException;
 import dev.mpp.chaos.process.LabFlavor;
+import dev.mpp.chaos.process.LabNode.Program;
+import dev.mpp.chaos.process.LabRouter;
+import dev.mpp.chaos.process.NetworkContext;
 import dev.mpp.chaos.process.RestartableProcess;
 import dev.mpp.chaos.process.Template;
 import dev.mpp.chaos.process.UncheckedIo;
@@ -46,20 +50,18 @@ public final class InteractiveDemo {
 
       Dashboard: http://${other.address}:${http}/ (served by ${other})
 
+      Connect to ${router}:${mysql}. This is the router, which follows every role change.
+        mariadb --no-defaults --skip-ssl -h ${router} -P ${mysql} -u app -p${password} demo
+        Test write: INSERT INTO notes (note) VALUES ('hello'); SELECT @@server_id;
+        JDBC URL:   jdbc:mysql://${router}:${mysql}/demo?sslMode=DISABLED&user=app&password=${password}
+        Use jdbc:mariadb:// with MariaDB's driver, and port ${reads} to read from the standby.
+
       Inspect
         ./mpp status                     Show the service and its servers
         ./mpp watch                      Follow the status and events
         ./mpp demo status                List the demo's processes
         dig @${address} -p ${dns} db.example.com        # address of the ACTIVE site
         dig @${other.address} -p ${dns} db.example.com TXT    # its name and epoch
-
-      Connect
-        mariadb --no-defaults --skip-ssl -P ${mysql} -u app -p${password} \\
-          -h $(dig +short @${other.address} -p ${dns} db.example.com) demo
-        Test write: INSERT INTO notes (note) VALUES ('hello');
-        JDBC URL:   jdbc:mysql://${address}:${mysql}/demo?sslMode=DISABLED&user=app&password=${password}
-        Use jdbc:mariadb:// with MariaDB's driver. The URL has a fixed address; to follow
-        failovers, see docs/how-to/connect-applications.md.
 
       Inject a fault (after a failover, use ${other})
         COMMAND                          FAULT                  UNDO
@@ -79,6 +81,10 @@ public final class InteractiveDemo {
   private final DemoMonitor monitor;
 
   private Optional<LabSite> active = Optional.empty();
+  private volatile Optional<LabRouter> router = Optional.empty();
+
+  /** Another program has started the demo, and needs neither the router nor the instructions. */
+  private boolean isUnattended;
 
   public InteractiveDemo(Lab demo) {
     this.demo = demo;
@@ -87,6 +93,7 @@ public final class InteractiveDemo {
 
   /** Stops the demo when standard input closes, which means that the parent process has exited. */
   public void stopAtEndOfInput() {
+    isUnattended = true;
     UncheckedIo.runInBackground(
         () -> {
           UncheckedIo.tryRun(() -> System.in.transferTo(OutputStream.nullOutputStream()));
@@ -114,11 +121,27 @@ public final class InteractiveDemo {
       if (active.isPresent()) {
         demo.confirmBootstrap();
         replicateApplicationPassword(demo.server(active.get()));
-        LabPorts ports = demo.topology().ports();
-        demo.console().print(guide(active.get(), ports, stage.password(), demo.folder()));
+        if (!isUnattended) {
+          router = Optional.of(demo.closeWithLab(startRouter()));
+          LabPorts ports = demo.topology().ports();
+          demo.console().print(guide(active.get(), ports, stage.password(), demo.folder()));
+        }
       }
       stopRequested.await();
     }
+  }
+
+  private LabRouter startRouter() {
+    LabPorts ports = demo.topology().ports();
+    List<String> arguments = new ArrayList<>(List.of("--service=" + demo.topology().service()));
+    arguments.add("--read-port=" + ports.routerReads());
+    demo.sites().forEach(site -> arguments.add("--nodes=" + site.address() + ":" + ports.http()));
+    return LabRouter.start(
+        new LabDirectory(demo.folder()),
+        NetworkContext.CURRENT,
+        Program.installed(List.of("-XX:TieredStopAtLevel=1")),
+        ports.mysql(),
+        arguments);
   }
 
   /** MySQL salts the password on each server, so that readiness checks could not compare it. */
@@ -150,6 +173,7 @@ public final class InteractiveDemo {
     LabSite other = active.equals(LabSite.SITE1) ? LabSite.SITE2 : LabSite.SITE1;
     Map<String, Object> values = new HashMap<>(Map.of("password", password, "root", root));
     values.putAll(Map.of("dns", ports.dns(), "http", ports.http(), "mysql", ports.mysql()));
+    values.putAll(Map.of("router", LabRouter.ADDRESS, "reads", ports.routerReads()));
     values.putAll(Map.of("active", active, "address", active.address()));
     values.putAll(Map.of("other", other, "other.address", other.address()));
     return Template.fillText(GUIDE, values);
@@ -261,6 +285,10 @@ public final class InteractiveDemo {
         }
       }
     }
+    router
+        .map(LabRouter::process)
+        .map(process -> process.isAlive() ? "running, pid " + process.pid() : "down")
+        .ifPresent(state -> lines.add("%-8s %-6s %s".formatted("client", "router", state)));
     lines.addAll(monitor.describe());
     return String.join("\n", lines);
   }

@@ -33,6 +33,11 @@ public record LabPorts(int mysql, int dns, int exchange, int checkpointHttp) {
     return exchange + 80;
   }
 
+  /** Returns the read port of the demo's router, whose write port is that of the servers. */
+  public int routerReads() {
+    return mysql + 1;
+  }
+
   /** Returns the ports on which every node listens. */
   public int[] nodePorts() {
     return new int[] {exchange, leaseStore(), operator(), http()};

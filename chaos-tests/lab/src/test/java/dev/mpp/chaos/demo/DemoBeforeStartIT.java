@@ -40,6 +40,7 @@ class DemoBeforeStartIT {
     String text = InteractiveDemo.guide(LabSite.SITE2, LabPorts.demo(0), "p", Path.of("r"));
     assertTrue(text.contains("./mpp demo kill mysql site2"), text);
     assertTrue(text.contains("dig @127.0.2.1 -p 15353 db.example.com "), text);
+    assertTrue(text.contains("-h 127.0.0.1 -P 13306 "), text);
     assertTrue(text.contains("http://127.0.1.1:17480/ "), text);
     assertTrue(text.contains("./mpp status") && text.contains("./mpp watch"), text);
     assertFalse(text.contains("kill mysql site1"), text);

@@ -109,6 +109,7 @@ nav:
           - how-to/uninstall.md
       - Applications:
           - how-to/connect-applications.md
+          - how-to/router.md
           - how-to/java.md
           - how-to/other-tools.md
       - Routing:
@@ -168,11 +169,13 @@ nav:
           - runbooks/forced-takeover.md
           - runbooks/permanent-quorum-loss.md
           - runbooks/client-errors.md
+          - runbooks/router.md
           - runbooks/node-warnings.md
       - runbooks/promotion-blockers.md
   - Reference:
       - reference/cli.md
       - reference/configuration.md
+      - reference/router.md
       - reference/grpc-api.md
       - reference/http-api.md
       - reference/routing-api.md

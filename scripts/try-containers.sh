@@ -28,7 +28,8 @@ Exit status: 0 passed, 1 failed, 2 could not start.'
 export MPP_IMAGE=localhost/mpp-under-test DB_ROOT_PASSWORD=root-of-the-test
 
 compose() {
-  timeout 600 "${compose_program[@]}" --project-name mpp-test -f "$home/deploy/container/compose.yml" "$@" </dev/null
+  timeout 600 "${compose_program[@]}" --project-name mpp-test -f "$home/deploy/container/compose.yml" \
+    -f "$home/deploy/container/compose.router.yml" "$@" </dev/null
 }
 
 # prepare DESCRIPTION COMMAND...: like `check`, for a step whose failure says nothing about MPP.
@@ -55,6 +56,8 @@ as_application() { sql db2 db.example.com app app "$1"; }
 resolves_to() {
   prints "$2 " compose exec -T db2 sh -c "echo nameserver $1 >/etc/resolv.conf; getent ahostsv4 db.example.com"
 }
+
+is_served_by() { prints $'served by\t'"$1" compose logs --no-color --tail 1 application; }
 
 have_nodes_kept_running() {
   local site
@@ -112,12 +115,14 @@ test_compose() {
     CREATE USER app IDENTIFIED BY 'app'; GRANT SELECT, INSERT ON shop.* TO app"
   check "the application writes" as_application 'INSERT INTO shop.orders VALUES (1)'
   check "db2 rejects writes" until_true 60 prints "ERROR 1290" sql db2 127.0.0.1 app app 'INSERT INTO shop.orders VALUES (0)'
+  check "the sidecar leads to db1" until_true 60 is_served_by 1
 
   check "db1 is killed" compose kill db1
   check "site2 is ACTIVE" until_true 120 prints "writable at site2" compose exec -T site1 mpp status --json
   check "site2 resolves the service name to db2" until_true 60 resolves_to 172.30.57.20 172.30.57.21
   check "the application writes again" until_true 120 as_application 'INSERT IGNORE INTO shop.orders VALUES (2)'
   check "both acknowledged rows exist" prints "[1,2]" as_application 'SELECT JSON_ARRAYAGG(id ORDER BY id) FROM shop.orders'
+  check "the sidecar leads to db2" until_true 60 is_served_by 2
   check "no node has exited" have_nodes_kept_running
 }
 

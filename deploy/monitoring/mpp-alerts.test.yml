@@ -456,3 +456,54 @@ tests:
             exp_annotations:
               summary: Two servers of db were writable, and their data must be reconciled.
               runbook_url: https://git.example.com/mpp/docs/runbooks/pair-mode.md#split-brain
+
+  - name: MppRouterClientsWaiting fires only for the affected router, and not at once
+    interval: 1m
+    input_series:
+      - series: 'mpp_router_waiting_connections{job="router", instance="a", service="db", port="write"}'
+        values: 3+0x6
+      - series: 'mpp_router_waiting_connections{job="router", instance="b", service="db", port="write"}'
+        values: 0+0x6
+    alert_rule_test:
+      - {alertname: MppRouterClientsWaiting, eval_time: 30s, exp_alerts: []}
+      - alertname: MppRouterClientsWaiting
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: router, instance: a, service: db, port: write}
+            exp_annotations:
+              summary: Clients of db wait at the router a, which has no writable server.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/router.md#clients-wait
+
+  - name: MppRouterUnpinnedServer fires only for the affected router, and not at once
+    interval: 1m
+    input_series:
+      - series: 'mpp_router_unpinned_servers{job="router", instance="a", service="db"}'
+        values: 1+0x6
+      - series: 'mpp_router_unpinned_servers{job="router", instance="b", service="db"}'
+        values: 0+0x6
+    alert_rule_test:
+      - {alertname: MppRouterUnpinnedServer, eval_time: 30s, exp_alerts: []}
+      - alertname: MppRouterUnpinnedServer
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: router, instance: a, service: db}
+            exp_annotations:
+              summary: The router a may not connect to every server of db. Run mpp router install on its host.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/router.md#a-server-is-not-pinned
+
+  - name: MppRouterWithoutNodes fires only for the affected router, and not at once
+    interval: 1m
+    input_series:
+      - series: 'mpp_router_nodes_reachable{job="router", instance="a", service="db"}'
+        values: 0+0x6
+      - series: 'mpp_router_nodes_reachable{job="router", instance="b", service="db"}'
+        values: 3+0x6
+    alert_rule_test:
+      - {alertname: MppRouterWithoutNodes, eval_time: 30s, exp_alerts: []}
+      - alertname: MppRouterWithoutNodes
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: router, instance: a, service: db}
+            exp_annotations:
+              summary: The router a reaches no node, so it cannot follow a failover of db.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/router.md#no-node-answers

@@ -234,3 +234,34 @@ groups:
         annotations:
           summary: 'The MPP node {{ $labels.instance }} has the warning {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}. Run mpp status on its host.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/node-warnings.md#{{ $labels.code }}'
+
+  # For routers with a metrics port. Their job must not be named like that of a deployment.
+  - name: mpp-routers
+    interval: 15s
+    rules:
+      - alert: MppRouterClientsWaiting
+        expr: mpp_router_waiting_connections{port="write"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Clients of {{ $labels.service }} wait at the router {{ $labels.instance }}, which has no writable server.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/router.md#clients-wait'
+
+      - alert: MppRouterUnpinnedServer
+        expr: mpp_router_unpinned_servers > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The router {{ $labels.instance }} may not connect to every server of {{ $labels.service }}. Run mpp router install on its host.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/router.md#a-server-is-not-pinned'
+
+      - alert: MppRouterWithoutNodes
+        expr: mpp_router_nodes_reachable == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The router {{ $labels.instance }} reaches no node, so it cannot follow a failover of {{ $labels.service }}.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/router.md#no-node-answers'

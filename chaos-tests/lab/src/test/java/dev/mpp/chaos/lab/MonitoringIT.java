@@ -70,7 +70,9 @@ class MonitoringIT {
   /** The reference is generated from the code, so this test notices a renamed metric. */
   @Test
   void rulesAndDashboardUseOnlyExportedMetrics() throws IOException {
-    String reference = Files.readString(ROOT.resolve("docs/reference/metrics.md"));
+    String reference =
+        Files.readString(ROOT.resolve("docs/reference/metrics.md"))
+            + Files.readString(ROOT.resolve("docs/reference/router.md"));
     for (String metric :
         findAll("(mpp_(?!docs)\\w+)", Files.readString(RULES) + Files.readString(DASHBOARD))) {
       assertTrue(reference.contains("| `" + metric + "` |"), metric);

@@ -174,6 +174,22 @@ require_test_tools() {
   require_publisher_targets
 }
 
+# The applications that ApplicationsIT runs. Only Debian is known to have a package of the Zabbix server.
+require_applications() {
+  if grep -qs '^ID=debian' /etc/os-release; then
+    require_program zabbix_server zabbix-server-mysql zabbix-server-mysql zabbix-server
+  elif ! has_program zabbix_server; then
+    echo "The applications will run without Zabbix, which this system has not installed." >&2
+  fi
+  require_program php php-cli php-cli
+  php -m 2>/dev/null | grep -x mysqli >/dev/null || add_package php-mysql php-mysqlnd
+  if ! /usr/bin/python3 -c 'import sqlalchemy, pymysql, cryptography' 2>/dev/null; then
+    add_package python3-sqlalchemy python3-sqlalchemy
+    add_package python3-pymysql python3-PyMySQL
+    add_package python3-cryptography python3-cryptography
+  fi
+}
+
 # Debian has the plugins in mariadb-server, which would also create a database and a system service.
 require_mariadb_plugins() {
   if [[ $package_manager == apt && ! -e /usr/lib/mysql/plugin/server_audit.so &&

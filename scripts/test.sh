@@ -52,6 +52,7 @@ install_test_prerequisites() {
         [[ $* == *-Dmpp.mysql.base=* ]] || require_test_mysql
         ;;
       network) require_network_tools ;;
+      applications) require_applications ;;
       linters) require_program shellcheck shellcheck ShellCheck ;;
       tools)
         require_test_tools

@@ -343,8 +343,7 @@ public final class LabMain implements Callable<Integer> {
     printCases(
         "Onboarding of existing servers (./mpp chaos onboarding CASE)", OnboardingCommand.CASES);
     printCases(
-        "Application connection pools (./mpp chaos applications --faults CASE)",
-        ApplicationsCommand.INCIDENTS);
+        "Real applications (./mpp chaos applications --faults CASE)", ApplicationsCommand.FAULTS);
     printCases(
         "Degraded network links (chaos-tests/external-scenarios/run links CASE)",
         LinkImpairment.defaults().stream().map(LinkImpairment::asCase).toList());

@@ -1,9 +1,10 @@
 package dev.mpp.chaos.applications;
 
-import dev.mpp.chaos.applications.ClientApplication.Route;
 import dev.mpp.chaos.lab.Lab;
+import dev.mpp.chaos.lab.LabSite;
 import dev.mpp.chaos.process.LabDirectory;
 import dev.mpp.chaos.process.LabNode;
+import dev.mpp.chaos.process.LabRouter;
 import dev.mpp.chaos.process.LocalPorts;
 import dev.mpp.chaos.process.NetworkContext;
 import dev.mpp.chaos.process.RepeatingTask;
@@ -21,14 +22,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
- * Runs the resolvers and load balancers of a test with the configuration that {@code mpp config
- * integrations} generates. They stop with the lab.
+ * Runs the router, and the resolvers and load balancers with the configuration that {@code mpp
+ * config integrations} generates. They stop with the lab.
  *
+ * @param host the network of the applications' host
  * @param notes receives a message when a missing feature is emulated
  */
-record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
+record RoutingServices(Lab demo, NetworkContext host, Path folder, Consumer<String> notes) {
   private static final String UNBOUND_OPTIONS =
       """
       server:
@@ -76,11 +79,25 @@ record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
     LabNode node = demo.node(demo.dataSites().getFirst());
     node.runCliWithInput(
         "", "config", "integrations", "--config", "mpp.yml", "--out", folder.toString());
-    for (Route route : routes) {
-      List<String> command = List.of("/bin/sh", "-c", prepareStartCommand(route));
-      demo.startAuxiliaryServer(
-          route.program, NetworkContext.CURRENT, command, folder, route.address, route.port);
+    for (Route route : routes.stream().map(Route::withoutTls).distinct().toList()) {
+      if (route.isRouter()) {
+        startRouter();
+      } else {
+        List<String> command = List.of("/bin/sh", "-c", prepareStartCommand(route));
+        demo.startAuxiliaryServer(route.program, host, command, folder, route.address, route.port);
+      }
     }
+  }
+
+  private void startRouter() {
+    String nodes = demo.sites().stream().map(LabSite::address).collect(Collectors.joining(","));
+    demo.closeWithLab(
+        LabRouter.start(
+            new LabDirectory(folder),
+            host,
+            LabNode.Program.installed(LabNode.SMALL_JVM_OPTIONS),
+            Route.ROUTER.port,
+            List.of("--service", demo.topology().service(), "--nodes", nodes)));
   }
 
   /**
@@ -89,11 +106,12 @@ record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
    */
   private String prepareStartCommand(Route route) {
     return switch (route) {
-      case DNS ->
+      case ROUTER, ROUTER_TLS -> throw new IllegalArgumentException("the router has no template");
+      case DNSMASQ ->
           "exec dnsmasq --no-daemon --no-resolv --no-hosts --bind-interfaces"
               + " --conf-file=\"$PWD/dnsmasq.conf\" --listen-address="
               + route.address;
-      case UNBOUND -> {
+      case DNS -> {
         edit("unbound.conf", text -> UNBOUND_OPTIONS.formatted(route.address) + text);
         yield "exec unbound -d -c \"$PWD/unbound.conf\"";
       }
@@ -110,7 +128,7 @@ record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
         edit("ldirectord.cf", text -> text.replace("192.0.2.1", route.address));
         edit("ldirectord.cf", text -> text.replace("/usr/local/sbin", folder.toString()));
         if (!Files.exists(Path.of("/proc/net/ip_vs"))) {
-          emulateIpvs(route);
+          demo.closeWithLab(host.runInside(() -> emulateIpvs(route)));
         }
         // A private /run and /var/log discard its files when it exits.
         yield "exec unshare --mount /bin/sh -c 'mount -t tmpfs none /run && mount -t tmpfs none"
@@ -128,8 +146,10 @@ record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
    * Emulates IPVS for one address on kernels without it. Connections are distributed round-robin
    * and closed when their server leaves the table ({@code expire_nodest_conn}). The table is a
    * directory with one {@code ADDRESS:PORT} file per server.
+   *
+   * @return the task that closes those connections
    */
-  private void emulateIpvs(Route route) {
+  private RepeatingTask emulateIpvs(Route route) {
     LabDirectory.writeExecutable(folder.resolve("ipvsadm"), FAKE_IPVSADM);
     UncheckedIo.get(
         () -> Files.createSymbolicLink(folder.resolve("mpp-check-ro"), Path.of("mpp-check")));
@@ -143,11 +163,11 @@ record RoutingServices(Lab demo, Path folder, Consumer<String> notes) {
         new TcpForwarder(listener, () -> nextRoundRobin(servers(table), counter), Duration.ZERO);
     demo.closeWithLab(forwarder);
     Runnable expire = () -> forwarder.closeConnectionsTo(Predicate.not(servers(table)::contains));
-    demo.closeWithLab(new RepeatingTask("virtual-server", Duration.ofMillis(50), expire));
     notes.accept(
         "ldirectord: this kernel has no IPVS, so a TCP proxy forwards connections"
             + " according to ldirectord's table. keepalived uses the same check but cannot"
             + " start without IPVS");
+    return new RepeatingTask("virtual-server", Duration.ofMillis(50), expire);
   }
 
   /** Returns the addresses in a directory whose files are named {@code host:port}. */

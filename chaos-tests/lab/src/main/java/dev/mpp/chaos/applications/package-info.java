@@ -1,7 +1,4 @@
-/**
- * Measures how long real applications with common connection pools fail to write while faults are
- * injected into a lab.
- */
+/** Measures what real applications experience while faults are injected into a lab. */
 @NullMarked
 package dev.mpp.chaos.applications;
 

@@ -441,7 +441,7 @@ public final class Lab implements Deployment {
   }
 
   /** Returns the addresses of the site's node and servers. */
-  List<String> hostAddresses(LabSite site) {
+  public List<String> hostAddresses(LabSite site) {
     return Stream.concat(Stream.of(site.address()), topology.serverAddresses(site).stream())
         .distinct()
         .toList();

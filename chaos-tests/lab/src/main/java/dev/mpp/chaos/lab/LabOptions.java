@@ -89,6 +89,11 @@ public final class LabOptions {
     return Lab.inNamespaces(topology, server, site -> node);
   }
 
+  /** Makes a missed speed target fail its case, with or without the option. */
+  public void enforceSpeedTargets() {
+    speedTargets.enforce();
+  }
+
   /** Like {@link #startLab}, with a steppable wall clock at each site. */
   public Lab startLabWithOwnClocks(LabTopology topology, LabNode.Program node) {
     return Lab.inNamespaces(topology, server, site -> node, ClockFaults::installClocks);

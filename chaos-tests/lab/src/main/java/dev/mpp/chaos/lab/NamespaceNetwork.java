@@ -53,6 +53,7 @@ public final class NamespaceNetwork implements AutoCloseable {
   final NetworkNamespace router = namespace("middle");
   private final List<NetworkNamespace> namespaces = new ArrayList<>(List.of(router));
   private final List<String> undoCommands = new ArrayList<>();
+  private Optional<List<String>> deferredRules = Optional.empty();
   private Optional<PacketDelay> delay = Optional.empty();
 
   /** Each site's internal addresses by site label, with the site's own address first. */
@@ -272,8 +273,21 @@ public final class NamespaceNetwork implements AutoCloseable {
    */
   synchronized void addRule(String from, String to, String action) {
     String rule = "pref 100 from %s to %s %s".formatted(from, to, action);
-    router.ip("rule add " + rule);
+    String command = "rule add " + rule;
+    deferredRules.ifPresentOrElse(rules -> rules.add(command), () -> router.ip(command));
     undoCommands.add("rule del " + rule);
+  }
+
+  /** Makes all cuts of the action take effect together, when the action has returned. */
+  public synchronized void cutAtOnce(Runnable cuts) {
+    List<String> rules = new ArrayList<>();
+    deferredRules = Optional.of(rules);
+    try {
+      cuts.run();
+    } finally {
+      deferredRules = Optional.empty();
+      router.ip(rules.toArray(String[]::new));
+    }
   }
 
   public void cutBothWays(String a, String b) {

@@ -9,6 +9,10 @@ public final class SpeedTargetOption {
       description = "Fail a case that misses a speed target. By default, a miss is only printed.")
   private boolean enforced;
 
+  void enforce() {
+    enforced = true;
+  }
+
   /** Returns whether a missed speed target fails its case. */
   public boolean isEnforced() {
     return enforced;

@@ -192,19 +192,19 @@ public abstract class Trial implements AutoCloseable {
   }
 
   /** Marks the current time as the time of the fault and returns it in monotonic nanoseconds. */
-  final long markFaultTime(String description) {
+  protected final long markFaultTime(String description) {
     faultAtNanos = System.nanoTime();
     note(faultAtNanos, description);
     return faultAtNanos;
   }
 
   /** Adds an event at the current time to the timeline. */
-  final void note(String description) {
+  protected final void note(String description) {
     note(System.nanoTime(), description);
   }
 
   /** Adds an event to the trial's timeline. */
-  final void note(long atNanos, String description) {
+  protected final void note(long atNanos, String description) {
     timeline.add(new Event(atNanos, description));
   }
 
@@ -213,16 +213,6 @@ public abstract class Trial implements AutoCloseable {
     long millis = Waits.millisSince(sinceNanos);
     metrics.put(metric, OptionalLong.of(millis));
     return millis;
-  }
-
-  /**
-   * Returns when the old ACTIVE server was last seen writable, but no earlier than {@code atNanos}.
-   */
-  public final long lastWritableNanos(long atNanos) {
-    return load.flagProbe(oldActive).attempts().stream()
-        .filter(WriteAttempt::accepted)
-        .mapToLong(WriteAttempt::sentNanos)
-        .reduce(atNanos, Math::max);
   }
 
   /**

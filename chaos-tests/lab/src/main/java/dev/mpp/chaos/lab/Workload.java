@@ -256,7 +256,7 @@ public final class Workload implements AutoCloseable {
   /**
    * Returns whether there is an {@link #activeServer} and all other servers are in sync with it.
    */
-  boolean isSteady() {
+  public boolean isSteady() {
     return activeServer().filter(this::areReplicasInSync).isPresent();
   }
 
@@ -301,7 +301,7 @@ public final class Workload implements AutoCloseable {
   }
 
   /** Slows the writers down, or restores their normal rate. */
-  void setThrottled(boolean throttled) {
+  public void setThrottled(boolean throttled) {
     allWriters()
         .forEach(writer -> writer.setPause(throttled ? THROTTLED_PAUSE_MILLIS : PAUSE_MILLIS));
   }

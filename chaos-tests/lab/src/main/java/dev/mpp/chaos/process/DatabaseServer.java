@@ -144,6 +144,11 @@ public final class DatabaseServer extends RestartableProcess {
 
   /** Recreates the data directory with system tables and runs the setup scripts. */
   public void initialize() {
+    initialize("");
+  }
+
+  /** Like {@link #initialize()}, and then runs the statements without binary logging. */
+  public void initialize(String sql) {
     LabDirectory.deleteRecursively(dataDirectory());
     writeOptionFile();
     try {
@@ -163,9 +168,21 @@ public final class DatabaseServer extends RestartableProcess {
         run(Template.fill(script, templateValues));
         rootHasPassword = true;
       }
+      run("SET SESSION sql_log_bin = 0;\n" + sql);
     } finally {
       child.stop(Duration.ofSeconds(60));
     }
+    markInitialized();
+  }
+
+  /** Initializes this server with a copy of a stopped server's data. */
+  public void initializeFrom(DatabaseServer source) {
+    writeOptionFile();
+    source.copyTo(this);
+    markInitialized();
+  }
+
+  private void markInitialized() {
     LabDirectory.write(host.folder().resolve("mysql-prepared"), "");
   }
 

@@ -6,88 +6,78 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests outage measurement from client logs. The fault occurs at 10,000 ms and the run ends at
- * 20,000 ms.
- */
+/** The fault occurs at 10,000 ms and the run ends at 20,000 ms. */
 class ClientLogTest {
-  private final List<String> lines = new ArrayList<>(List.of("a library says something"));
+  private final ClientLog log = new ClientLog();
+  private final List<String> stored = new ArrayList<>();
 
-  private ClientLogTest logSuccesses(String worker, long fromMillis, long toMillis) {
-    return logEvery100Millis(worker, fromMillis, toMillis, "ok\t11\t");
-  }
-
-  private ClientLogTest logFailures(String worker, long fromMillis, long toMillis) {
-    return logEvery100Millis(worker, fromMillis, toMillis, "failed\t11\t1290 read-only");
-  }
-
-  private ClientLogTest logEvery100Millis(
-      String worker, long fromMillis, long toMillis, String outcome) {
-    for (long timeMillis = fromMillis; timeMillis < toMillis; timeMillis += 100) {
-      lines.add(timeMillis + "\t" + worker + "\t" + outcome);
+  private void logSuccesses(int worker, long fromMillis, long toMillis) {
+    for (long millis = fromMillis; millis <= toMillis; millis += 100) {
+      log.append(List.of("%d\t%d\tok\t11\t%2$d-%1$d\t".formatted(millis, worker)));
+      stored.add(worker + "-" + millis);
     }
-    return this;
   }
 
-  private ClientLog.Recovery summarize() {
-    return ClientLog.parse(lines).recoveryBetween(10_000, 20_000);
+  private void logFailure(long millis, String error) {
+    log.append(List.of("%d\t1\tfailed\t-\t1-%1$d\t%s".formatted(millis, error)));
   }
 
-  @Test
-  void reportsNoOutageWithoutFailures() {
-    logSuccesses("1", 9_000, 20_000).logSuccesses("2", 9_000, 20_000);
-    assertEquals(new ClientLog.Recovery(OptionalLong.of(0), 0, 0, ""), summarize());
+  private ApplicationOutcome check() {
+    return log.check(10_000, 20_000, stored);
   }
 
   @Test
-  void outageEndsWhenLastWorkerRecovers() {
-    logSuccesses("1", 9_000, 10_000)
-        .logFailures("1", 10_000, 11_000)
-        .logSuccesses("1", 11_000, 20_000);
-    logSuccesses("2", 9_000, 10_000)
-        .logFailures("2", 10_000, 12_500)
-        .logSuccesses("2", 12_500, 20_000);
-    assertEquals(
-        new ClientLog.Recovery(OptionalLong.of(2_500), 35, 0, "server 11: 1290 read-only"),
-        summarize());
+  void reportsNothingForSteadyWritesAndIgnoresOtherLines() {
+    log.append(List.of("a library says something"));
+    logSuccesses(1, 9_000, 21_000);
+    assertEquals(new ApplicationOutcome(0, 0, 0, 0, 100, ""), check());
   }
 
   @Test
-  void lateFailureExtendsOutage() {
-    logSuccesses("1", 9_000, 15_000)
-        .logFailures("1", 15_000, 15_100)
-        .logSuccesses("1", 15_100, 20_000);
-    assertEquals(OptionalLong.of(5_100), summarize().recoveryMillis());
+  void pauseIsThatOfTheSlowestWorkerAfterTheFault() {
+    logSuccesses(1, 1_000, 1_000);
+    logSuccesses(1, 9_000, 20_000);
+    logSuccesses(2, 9_000, 9_900);
+    logSuccesses(2, 12_500, 20_000);
+    assertEquals(2_600, check().pauseMillis());
   }
 
   @Test
-  void failingWorkerHasNotRecovered() {
-    logSuccesses("1", 9_000, 10_000).logFailures("1", 10_000, 20_000);
-    logSuccesses("2", 9_000, 20_000);
-    assertEquals(
-        new ClientLog.Recovery(OptionalLong.empty(), 100, 19, "server 11: 1290 read-only"),
-        summarize());
+  void pauseOfBlockedWorkerLastsUntilTheEnd() {
+    logSuccesses(1, 9_000, 20_000);
+    logSuccesses(2, 9_000, 11_000);
+    assertFalse(log.hasEveryWorkerWrittenSince(12_000));
+    assertEquals(9_000, check().pauseMillis());
   }
 
   @Test
-  void blockedWorkerHasNotRecovered() {
-    logSuccesses("1", 9_000, 10_000);
-    assertEquals(OptionalLong.empty(), summarize().recoveryMillis());
+  void countsReadOnlyErrorsAmongTheFailures() {
+    logFailure(10_000, "1290 The server is running with the --read-only option");
+    logFailure(10_100, "Error 1836 (HY000): Running in read-only mode");
+    logFailure(10_200, "2013 Lost connection");
+    logSuccesses(1, 11_000, 20_000);
+    assertEquals(new ApplicationOutcome(3, 2, 0, 0, 1_000, "2013 Lost connection"), check());
   }
 
   @Test
-  void countsSlowWriteAsOutage() {
-    logSuccesses("1", 9_000, 10_000).logSuccesses("1", 14_000, 20_000);
-    assertEquals(OptionalLong.of(4_000), summarize().recoveryMillis());
+  void findsLostAndDoubledNotesOnce() {
+    logSuccesses(1, 9_000, 20_000);
+    logFailure(20_100, "2013 Lost connection");
+    stored.remove("1-9900");
+    stored.add("1-10000");
+    ApplicationOutcome outcome = check();
+    assertEquals(List.of(1L, 1L), List.of(outcome.lost(), outcome.doubled()));
+    assertEquals(List.of(), log.uncheckedNotes());
   }
 
   @Test
-  void clientWithoutResultsIsNeitherHealthyNorRecovered() {
-    assertEquals(OptionalLong.empty(), summarize().recoveryMillis());
-    assertFalse(ClientLog.parse(lines).isWritingNormally(20_000));
-    assertTrue(ClientLog.parse(logSuccesses("1", 9_000, 20_000).lines).isWritingNormally(20_000));
+  void clientIsWritingOnlyIfItsLastAttemptSucceeded() {
+    assertFalse(log.hasEveryWorkerWrittenSince(0));
+    logSuccesses(1, 9_000, 10_000);
+    assertTrue(log.hasEveryWorkerWrittenSince(9_500));
+    logFailure(10_100, "2013 Lost connection");
+    assertFalse(log.hasEveryWorkerWrittenSince(9_500));
   }
 }

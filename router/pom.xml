@@ -39,6 +39,10 @@
     <dependency>
       <!-- NIO can neither set TCP_USER_TIMEOUT nor accept on several sockets from systemd. -->
       <groupId>io.netty</groupId>
+      <artifactId>netty-transport-classes-epoll</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
       <classifier>linux-x86_64</classifier>
     </dependency>

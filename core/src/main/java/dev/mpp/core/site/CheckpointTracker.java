@@ -226,19 +226,15 @@ public final class CheckpointTracker {
     if (rule.reach().isSufficientFor(required)) {
       return new ReachAssessment(Level.FAILING, summarize(required), Set.of());
     }
-    long failedAtNanos =
-        checkpointsProving(required)
-            .mapToLong(entry -> entry.failedProbeStartNanos)
-            .min()
-            .orElseThrow();
     return new ReachAssessment(
         Level.INSUFFICIENT,
         summarize(required),
-        comparison.connectedSites(required, allFailingSinceNanos(required), failedAtNanos));
+        comparison.connectedSites(
+            required, allFailingSinceNanos(required), allFailedAtNanos(required)));
   }
 
   /** Like {@link #assess}, but assumes that each failing checkpoint fails one more probe. */
-  ReachAssessment forecast(SiteSettings.Service service, long nowNanos) {
+  ReachAssessment forecast(SiteSettings.Service service) {
     ReachAssessment current = assess(service);
     if (current.level() == Level.SUFFICIENT) {
       return current;
@@ -252,7 +248,15 @@ public final class CheckpointTracker {
     return new ReachAssessment(
         Level.INSUFFICIENT,
         current.summary(),
-        comparison.connectedSites(required, allFailingSinceNanos(required), nowNanos));
+        comparison.expectedConnectedSites(
+            required, allFailingSinceNanos(required), allFailedAtNanos(required)));
+  }
+
+  private long allFailedAtNanos(Reach required) {
+    return checkpointsProving(required)
+        .mapToLong(entry -> entry.failedProbeStartNanos)
+        .min()
+        .orElseThrow();
   }
 
   private long allFailingSinceNanos(Reach required) {

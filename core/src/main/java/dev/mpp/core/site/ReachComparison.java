@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -34,10 +35,12 @@ final class ReachComparison {
   private static final class Streak {
     private final Reach provenReach;
     private final List<Success> successes = new ArrayList<>();
+    private final long knownSinceNanos;
     private long recordedCount;
 
-    Streak(Reach provenReach) {
+    Streak(Reach provenReach, long knownSinceNanos) {
       this.provenReach = provenReach;
+      this.knownSinceNanos = knownSinceNanos;
     }
 
     boolean hasSuccessBetween(long fromNanos, long toNanos) {
@@ -76,7 +79,7 @@ final class ReachComparison {
       CheckpointId id = new CheckpointId(view.incarnation(), checkpoint.spec());
       Streak streak = previous.get(id);
       if (streak == null || checkpoint.successes() < streak.recordedCount) {
-        streak = new Streak(ReachRule.provenBy(checkpoint.kind()));
+        streak = new Streak(ReachRule.provenBy(checkpoint.kind()), nowNanos);
       }
       if (checkpoint.successes() > streak.recordedCount
           && checkpoint.successAgeMillis() > 0
@@ -100,12 +103,28 @@ final class ReachComparison {
    * @param toNanos every local checkpoint has failed a probe that started at or after this instant
    */
   Set<SiteId> connectedSites(Reach required, long fromNanos, long toNanos) {
+    return findSites(required, streak -> streak.hasSuccessBetween(fromNanos, toNanos));
+  }
+
+  /**
+   * Returns the peers that are connected or will count as connected after further local failures.
+   * The latter excludes a peer that failed too, and was only the first to see the targets return.
+   */
+  Set<SiteId> expectedConnectedSites(Reach required, long fromNanos, long toNanos) {
+    return findSites(
+        required,
+        streak ->
+            streak.hasSuccessBetween(
+                fromNanos, streak.knownSinceNanos < fromNanos ? Long.MAX_VALUE : toNanos));
+  }
+
+  private Set<SiteId> findSites(Reach required, Predicate<Streak> condition) {
     return streaks.entrySet().stream()
         .filter(
             peer ->
                 peer.getValue().values().stream()
                     .filter(streak -> streak.provenReach.isSufficientFor(required))
-                    .anyMatch(streak -> streak.hasSuccessBetween(fromNanos, toNanos)))
+                    .anyMatch(condition))
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());
   }

@@ -710,7 +710,7 @@ public final class SiteController {
       return Optional.empty();
     }
     return controller
-        .writerFacts(checkpoints.forecast(controller.service(), nowNanos), nowNanos)
+        .writerFacts(checkpoints.forecast(controller.service()), nowNanos)
         .filter(facts -> !process.exiting || facts instanceof WriterFacts.Fenced);
   }
 

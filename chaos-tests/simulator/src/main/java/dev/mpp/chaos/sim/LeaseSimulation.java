@@ -115,6 +115,7 @@ public final class LeaseSimulation {
    * @param acknowledgements how often writes were acknowledged to clients
    * @param promotions how often a server became writable
    * @param needlessFences the counts of {@link NeedlessFenceCounter} by cause
+   * @param warnings how the warnings to routers turned out
    * @param steps the number of simulator steps
    * @param seconds the simulated duration
    * @param trace every decision and fault in order; empty unless tracing was requested
@@ -129,6 +130,7 @@ public final class LeaseSimulation {
       long acknowledgements,
       long promotions,
       Map<String, Integer> needlessFences,
+      List<FenceWarning> warnings,
       long steps,
       double seconds,
       List<String> trace) {
@@ -209,6 +211,7 @@ public final class LeaseSimulation {
         world.checker.acknowledgements(),
         world.checker.promotions(),
         world.needlessFences.counts(),
+        world.warnings.outcomes(),
         world.time.scheduledCount(),
         (world.time.now() - startNanos) / 1e9,
         trace);

@@ -3,6 +3,7 @@ package dev.mpp.chaos.sim;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 
 /**
@@ -24,12 +25,24 @@ final class NeedlessFenceCounter {
 
   private final Map<String, Integer> counts = new TreeMap<>();
 
+  private final BiConsumer<SimServer, String> listener;
+
+  /**
+   * Starts without fences.
+   *
+   * @param listener receives the server and the cause of each first fence, needless or not
+   */
+  NeedlessFenceCounter(BiConsumer<SimServer, String> listener) {
+    this.listener = listener;
+  }
+
   /** Records that a node or the dead-man switch begins to fence the server. */
   void onFenceStarted(SimServer server, String reason) {
     if (server.up && !server.readOnly && !fences.containsKey(server)) {
       String cause = NUMBERS.matcher(PARENTHESES.matcher(reason).replaceAll("")).replaceAll("N");
       fences.put(
           server, new Fence(cause, server.hasBeenHealthyFor(HEALTHY_FOR_NANOS), server.bootCount));
+      listener.accept(server, cause);
     }
   }
 

@@ -81,6 +81,7 @@ final class SimAnswerObserver {
 
   /** Asks all nodes about a writer that has had no fault, while only MPP nodes are down. */
   void askDuringNodeOutage(SimServer writer) {
+    world.warnings.requireNoWarning(writer, "although a permit covers the writer");
     for (SimSite node : world.nodes) {
       ask(node, Kind.RW, writer)
           .ifPresent(answer -> checker.checkWriterDuringNodeOutage(node, writer, answer));
@@ -94,6 +95,7 @@ final class SimAnswerObserver {
         || world.leaseStore.latestLease(service.name).switchover().isPresent()) {
       return;
     }
+    world.warnings.requireNoWarning(writer, "after all faults were repaired");
     for (SimSite node : world.sitesWith(service)) {
       for (SimServer server : service.servers) {
         ask(node, Kind.RW, server)

@@ -7,6 +7,7 @@ import dev.mpp.chaos.sim.base.SimTransactionLog;
 import dev.mpp.chaos.sim.base.WritePeriod;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.AckWaits;
 import dev.mpp.core.model.BinlogProblem;
 import dev.mpp.core.model.CommitDelay;
 import dev.mpp.core.model.CommitProbe;
@@ -1625,6 +1626,7 @@ final class SimServer {
         .replicaEnabled(reportsAcks)
         .acknowledging(reportsAcks || ackSessionSource != null)
         .releasedCommits(releasedCommits)
+        .ackWaits(new AckWaits(semiSync ? acked : 0, 0))
         .build();
   }
 

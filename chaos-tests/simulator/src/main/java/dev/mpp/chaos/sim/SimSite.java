@@ -624,6 +624,7 @@ final class SimSite {
     world.giveBacks.check(world, commands);
     world.listener.onStep(
         new DecisionListener.Step(index, localServices, current, event, commands, at));
+    world.warnings.onStep(this, current);
     for (SiteCommand c : commands) {
       viewChanged |= executor.perform(c);
     }
@@ -723,19 +724,19 @@ final class SimSite {
     current.adjustLeadership(leader, now()).ifPresent(executor::perform);
     SiteView view = null;
     if (world.routers != null) {
-      view = current.view(now(), Map.of());
+      view = nextView(current);
       world.routers.onView(this, view);
     }
     if (world.scenario.has(Feature.FAILSAFE)) {
-      view = view == null ? current.view(now(), Map.of()) : view;
+      view = view == null ? nextView(current) : view;
     }
     if (instance != null) {
-      view = view == null ? current.view(now(), Map.of()) : view;
+      view = view == null ? nextView(current) : view;
       instance.sendHeartbeat(current.instanceHeartbeat(view, now(), 0).orElseThrow());
     }
     for (SimSite peer : world.nodes) {
       if (peer.index != index && !peer.votingOnly && peer.running && world.canSend(this, peer)) {
-        view = view == null ? current.view(now(), Map.of()) : view;
+        view = view == null ? nextView(current) : view;
         lastViewSequence = view.sequence();
         send(peer, view);
       }
@@ -746,6 +747,10 @@ final class SimSite {
       }
     }
     takeSnapshot(view == null ? current.previewView(now()) : view);
+  }
+
+  private SiteView nextView(SiteController current) {
+    return Objects.requireNonNull(snapshots).addWriterReports(current.view(now(), Map.of()), now());
   }
 
   private void takeSnapshot(SiteView localView) {

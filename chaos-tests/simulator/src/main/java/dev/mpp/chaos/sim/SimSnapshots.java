@@ -113,6 +113,11 @@ final class SimSnapshots {
     return answers;
   }
 
+  /** Completes a view for the peers, as a snapshot does. */
+  SiteView addWriterReports(SiteView view, long nowNanos) {
+    return assembler.addWriterReports(view, nowNanos);
+  }
+
   /** Returns the answers of the newest snapshot, or empty before the first one. */
   Optional<NodeAnswers> latest() {
     return Optional.ofNullable(latest);

@@ -65,7 +65,8 @@ final class SimWorld {
 
   final SimChecker checker;
   final SimAnswerObserver answerObserver = new SimAnswerObserver(this);
-  final NeedlessFenceCounter needlessFences = new NeedlessFenceCounter();
+  final FenceWarningObserver warnings = new FenceWarningObserver(this);
+  final NeedlessFenceCounter needlessFences = new NeedlessFenceCounter(warnings::onFenceStarted);
   final GiveBackChecker giveBacks = new GiveBackChecker();
 
   /**

@@ -132,6 +132,12 @@ public final class SimulateLease implements Callable<Integer> {
           "Print, by cause, how often a healthy server was fenced and then promoted again.")
   private boolean printFences;
 
+  @Option(
+      names = "--warnings",
+      description =
+          "Print, by cause, how long before each fence routers were warned, and the false alarms.")
+  private boolean printWarnings;
+
   @Option(names = "--story", description = "Print the trace of the first seed even if it passes.")
   private boolean printTrace;
 
@@ -267,6 +273,7 @@ public final class SimulateLease implements Callable<Integer> {
     DoubleAdder checkedSeconds = new DoubleAdder();
     FeatureCoverage coverage = new FeatureCoverage(sites);
     Map<String, Integer> needlessFences = new TreeMap<>();
+    List<FenceWarning> warnings = new ArrayList<>();
     long before = cpuNanos();
     range.run(
         () -> DecisionListener.NONE,
@@ -277,6 +284,9 @@ public final class SimulateLease implements Callable<Integer> {
           result
               .needlessFences()
               .forEach((cause, n) -> needlessFences.merge(cause, n, Integer::sum));
+          if (printWarnings) {
+            warnings.addAll(result.warnings());
+          }
           // Report immediately, so that the user need not wait for a long run to finish.
           if (!result.isSuccessful()) {
             failures.add(result);
@@ -301,6 +311,9 @@ public final class SimulateLease implements Callable<Integer> {
     }
     if (printFences) {
       printNeedlessFences(needlessFences, out);
+    }
+    if (printWarnings) {
+      FenceWarning.printReport(warnings, out);
     }
     int pairs = coverage.counts().size();
     out.printf(

@@ -262,6 +262,7 @@ final class SingleSiteSimulation {
         0,
         world.promotions,
         Map.of(),
+        List.of(),
         world.steps,
         world.nowNanos / 1e9,
         trace);

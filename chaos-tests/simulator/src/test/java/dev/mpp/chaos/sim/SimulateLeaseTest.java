@@ -70,12 +70,15 @@ final class SimulateLeaseTest {
   }
 
   @Test
-  void printsNeedlessFencesByCause() {
-    assertEquals(0, run("--fences", "--seeds", "6", "--minutes", "1"));
+  void printsNeedlessFencesAndWarningsByCause() {
+    assertEquals(0, run("--fences", "--warnings", "--seeds", "6", "--minutes", "1"));
     assertTrue(
         out.toString()
             .lines()
             .anyMatch(line -> line.matches(" +[1-9]\\d*  needless fences in total")),
+        out.toString());
+    assertTrue(
+        out.toString().lines().anyMatch(line -> line.matches("( +\\d+){6}  \\D.*")),
         out.toString());
   }
 

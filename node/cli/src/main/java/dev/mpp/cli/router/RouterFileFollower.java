@@ -19,11 +19,13 @@ import java.util.function.Consumer;
 final class RouterFileFollower {
   private static final System.Logger LOG = System.getLogger(RouterFileFollower.class.getName());
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
   private final Path file;
   private final Optional<Path> dataDirectory;
   private RouterConfig config;
   private String lastRead = "";
+  private long lastAttemptNanos = System.nanoTime();
   private boolean isResultSaved;
   private ReloadResult result = new ReloadResult("", "");
 
@@ -77,9 +79,10 @@ final class RouterFileFollower {
     String previous = lastRead;
     lastRead = RouterFile.readText(file);
     // A partially written file can be valid and lack a service, so wait for two equal readings.
-    if (!lastRead.equals(previous) || (createResult("").equals(result) && !isResultDeleted())) {
+    if (!lastRead.equals(previous) || !isReloadDue()) {
       return false;
     }
+    lastAttemptNanos = System.nanoTime();
     RouterConfig next = RouterFile.parse(file, lastRead, dataDirectory);
     router.reconfigure(next);
     config = next;
@@ -87,8 +90,10 @@ final class RouterFileFollower {
     return true;
   }
 
-  private ReloadResult createResult(String problems) {
-    return new ReloadResult(ReloadResult.checksumOf(lastRead), problems);
+  private boolean isReloadDue() {
+    return !result.checksum().equals(ReloadResult.checksumOf(lastRead))
+        || isResultDeleted()
+        || (!result.isAccepted() && System.nanoTime() - lastAttemptNanos > RETRY_INTERVAL.toNanos());
   }
 
   /** {@code mpp router install} deletes the result to request a reload, as after a new CA file. */
@@ -97,7 +102,7 @@ final class RouterFileFollower {
   }
 
   private void saveResult(String problems) {
-    ReloadResult next = createResult(problems);
+    ReloadResult next = new ReloadResult(ReloadResult.checksumOf(lastRead), problems);
     if (dataDirectory.isPresent() && (!next.equals(result) || isResultDeleted())) {
       try {
         next.save(dataDirectory.get());

@@ -103,6 +103,7 @@ abstract class PoolChangeContract extends LoopbackSitesTestBase {
     server("add --keep-data", added)
         .assertExit(0)
         .assertOutContains("Failsafe mode is off for a few seconds", "failsafe mode is ready")
+        .assertOutContains("mpp router install")
         .assertOutOmits("WARNING: failsafe");
   }
 

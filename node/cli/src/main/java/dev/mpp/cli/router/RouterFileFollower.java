@@ -93,7 +93,8 @@ final class RouterFileFollower {
   private boolean isReloadDue() {
     return !result.checksum().equals(ReloadResult.checksumOf(lastRead))
         || isResultDeleted()
-        || (!result.isAccepted() && System.nanoTime() - lastAttemptNanos > RETRY_INTERVAL.toNanos());
+        || (!result.isAccepted()
+            && System.nanoTime() - lastAttemptNanos > RETRY_INTERVAL.toNanos());
   }
 
   /** {@code mpp router install} deletes the result to request a reload, as after a new CA file. */

@@ -46,12 +46,12 @@ public abstract class RouterInstallCommands extends Subcommand {
       throw CliFailure.usage(e.getMessage());
     } catch (IOException e) {
       // The message of a file system error is only the path.
-      printError(e instanceof FileSystemException ? e.toString() : e.getMessage());
+      printError(String.valueOf(e instanceof FileSystemException ? e : e.getMessage()));
       return CliFailure.REFUSED;
     }
   }
 
-  private void printError(Object message) {
+  private void printError(String message) {
     ("mpp: " + message).lines().map(CliText::sanitize).forEach(err()::println);
   }
 

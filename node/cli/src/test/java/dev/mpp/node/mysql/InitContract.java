@@ -320,7 +320,9 @@ abstract class InitContract extends RealServerTestBase {
     assertTrue(Files.notExists(bundles));
 
     init(options + " --dry-run --no-auto-rejoin").assertOutOmits("rejoin");
-    init(options).assertOutContains("Wrote the bundles", "as powerful as root").assertOutContains("mpp router install --service db.example.com --nodes ", ",127.0.3.1\n");
+    init(options)
+        .assertOutContains("Wrote the bundles", "as powerful as root")
+        .assertOutContains("mpp router install --service db.example.com --nodes ", ",127.0.3.1\n");
     Map<String, String> files = readBundles();
     assertTrue(loadBundle("rome").services().getFirst().autoRejoin().isPresent());
     assertEquals(files.get("hosts/paris/secrets/rejoin"), files.get("hosts/rome/secrets/rejoin"));

@@ -55,9 +55,23 @@ public record LeaseStoreState(
 
   /** Applies a command. A refused command leaves the state unchanged. */
   public Applied apply(LeaseCommand command) {
-    return LeaseStoreLimits.findViolation(this, command)
-        .map(this::refused)
-        .orElseGet(() -> dispatch(command));
+    Applied applied =
+        LeaseStoreLimits.findViolation(this, command)
+            .map(this::refused)
+            .orElseGet(() -> dispatch(command));
+    assert applied.outcome() instanceof LeaseCommandResult.Accepted || applied.state().equals(this)
+        : "a refused command changed the state: " + command;
+    assert applied.state().entries().values().stream().allMatch(this::isValidSuccessor)
+        : "an epoch went back or has a second holder: " + command;
+    return applied;
+  }
+
+  /** Epochs never decrease, and each epoch has at most one holding process. */
+  private boolean isValidSuccessor(LeaseEntry next) {
+    LeaseEntry previous = entry(next.service());
+    boolean hasNewHolder =
+        next.holder().filter(site -> !previous.isHeldBy(site, next.incarnation())).isPresent();
+    return hasNewHolder ? next.epoch() > previous.epoch() : next.epoch() >= previous.epoch();
   }
 
   private Applied dispatch(LeaseCommand command) {

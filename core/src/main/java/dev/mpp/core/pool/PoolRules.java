@@ -118,6 +118,9 @@ final class PoolRules {
   private PoolStep buildResult() {
     List<Server> servers = new ArrayList<>(serversInConfigOrder.size());
     serversInConfigOrder.forEach(member -> servers.add(member.toImmutable()));
+    assert config.roles() instanceof RoleRule.Cluster
+            || servers.stream().filter(Server::mayBeWritable).count() <= 1
+        : "several servers may be writable: " + servers;
     return new PoolStep(
         new PoolState(
             config, writesAllowed, permissionReason, paused, stickyActive, servers, behind),

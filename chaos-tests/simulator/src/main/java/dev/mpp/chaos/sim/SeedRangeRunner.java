@@ -41,6 +41,10 @@ record SeedRangeRunner(LeaseSimulation.Plan plan, long firstSeed, long count, in
   }
 
   private <W extends DecisionListener> CompletedRun<W> runSeed(long seed, W listener) {
-    return new CompletedRun<>(LeaseSimulation.run(plan, seed, false, true, listener), listener);
+    try {
+      return new CompletedRun<>(LeaseSimulation.run(plan, seed, false, true, listener), listener);
+    } catch (AssertionError e) {
+      throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+    }
   }
 }

@@ -187,6 +187,9 @@ public final class FailsafeController {
     if (!command.isDue(step.nowNanos())) {
       return;
     }
+    assert lease.holdsLease(step.nowNanos()) : "R30: change of failsafe mode without the lease";
+    assert action != Action.ENABLE || lease.entry().failsafe().isPresent()
+        : "R28: failsafe mode that the lease store has not recorded";
     revokedInEpoch = -1;
     prepared = false;
     command.scheduleAt(step.nowNanos() + LOST_COMMAND_NANOS);

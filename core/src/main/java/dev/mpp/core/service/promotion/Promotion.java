@@ -684,6 +684,7 @@ public final class Promotion {
   }
 
   private void makeWritable(StepContext step) {
+    assert lease.isRecentlyRenewed(step.nowNanos()) : "R8: promotion without a recent renewal";
     stage = Stage.WRITABLE;
     writableSentAtNanos = step.nowNanos();
     writableDeadlineNanos =

@@ -314,6 +314,7 @@ public final class StrictSemiSync {
 
   /** Requests the dead-man lock and a command that makes the suspended server writable again. */
   private void resume(LocalServerState server, StepContext step) {
+    assert lease.isRecentlyRenewed(step.nowNanos()) : "R8: writes resume without a recent renewal";
     long commandId = resumeCommand.begin(commandIds, step.nowNanos());
     server.writability.beginMakeWritable();
     server.writability.markPossiblyWritable();

@@ -233,6 +233,7 @@ public final class RoleDecider {
     LeaseEntry entry = lease.entry();
     switch (request) {
       case LeaseRequest.Claim claim -> {
+        assert isLeaseAvailable(step.nowNanos()) : "R2: claim before the lease has expired";
         nextClaimAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
         step.propose(
             origin -> new LeaseCommand.Claim(origin, service, entry.epoch(), entry.renewalCount()));
@@ -249,12 +250,16 @@ public final class RoleDecider {
                     origin, service, entry.epoch(), entry.renewalCount()));
       }
       case LeaseRequest.Confirm confirm -> {
+        assert lease.holdsLease(step.nowNanos()) : "R9: confirmation without the lease";
+        assert localPool.isActive(confirm.writer()) : "R9: confirmation of an inactive server";
         nextConfirmAtNanos = step.nowNanos() + PROPOSAL_RETRY_NANOS;
         Optional<ServerAddress> writer = Optional.of(confirm.writer());
         step.propose(
             origin -> new LeaseCommand.ConfirmActive(origin, service, entry.epoch(), writer));
       }
       case LeaseRequest.Release release -> {
+        assert localPool.pool().servers().stream().noneMatch(PoolState.Server::mayBeWritable)
+            : "R7: release while a server may be writable";
         beginRelease(
             ownership.isReleasing() ? releaseReason : release.reason(),
             step.nowNanos() + PROPOSAL_RETRY_NANOS);

@@ -27,16 +27,12 @@ public final class Records {
   private Records() {}
 
   /**
-   * Returns a copy of the record with some components replaced.
+   * Returns a copy of the record with some components replaced. Use it only for records without
+   * generated {@code with…} methods, such as those of the configuration.
    *
    * @param changes alternating component names, which must exist, and new values
    */
   @SuppressWarnings("unchecked") // a record has no subclasses
-  /**
-   * Returns a copy of the record with some components replaced.
-   *
-   * @param changes alternating component names and new values
-   */
   public static <R extends Record> R with(R record, Object... changes) {
     RecordMetadata metadata =
         METADATA_CACHE.computeIfAbsent(record.getClass(), Records::readMetadata);

@@ -121,6 +121,7 @@ public record FailoverPlan(
    * @param withoutIndependentPath in pair mode, the sites whose loss the peer cannot prove
    * @param failsafeTakeoverDelayNanos empty unless failsafe mode is configured
    */
+  @Buildable
   public record PlanSettings(
       ServiceName service,
       Map<SiteId, SiteSettings.Member> members,
@@ -132,7 +133,8 @@ public record FailoverPlan(
       Optional<RpoBound> rpoBound,
       OptionalLong peerDownProofNanos,
       Set<SiteId> withoutIndependentPath,
-      OptionalLong failsafeTakeoverDelayNanos) {}
+      OptionalLong failsafeTakeoverDelayNanos)
+      implements PlanSettingsBuilder.With {}
 
   /**
    * The queried node's knowledge of the deployment.

@@ -498,13 +498,15 @@ public record SiteView(
    * @param afterView the peer's newest view, received at least {@code ageMillis} ago
    * @param handshakeFailure why the link is down although the peer answers
    */
+  @Buildable
   public record LinkView(
       SiteId peer,
       boolean up,
       long rttMicros,
       long ageMillis,
       ViewId afterView,
-      Optional<HandshakeFailure> handshakeFailure) {
+      Optional<HandshakeFailure> handshakeFailure)
+      implements LinkViewBuilder.With {
     /** Creates a link without a handshake failure. */
     public LinkView(SiteId peer, boolean up, long rttMicros, long ageMillis, ViewId afterView) {
       this(peer, up, rttMicros, ageMillis, afterView, Optional.empty());

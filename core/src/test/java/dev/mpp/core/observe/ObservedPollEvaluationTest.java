@@ -1,6 +1,5 @@
 package dev.mpp.core.observe;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.core.observe.ObserveModeFixture.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -36,8 +35,7 @@ final class ObservedPollEvaluationTest {
   @Test
   void warnsAboutNonDurableSettingsUnderRpoZero() {
     fixture.primary.changeFacts =
-        facts ->
-            facts.withIntegrity(with(facts.integrity(), "nonDurableSettings", "sync_binlog=0"));
+        facts -> facts.withIntegrity(facts.integrity().withNonDurableSettings("sync_binlog=0"));
     fixture.run(2_000);
     assertEquals("", view(fixture.a).message());
     configure(ObservedPollEvaluationTest::requireRpoZero);
@@ -172,7 +170,7 @@ final class ObservedPollEvaluationTest {
             .replicaEnabled(clients == 0)
             .acknowledging(clients == 0)
             .build();
-    return facts -> with(facts, "semiSync", status);
+    return facts -> facts.withSemiSync(status);
   }
 
   private ServerView view(ObserveModeFixture.Site site) {

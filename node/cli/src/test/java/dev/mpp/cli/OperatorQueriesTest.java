@@ -1,6 +1,5 @@
 package dev.mpp.cli;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertNotContains;
 import static dev.mpp.TextAssertions.collapseWhitespace;
@@ -49,20 +48,19 @@ public final class OperatorQueriesTest extends CliTestBase {
       NodeSnapshot snapshot, PromotionBlocker... blockers) {
     SiteView view =
         SnapshotFixtures.withPoolChanges(
-            site2View(snapshot), "eligible", false, "blockers", List.of(blockers));
+            site2View(snapshot), pool -> pool.withEligible(false).withBlockers(List.of(blockers)));
     var site2 =
-        with(
-            snapshot.peers().getFirst(),
-            "rttMicros",
-            210,
-            "view",
-            Optional.of(withLinks(view, view.links())));
-    return with(snapshot, "peers", List.of(site2, snapshot.peers().getLast()));
+        snapshot
+            .peers()
+            .getFirst()
+            .withRttMicros(210)
+            .withView(Optional.of(withLinks(view, view.links())));
+    return snapshot.withPeers(List.of(site2, snapshot.peers().getLast()));
   }
 
   private static SiteView withLinks(SiteView view, List<LinkView> links) {
     var replica = Optional.of(new SiteView.LeaseStoreReplicaView("site1", 1250, 100, ""));
-    return with(view, "links", links, "leaseStore", replica);
+    return view.withLinks(links).withLeaseStore(replica);
   }
 
   private static SiteView site2View(NodeSnapshot snapshot) {
@@ -118,9 +116,9 @@ public final class OperatorQueriesTest extends CliTestBase {
   @Test
   void listsCheckpointsOfUnreachableSiteAsUnknown() {
     mpp("list checkpoint site2 OK").assertExit(0);
-    var site2 = with(control.snapshot.peers().getFirst(), "connected", false);
+    var site2 = control.snapshot.peers().getFirst().withConnected(false);
     control.snapshot =
-        with(control.snapshot, "peers", List.of(site2, control.snapshot.peers().getLast()));
+        control.snapshot.withPeers(List.of(site2, control.snapshot.peers().getLast()));
     mpp("list checkpoint site2 OK").assertExit(1);
     mpp("list checkpoint site2 UNKNOWN").assertOutContains("old: was OK");
   }
@@ -129,13 +127,13 @@ public final class OperatorQueriesTest extends CliTestBase {
   void warnsOfReachableSiteWithStaleLeaseStore() {
     NodeSnapshot snapshot = control.snapshot;
     var behind = Optional.of(new SiteView.LeaseStoreReplicaView("", 1250, 20_000, ""));
-    var view = Optional.of(with(site2View(snapshot), "leaseStore", behind));
-    var site2 = with(snapshot.peers().getFirst(), "view", view);
+    var view = Optional.of(site2View(snapshot).withLeaseStore(behind));
+    var site2 = snapshot.peers().getFirst().withView(view);
     var fresh = Optional.of(new SiteView.LeaseStoreReplicaView("", 1300, 100, ""));
-    var link = with(snapshot.localView().links().getFirst(), "peer", site2.site(), "up", true);
-    var local = with(snapshot.localView(), "leaseStore", fresh, "links", List.of(link));
+    var link = snapshot.localView().links().getFirst().withPeer(site2.site()).withUp(true);
+    var local = snapshot.localView().withLeaseStore(fresh).withLinks(List.of(link));
     control.snapshot =
-        with(snapshot, "localView", local, "peers", List.of(site2, snapshot.peers().getLast()));
+        snapshot.withLocalView(local).withPeers(List.of(site2, snapshot.peers().getLast()));
     mpp("status")
         .unwrapped()
         .assertOutContains(
@@ -157,16 +155,14 @@ public final class OperatorQueriesTest extends CliTestBase {
     NodeSnapshot snapshot =
         SnapshotFixtures.snapshot(
             List.of(
-                with(
-                    SnapshotFixtures.server(
+                SnapshotFixtures.server(
                         SnapshotFixtures.SITE1_PRIMARY,
                         ServerType.PRIMARY,
                         0,
                         HealthLevel.OK_WARN,
                         ServerState.ACTIVE,
-                        warning),
-                    "cause",
-                    ServerWarnings.unexpectedAckCause(1, facts))),
+                        warning)
+                    .withCause(ServerWarnings.unexpectedAckCause(1, facts))),
             true);
     PromotionBlocker behind =
         new PromotionBlocker(
@@ -199,9 +195,7 @@ public final class OperatorQueriesTest extends CliTestBase {
     var server = control.snapshot.localView().pools().getFirst().servers().getFirst();
     var stalledCommits = new CommitProbe(CommitProbe.Outcome.STALLED, 900, "a lock", false);
     server =
-        with(
-            server,
-            "facts",
+        server.withFacts(
             server.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(stalledCommits))));
     control.snapshot = SnapshotFixtures.snapshot(List.of(server), true);
     mpp("ready --blockers")
@@ -318,7 +312,7 @@ public final class OperatorQueriesTest extends CliTestBase {
                         1_234,
                         Optional.ofNullable(views.get(n))))
             .toList();
-    return with(snapshot, "localView", views.get("site1"), "peers", peers);
+    return snapshot.withLocalView(views.get("site1")).withPeers(peers);
   }
 
   // ---- peer connectivity ----

@@ -1,6 +1,5 @@
 package dev.mpp.cli;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.cli.CliRunner.mpp;
 
 import dev.mpp.view.snapshot.NodeSnapshot.Peer;
@@ -19,7 +18,7 @@ final class StartingNodeQueriesTest extends CliTestBase {
             .map(p -> new Peer(p.site(), p.witness(), false, Long.MIN_VALUE, -1, Optional.empty()))
             .toList();
     var startedAtNanos = OptionalLong.of(SnapshotFixtures.NOW_NANOS);
-    control.snapshot = with(control.snapshot, "peers", peers, "startedAtNanos", startedAtNanos);
+    control.snapshot = control.snapshot.withPeers(peers).withStartedAtNanos(startedAtNanos);
 
     mpp("list site").assertOutContains("CONNECTING").assertOutOmits("UNREACHABLE");
     mpp("ready --blockers %s site2", SERVICE).assertOutContains("site2 is not connected yet");

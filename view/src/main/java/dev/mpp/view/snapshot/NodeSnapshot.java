@@ -62,7 +62,8 @@ public record NodeSnapshot(
     boolean insecure,
     long lastEventSequence,
     Optional<OtherInstance> otherInstance,
-    @Initializer(source = OptionalLong.class, value = "empty") OptionalLong startedAtNanos) {
+    @Initializer(source = OptionalLong.class, value = "empty") OptionalLong startedAtNanos)
+    implements NodeSnapshotBuilder.With {
 
   /** How long a node may need to reach its peers and load its lease store after its start. */
   private static final long STARTUP_NANOS = 10_000_000_000L;
@@ -326,13 +327,15 @@ public record NodeSnapshot(
    * @param lastContactNanos arrival time of the last message, or {@link Long#MIN_VALUE} if none
    *     arrived
    */
+  @Buildable
   public record Peer(
       SiteId site,
       boolean witness,
       boolean connected,
       long lastContactNanos,
       long rttMicros,
-      Optional<SiteView> view) {
+      Optional<SiteView> view)
+      implements PeerBuilder.With {
 
     /**
      * Returns whether the peer is connected and its view is recent enough to be treated as current.
@@ -367,7 +370,8 @@ public record NodeSnapshot(
       String summary,
       List<SiteAddress> addresses,
       @Initializer(source = Buildable.class, value = "FALSE") boolean autoRejoin,
-      Optional<FailoverPlan.PlanSettings> failoverSettings) {
+      Optional<FailoverPlan.PlanSettings> failoverSettings)
+      implements ServiceBuilder.With {
     public Service {
       addresses = List.copyOf(addresses);
     }
@@ -455,6 +459,7 @@ public record NodeSnapshot(
    *     the current epoch
    * @param activeServers the servers of the pool that the site last reported as ACTIVE
    */
+  @Buildable
   public record SiteAddress(
       SiteId site,
       List<String> addresses,
@@ -463,7 +468,8 @@ public record NodeSnapshot(
       ActiveServerReport serverReport,
       List<ServerAddress> pool,
       boolean reportedInEpoch,
-      List<ServerAddress> activeServers) {
+      List<ServerAddress> activeServers)
+      implements SiteAddressBuilder.With {
     public SiteAddress {
       addresses = List.copyOf(addresses);
       servers = List.copyOf(servers);

@@ -1,6 +1,5 @@
 package dev.mpp.view.routing;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -134,10 +133,9 @@ final class LoadBalancerCheckTest {
     var guards =
         List.of(new PromotionBlocker(PromotionBlocker.Kind.WRITES_SUSPENDED, "no replica", ""));
     NodeSnapshot suspended =
-        with(
-            writable,
-            "localView",
-            SnapshotFixtures.withPoolChanges(writable.localView(), "blockers", guards));
+        writable.withLocalView(
+            SnapshotFixtures.withPoolChanges(
+                writable.localView(), pool -> pool.withBlockers(guards)));
     assertEquals(Answer.DOWN, evaluate(CHECK, Kind.RW, suspended));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.RO, suspended));
   }
@@ -150,16 +148,13 @@ final class LoadBalancerCheckTest {
             new ClusterHistory.Member(
                 SnapshotFixtures.SITE1_PRIMARY, 100, 0, 3, ClusterHistory.Standing.OUTDATED, 50));
     NodeSnapshot held =
-        with(
-            healthy,
-            "localView",
+        healthy.withLocalView(
             SnapshotFixtures.withPoolChanges(
                 healthy.localView(),
-                "cluster",
-                Optional.of(new ClusterView("", List.of(), history))));
+                pool -> pool.withCluster(Optional.of(new ClusterView("", List.of(), history)))));
     for (Kind kind : Kind.values()) {
       assertEquals(
-          Answer.DOWN, evaluate(CHECK, kind, with(held, "leaseStoreFreshAtNanos", Long.MIN_VALUE)));
+          Answer.DOWN, evaluate(CHECK, kind, held.withLeaseStoreFreshAtNanos(Long.MIN_VALUE)));
     }
   }
 
@@ -167,11 +162,13 @@ final class LoadBalancerCheckTest {
   void passiveInstanceAnswersUnknownForStaleView() {
     NodeSnapshot justNow = SnapshotFixtures.withTwoInstances(true, false);
     var unreachable =
-        with(
-            justNow.otherInstance().orElseThrow(),
-            "lastContactNanos",
-            SnapshotFixtures.NOW_NANOS - 2 * LEASE.toNanos());
-    NodeSnapshot longAgo = with(justNow, "otherInstance", Optional.of(unreachable));
+        new NodeSnapshot.OtherInstance(
+            justNow.otherInstance().orElseThrow().up(),
+            SnapshotFixtures.NOW_NANOS - 2 * LEASE.toNanos(),
+            justNow.otherInstance().orElseThrow().summary(),
+            justNow.otherInstance().orElseThrow().view(),
+            justNow.otherInstance().orElseThrow().notReady());
+    NodeSnapshot longAgo = justNow.withOtherInstance(Optional.of(unreachable));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, justNow));
     assertEquals(Answer.UNKNOWN, evaluate(CHECK, Kind.LOCAL, longAgo));
     assertEquals(Answer.UNKNOWN, evaluate(CHECK, Kind.RO, longAgo));
@@ -317,34 +314,80 @@ final class LoadBalancerCheckTest {
             false);
 
     RemoteSiteScenario withServerCount(int n) {
-      return with(this, "serverCount", n);
+      return new RemoteSiteScenario(
+          n,
+          state,
+          status,
+          pool,
+          viewAgeMillis,
+          viewIsCurrent,
+          serving,
+          holder,
+          leaseRemainingMillis,
+          storeAgeMillis,
+          restarting);
     }
 
     RemoteSiteScenario reporting(
         ServerState newState, HealthLevel serverHealth, HealthLevel poolHealth) {
-      return with(this, "state", newState, "status", serverHealth, "pool", poolHealth);
+      return new RemoteSiteScenario(
+          serverCount,
+          newState,
+          serverHealth,
+          poolHealth,
+          viewAgeMillis,
+          viewIsCurrent,
+          serving,
+          holder,
+          leaseRemainingMillis,
+          storeAgeMillis,
+          restarting);
     }
 
     RemoteSiteScenario withViewAge(long ageMillis, boolean current) {
-      return with(this, "viewAgeMillis", ageMillis, "viewIsCurrent", current);
+      return new RemoteSiteScenario(
+          serverCount,
+          state,
+          status,
+          pool,
+          ageMillis,
+          current,
+          serving,
+          holder,
+          leaseRemainingMillis,
+          storeAgeMillis,
+          restarting);
     }
 
     RemoteSiteScenario withLease(
         boolean serves, SiteId site, long remainingMillis, long ageMillis) {
-      return with(
-          this,
-          "serving",
+      return new RemoteSiteScenario(
+          serverCount,
+          state,
+          status,
+          pool,
+          viewAgeMillis,
+          viewIsCurrent,
           serves,
-          "holder",
           site,
-          "leaseRemainingMillis",
           remainingMillis,
-          "storeAgeMillis",
-          ageMillis);
+          ageMillis,
+          restarting);
     }
 
     RemoteSiteScenario restart() {
-      return with(this, "restarting", true);
+      return new RemoteSiteScenario(
+          serverCount,
+          state,
+          status,
+          pool,
+          viewAgeMillis,
+          viewIsCurrent,
+          serving,
+          holder,
+          leaseRemainingMillis,
+          storeAgeMillis,
+          true);
     }
 
     String check(Kind kind) {
@@ -561,26 +604,28 @@ final class LoadBalancerCheckTest {
   void readChecksExcludeIsolatedOrDrainedSite() {
     NodeSnapshot healthy = withoutHealthyStandby(primary(ServerState.STANDBY, HealthLevel.OK));
     NodeSnapshot isolated =
-        with(
-            healthy, "leaseStoreFreshAtNanos", SnapshotFixtures.NOW_NANOS - 7000 * NANOS_PER_MILLI);
+        healthy.withLeaseStoreFreshAtNanos(SnapshotFixtures.NOW_NANOS - 7000 * NANOS_PER_MILLI);
     var drain = new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", "racks");
-    NodeSnapshot drained = with(healthy, "siteRestrictions", Map.of(SITE1, drain));
+    NodeSnapshot drained = healthy.withSiteRestrictions(Map.of(SITE1, drain));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.RO, healthy));
     assertEquals(Answer.UNKNOWN, evaluate(CHECK, Kind.RO, isolated));
     assertEquals(Answer.DOWN, evaluate(CHECK, Kind.RO, drained));
     var isolatedPair =
-        with(
-            isolated,
-            "leaseStoreHealth",
-            with(
-                isolated.leaseStoreHealth(), "participation", LeaseStoreHealth.Participation.PAIR));
+        isolated.withLeaseStoreHealth(
+            new LeaseStoreHealth(
+                isolated.leaseStoreHealth().leader(),
+                isolated.leaseStoreHealth().role(),
+                isolated.leaseStoreHealth().term(),
+                isolated.leaseStoreHealth().appliedIndex(),
+                isolated.leaseStoreHealth().diskProblem(),
+                LeaseStoreHealth.Participation.PAIR));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.RO, isolatedPair));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, isolated));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, drained));
   }
 
   private static ServerView writable(ServerState state) {
-    return with(primary(ServerState.ACTIVE, HealthLevel.OK), "state", state);
+    return primary(ServerState.ACTIVE, HealthLevel.OK).withState(state);
   }
 
   @Test
@@ -609,14 +654,13 @@ final class LoadBalancerCheckTest {
       var view =
           SnapshotFixtures.withPoolChanges(
               healthy.localView(),
-              "status",
-              HealthLevel.FAIL,
-              "blockers",
-              List.of(new PromotionBlocker(cause, "", "")));
+              pool ->
+                  pool.withStatus(HealthLevel.FAIL)
+                      .withBlockers(List.of(new PromotionBlocker(cause, "", ""))));
       for (Kind kind : Kind.values()) {
         assertEquals(
             cause == PromotionBlocker.Kind.ISOLATED ? Answer.DOWN : Answer.UNKNOWN,
-            evaluate(CHECK, kind, with(healthy, "localView", view)),
+            evaluate(CHECK, kind, healthy.withLocalView(view)),
             cause + " " + kind);
       }
     }
@@ -644,9 +688,8 @@ final class LoadBalancerCheckTest {
 
   private static Answer evaluateUnreachableReader(NodeSnapshot base, long ageMillis) {
     long nowNanos = SnapshotFixtures.NOW_NANOS;
-    var peer =
-        with(base.peers().getFirst(), "lastContactNanos", nowNanos - ageMillis * NANOS_PER_MILLI);
-    NodeSnapshot snapshot = with(base, "peers", List.of(peer));
+    var peer = base.peers().getFirst().withLastContactNanos(nowNanos - ageMillis * NANOS_PER_MILLI);
+    NodeSnapshot snapshot = base.withPeers(List.of(peer));
     return CHECK
         .evaluate(Kind.RO, SnapshotFixtures.SITE2_PRIMARY, Optional.empty(), snapshot, nowNanos)
         .answer();
@@ -657,10 +700,11 @@ final class LoadBalancerCheckTest {
   void restartedNodeAnswersUnknownUntilItResumesLease() {
     RemoteSiteScenario local = RemoteSiteScenario.SERVING.withLease(true, SITE1, 5000, 250);
     NodeSnapshot active =
-        with(
-            local.restart().snapshot(),
-            "localView",
-            withoutHealthyStandby(primary(ServerState.ACTIVE, HealthLevel.OK)).localView());
+        local
+            .restart()
+            .snapshot()
+            .withLocalView(
+                withoutHealthyStandby(primary(ServerState.ACTIVE, HealthLevel.OK)).localView());
     assertEquals(Answer.UNKNOWN, evaluate(CHECK, Kind.RW, active));
     assertEquals(Answer.UP, evaluate(CHECK, Kind.LOCAL, active));
   }
@@ -672,15 +716,12 @@ final class LoadBalancerCheckTest {
     for (OptionalLong lag :
         List.of(OptionalLong.of(10), OptionalLong.of(11), OptionalLong.empty())) {
       var lagging =
-          with(
-              facts,
-              "replication",
-              facts.replication().map(status -> with(status, "lagSeconds", lag)));
+          facts.withReplication(facts.replication().map(status -> status.withLagSeconds(lag)));
       NodeSnapshot snapshot =
           SnapshotFixtures.snapshot(
               List.of(
                   primary(ServerState.ACTIVE, HealthLevel.OK),
-                  with(standby, "facts", Optional.of(lagging))),
+                  standby.withFacts(Optional.of(lagging))),
               true);
       boolean exceeded = lag.equals(OptionalLong.of(11));
       assertEquals(exceeded ? Answer.UP : Answer.DOWN, evaluate(CHECK, Kind.RO, snapshot));

@@ -1,6 +1,5 @@
 package dev.mpp.view.snapshot;
 
-import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.FailsafeGrant;
@@ -37,7 +36,7 @@ class ActiveServerResolverTest {
   }
 
   private static ServerView server(ServerAddress address, ServerState state) {
-    return with(SnapshotFixtures.healthyServer(address, state), "facts", Optional.empty());
+    return SnapshotFixtures.healthyServer(address, state).withFacts(Optional.empty());
   }
 
   private void confirmEpoch(long epoch, long nowNanos) {

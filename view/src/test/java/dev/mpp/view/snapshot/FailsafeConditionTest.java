@@ -1,6 +1,5 @@
 package dev.mpp.view.snapshot;
 
-import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,7 +17,7 @@ class FailsafeConditionTest {
     assertEquals(FailsafeCondition.RUNNING, conditionAt(withoutActiveServer));
     SiteView fencing =
         SnapshotFixtures.withPoolChanges(
-            withoutActiveServer, "failoverPhase", Optional.of(FailoverPhase.FENCE));
+            withoutActiveServer, pool -> pool.withFailoverPhase(Optional.of(FailoverPhase.FENCE)));
     assertEquals(FailsafeCondition.NOT_READY, conditionAt(fencing));
   }
 
@@ -33,10 +32,13 @@ class FailsafeConditionTest {
     var outdated =
         new FailsafeGrant(SnapshotFixtures.SITE1_SECONDARY, SnapshotFixtures.SITE2_PRIMARY);
     var entry =
-        with(snapshot.service(SnapshotFixtures.SERVICE).entry(), "failsafe", Optional.of(outdated));
+        snapshot.service(SnapshotFixtures.SERVICE).entry().toBuilder()
+            .failsafe(Optional.of(outdated))
+            .build();
     assertEquals(
         Optional.empty(),
-        findWriter(SnapshotFixtures.withServiceChanges(snapshot, "entry", entry)));
+        findWriter(
+            SnapshotFixtures.withServiceChanges(snapshot, service -> service.withEntry(entry))));
   }
 
   @Test
@@ -50,8 +52,7 @@ class FailsafeConditionTest {
     SiteView standby =
         SnapshotFixtures.withPoolChanges(
             FailsafeSnapshots.standbySite(FailsafeState.READY),
-            "failoverPhase",
-            Optional.of(phase));
+            pool -> pool.withFailoverPhase(Optional.of(phase)));
     return findWriter(FailsafeSnapshots.expired(FailsafeSnapshots.witness(), standby));
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.view.snapshot;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SERVICE;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SITE1_PRIMARY;
@@ -31,9 +30,8 @@ public final class FailsafeSnapshots {
 
   /** Returns site1's view after a restart, before its writable server is ACTIVE again. */
   public static SiteView restartedWriterSite(FailsafeState state) {
-    var server =
-        with(healthyServer(SITE1_PRIMARY, ServerState.ACTIVE), "state", ServerState.STANDBY);
-    return with(site("site1", server, state), "incarnation", "site1-run-2");
+    var server = healthyServer(SITE1_PRIMARY, ServerState.ACTIVE).withState(ServerState.STANDBY);
+    return site("site1", server, state).withIncarnation("site1-run-2");
   }
 
   /** Returns site1's view after it has fenced its server. */
@@ -46,17 +44,14 @@ public final class FailsafeSnapshots {
   }
 
   public static SiteView witness() {
-    return with(
-        SnapshotFixtures.site("site3", List.of(), HealthLevel.OK, false, ""),
-        "pools",
-        List.of(),
-        "witness",
-        true);
+    return SnapshotFixtures.site("site3", List.of(), HealthLevel.OK, false, "")
+        .withPools(List.of())
+        .withWitness(true);
   }
 
   private static SiteView site(String name, SiteView.ServerView server, FailsafeState state) {
     var view = SnapshotFixtures.site(name, List.of(server), HealthLevel.OK, true, "");
-    return withPoolChanges(view, "failsafe", state);
+    return withPoolChanges(view, pool -> pool.withFailsafe(state));
   }
 
   private static SiteView linkedTo(SiteView view, List<SiteView> running) {
@@ -65,7 +60,7 @@ public final class FailsafeSnapshots {
             .map(SiteView::site)
             .filter(peer -> !peer.equals(view.site()))
             .map(peer -> new SiteView.LinkView(peer, true, 1, 1, SiteView.ViewId.NONE));
-    return with(view, "links", links.toList());
+    return view.withLinks(links.toList());
   }
 
   /** Returns a snapshot with a valid lease. Sites without a view are unreachable. */
@@ -91,44 +86,34 @@ public final class FailsafeSnapshots {
     var grant = Optional.of(new FailsafeGrant(SITE1_PRIMARY, SITE2_PRIMARY));
     var writers = List.of(SITE1_PRIMARY);
     return withServiceChanges(
-        with(
-            base,
-            "localView",
-            linkedTo(local, running),
-            "peers",
-            peers.toList(),
-            "insecure",
-            false),
-        "entry",
-        with(service.entry(), "failsafe", grant, "writer", Optional.of(SITE1_PRIMARY)),
-        "holdsLease",
-        local.incarnation().equals("site1-run-1"),
-        "addresses",
-        List.of(
-            with(
-                service.addresses().getFirst(),
-                "activeServers",
-                writers,
-                "pool",
-                writers,
-                "reportedInEpoch",
-                true),
-            service.addresses().getLast()));
+        base.withLocalView(linkedTo(local, running)).withPeers(peers.toList()).withInsecure(false),
+        s ->
+            s.withEntry(
+                    service.entry().toBuilder()
+                        .failsafe(grant)
+                        .writer(Optional.of(SITE1_PRIMARY))
+                        .build())
+                .withHoldsLease(local.incarnation().equals("site1-run-1"))
+                .withAddresses(
+                    List.of(
+                        service
+                            .addresses()
+                            .getFirst()
+                            .withActiveServers(writers)
+                            .withPool(writers)
+                            .withReportedInEpoch(true),
+                        service.addresses().getLast())));
   }
 
   /** Returns a snapshot with an expired lease, which has a quorum if another site is reachable. */
   public static NodeSnapshot expired(SiteView local, SiteView... reachable) {
     NodeSnapshot snapshot = SnapshotFixtures.withLeaseEnd(leased(local, reachable), LONG_AGO_NANOS);
-    return reachable.length > 0
-        ? snapshot
-        : with(snapshot, "leaseStoreFreshAtNanos", LONG_AGO_NANOS);
+    return reachable.length > 0 ? snapshot : snapshot.withLeaseStoreFreshAtNanos(LONG_AGO_NANOS);
   }
 
   /** Returns the snapshot of a process that has never had a quorum. */
   public static NodeSnapshot restarted(SiteView local) {
-    return with(
-        SnapshotFixtures.withLeaseEnd(leased(local), Long.MIN_VALUE),
-        "leaseStoreFreshAtNanos",
-        Long.MIN_VALUE);
+    return SnapshotFixtures.withLeaseEnd(leased(local), Long.MIN_VALUE)
+        .withLeaseStoreFreshAtNanos(Long.MIN_VALUE);
   }
 }

@@ -1,7 +1,5 @@
 package dev.mpp.view.snapshot;
 
-import static dev.mpp.Records.with;
-
 import dev.mpp.core.diagnosis.FailoverPlan;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseStoreHealth;
@@ -76,7 +74,7 @@ public final class SnapshotFixtures {
         new SiteView.OverrideView(ServerOverride.parse("state", "FAILED_ONLINE"), 0, "", "");
     var failed =
         server(address, ServerType.PRIMARY, 0, HealthLevel.OK, ServerState.FAILED_ONLINE, "");
-    return with(failed, "override", Optional.of(override));
+    return failed.withOverride(Optional.of(override));
   }
 
   public static SiteView.ServerView server(
@@ -203,18 +201,15 @@ public final class SnapshotFixtures {
     return server(address, ServerType.PRIMARY, 0, HealthLevel.OK, state, "");
   }
 
-  /**
-   * Returns a copy of the view with the changes applied to every pool; see {@link
-   * dev.mpp.Records#with}.
-   */
-  public static SiteView withPoolChanges(SiteView view, Object... changes) {
-    return with(view, "pools", view.pools().stream().map(p -> with(p, changes)).toList());
+  /** Returns a copy of the view with the change applied to every pool. */
+  public static SiteView withPoolChanges(SiteView view, UnaryOperator<SiteView.PoolView> change) {
+    return view.withPools(view.pools().stream().map(change).toList());
   }
 
-  /** Applies the component changes to every service; see {@link dev.mpp.Records#with}. */
-  public static NodeSnapshot withServiceChanges(NodeSnapshot base, Object... changes) {
-    return with(
-        base, "services", base.services().stream().map(service -> with(service, changes)).toList());
+  /** Returns a copy of the snapshot with the change applied to every service. */
+  public static NodeSnapshot withServiceChanges(
+      NodeSnapshot base, UnaryOperator<NodeSnapshot.Service> change) {
+    return base.withServices(base.services().stream().map(change).toList());
   }
 
   /** Returns a copy in which the last polls found all local servers read-only. */
@@ -223,7 +218,7 @@ public final class SnapshotFixtures {
         base.localView().pools().getFirst().servers().stream()
             .map(s -> s.withFacts(s.facts().map(facts -> facts.withAccess(WriteAccess.NOBODY))))
             .toList();
-    return with(base, "localView", withPoolChanges(base.localView(), "servers", fenced));
+    return base.withLocalView(withPoolChanges(base.localView(), pool -> pool.withServers(fenced)));
   }
 
   public static NodeSnapshot standard() {
@@ -367,16 +362,15 @@ public final class SnapshotFixtures {
   public static NodeSnapshot withLeaseEnd(NodeSnapshot base, long leaseEndNanos) {
     return withServiceChanges(
         base,
-        "leaseEndNanos",
-        leaseEndNanos,
-        "holdsLease",
-        false,
-        "validUntilNanos",
-        Long.MIN_VALUE);
+        service ->
+            service
+                .withLeaseEndNanos(leaseEndNanos)
+                .withHoldsLease(false)
+                .withValidUntilNanos(Long.MIN_VALUE));
   }
 
   public static NodeSnapshot withLastDecision(NodeSnapshot base, String decision) {
-    return withServiceChanges(base, "summary", decision);
+    return withServiceChanges(base, service -> service.withSummary(decision));
   }
 
   /** Returns a copy in which only site1 has every acknowledged commit, so site2 is ineligible. */
@@ -389,8 +383,7 @@ public final class SnapshotFixtures {
     peers.set(
         0,
         new NodeSnapshot.Peer(p.site(), false, true, p.lastContactNanos(), 9, Optional.of(behind)));
-    return withOnlySite1InSync(
-        with(base, "peers", peers, "insecure", false, "lastEventSequence", 1));
+    return withOnlySite1InSync(base.withPeers(peers).withInsecure(false).withLastEventSequence(1));
   }
 
   /**
@@ -404,7 +397,7 @@ public final class SnapshotFixtures {
   public static NodeSnapshot paused(NodeSnapshot base) {
     var paused = Optional.of(new LeaseEntry.Paused("ann", "firmware"));
     return mapLeases(
-        base, e -> e.toBuilder().settings(with(OperatorSettings.NONE, "paused", paused)).build());
+        base, e -> e.toBuilder().settings(OperatorSettings.NONE.withPaused(paused)).build());
   }
 
   /** Returns a copy in which the user ann has set the SECONDARY server's weight to 0. */
@@ -413,21 +406,16 @@ public final class SnapshotFixtures {
     var override =
         new SiteView.OverrideView(ServerOverride.parse("weight", "0"), 0, "ann", "slow disk");
     SiteView.ServerView overriddenServer =
-        with(pool.servers().get(1), "override", Optional.of(override));
-    return with(
-        base,
-        "localView",
+        pool.servers().get(1).withOverride(Optional.of(override));
+    return base.withLocalView(
         withPoolChanges(
-            base.localView(), "servers", List.of(pool.servers().getFirst(), overriddenServer)));
+            base.localView(),
+            p -> p.withServers(List.of(pool.servers().getFirst(), overriddenServer))));
   }
 
-  private static NodeSnapshot mapLeases(NodeSnapshot base, UnaryOperator<LeaseEntry> change) {
-    return with(
-        base,
-        "services",
-        base.services().stream()
-            .map(service -> with(service, "entry", change.apply(service.entry())))
-            .toList());
+  /** Returns a copy of the snapshot with the change applied to every lease. */
+  public static NodeSnapshot mapLeases(NodeSnapshot base, UnaryOperator<LeaseEntry> change) {
+    return withServiceChanges(base, service -> service.withEntry(change.apply(service.entry())));
   }
 
   /**
@@ -451,7 +439,7 @@ public final class SnapshotFixtures {
     var peer =
         new NodeSnapshot.Peer(
             site2.site(), false, false, NOW_NANOS - 13_000_000_000L, -1, Optional.of(site2));
-    return with(base, "peers", List.of(peer));
+    return base.withPeers(List.of(peer));
   }
 
   public static final String INSTANCE_SUMMARY =
@@ -465,11 +453,11 @@ public final class SnapshotFixtures {
    */
   public static NodeSnapshot withTwoInstances(boolean passive, boolean peerUp) {
     NodeSnapshot base = standard();
-    SiteView b = with(base.localView(), "instance", "b", "passive", passive);
-    SiteView a = with(base.localView(), "instance", "a", "passive", !passive);
+    SiteView b = base.localView().withInstance("b").withPassive(passive);
+    SiteView a = base.localView().withInstance("a").withPassive(!passive);
     var peerInstance =
         new NodeSnapshot.OtherInstance(
             peerUp, NOW_NANOS - 210_000_000L, INSTANCE_SUMMARY, Optional.of(a), false);
-    return with(base, "localView", b, "otherInstance", Optional.of(peerInstance));
+    return base.withLocalView(b).withOtherInstance(Optional.of(peerInstance));
   }
 }

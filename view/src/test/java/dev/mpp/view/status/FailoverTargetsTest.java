@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -22,7 +21,7 @@ final class FailoverTargetsTest {
       maintenance.put(
           new SiteId(site), new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", "racks"));
     }
-    return new FailoverTargets(with(SnapshotFixtures.standard(), "siteRestrictions", maintenance))
+    return new FailoverTargets(SnapshotFixtures.standard().withSiteRestrictions(maintenance))
         .noTargetWarning();
   }
 

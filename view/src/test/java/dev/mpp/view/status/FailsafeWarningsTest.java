@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -72,7 +71,8 @@ class FailsafeWarningsTest {
     SiteView.ServerView server = site.pools().getFirst().servers().getFirst();
     var facts = server.facts().map(polled -> polled.withFailsafe(writerStatus));
     return FailsafeSnapshots.leased(
-        SnapshotFixtures.withPoolChanges(site, "servers", List.of(with(server, "facts", facts))),
+        SnapshotFixtures.withPoolChanges(
+            site, pool -> pool.withServers(List.of(server.withFacts(facts)))),
         FailsafeSnapshots.standbySite(standbyState));
   }
 }

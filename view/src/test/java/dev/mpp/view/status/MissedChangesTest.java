@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -86,7 +85,7 @@ final class MissedChangesTest {
             failed ? HealthLevel.FAIL : HealthLevel.OK,
             failed ? ServerState.FAILED_OFFLINE : state,
             "");
-    return with(view, "lastWallMillis", nowNanos / (SECOND / 2));
+    return view.withLastWallMillis(nowNanos / (SECOND / 2));
   }
 
   private NodeSnapshot snapshot(boolean quorum) {
@@ -102,19 +101,12 @@ final class MissedChangesTest {
             .lastActiveSite(Optional.of(active))
             .settings(settings)
             .build();
-    service = with(service, "entry", entry, "leaseEndNanos", nowNanos + 6 * SECOND);
-    return with(
-        base,
-        "takenAtNanos",
-        nowNanos,
-        "peers",
-        List.of(new Peer(SITE2, false, quorum, nowNanos, 9, Optional.of(view))),
-        "services",
-        List.of(with(service, "holdsLease", false)),
-        "siteRestrictions",
-        restrictions,
-        "leaseStoreFreshAtNanos",
-        quorum ? nowNanos : nowNanos - 60 * SECOND);
+    service = service.withEntry(entry).withLeaseEndNanos(nowNanos + 6 * SECOND);
+    return base.withTakenAtNanos(nowNanos)
+        .withPeers(List.of(new Peer(SITE2, false, quorum, nowNanos, 9, Optional.of(view))))
+        .withServices(List.of(service.withHoldsLease(false)))
+        .withSiteRestrictions(restrictions)
+        .withLeaseStoreFreshAtNanos(quorum ? nowNanos : nowNanos - 60 * SECOND);
   }
 
   private void runUntil(long second) {

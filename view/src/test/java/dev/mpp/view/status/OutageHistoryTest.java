@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -84,14 +83,9 @@ class OutageHistoryTest {
             "");
     var pollFailure =
         Optional.of(PollFailure.REFUSED).filter(_ -> broken && cause.equals(HealthCause.NONE));
-    return with(
-        n,
-        "lastWallMillis",
-        nowNanos / (500 * NANOS_PER_MILLI),
-        "pollFailure",
-        pollFailure,
-        "cause",
-        broken ? cause : HealthCause.NONE);
+    return n.withLastWallMillis(nowNanos / (500 * NANOS_PER_MILLI))
+        .withPollFailure(pollFailure)
+        .withCause(broken ? cause : HealthCause.NONE);
   }
 
   private NodeSnapshot snapshot() {
@@ -108,8 +102,8 @@ class OutageHistoryTest {
             HealthLevel.OK,
             !site2ServerDown,
             "");
-    view = SnapshotFixtures.withPoolChanges(view, "failoverPhase", site2Phase);
-    view = SnapshotFixtures.withPoolChanges(view, "alerts", site2Alerts);
+    view = SnapshotFixtures.withPoolChanges(view, pool -> pool.withFailoverPhase(site2Phase));
+    view = SnapshotFixtures.withPoolChanges(view, pool -> pool.withAlerts(site2Alerts));
     boolean holdsLease = active.equals(SITE1);
     Service service = s.services().getFirst();
     var entry =
@@ -117,7 +111,7 @@ class OutageHistoryTest {
             .epoch(epoch)
             .holder(active, "run")
             .lastActiveSite(Optional.of(active));
-    LeaseEntry lease = with(entry.build(), "settings", settings);
+    LeaseEntry lease = entry.settings(settings).build();
     long end = renewedAtNanos + 6_000 * NANOS_PER_MILLI;
     return NodeSnapshotBuilder.builder()
         .takenAtNanos(nowNanos)
@@ -243,10 +237,7 @@ class OutageHistoryTest {
   void switchoverLastsAsLongAsItsObservedPhases() {
     advanceMillis(2_400);
     settings =
-        with(
-            settings,
-            "lastSwitchover",
-            Optional.of(new SwitchoverEntry.Outcome("1", SITE1, true, "")));
+        settings.withLastSwitchover(Optional.of(new SwitchoverEntry.Outcome("1", SITE1, true, "")));
     assertStartsWith(promoteSite1(200), "0.2 s without writes");
   }
 
@@ -262,7 +253,7 @@ class OutageHistoryTest {
   void outageOfHungServerIsUpperBound() {
     advanceMillis(2_000);
     site2ServerDown = true;
-    site2ServerChange = server -> with(server, "pollFailure", Optional.of(PollFailure.NO_ANSWER));
+    site2ServerChange = server -> server.withPollFailure(Optional.of(PollFailure.NO_ANSWER));
     advanceMillis(3_000);
     assertStartsWith(promoteSite1(2_000), "at most 3.5 s without writes");
   }
@@ -273,14 +264,10 @@ class OutageHistoryTest {
     var stalled = new CommitProbe(CommitProbe.Outcome.STALLED, 4_000, "");
     site2ServerChange =
         server ->
-            with(
-                server,
-                "facts",
+            server.withFacts(
                 server
                     .facts()
-                    .map(
-                        facts ->
-                            with(facts, "vitals", with(facts.vitals(), "commitProbe", stalled))));
+                    .map(facts -> facts.withVitals(facts.vitals().withCommitProbe(stalled))));
     advanceMillis(10_000);
     assertStartsWith(promoteSite1(1_000), "at least 14 s without writes");
   }
@@ -321,9 +308,9 @@ class OutageHistoryTest {
     ServerAddress successor = new ServerAddress("10.2.0.2", 3306);
     site2OtherServers = List.of(healthyServer(successor, ServerState.STANDBY));
     advanceMillis(2_000);
-    site2ServerChange = server -> with(server, "state", oldWriterMeanwhile);
+    site2ServerChange = server -> server.withState(oldWriterMeanwhile);
     advanceMillis(500);
-    site2ServerChange = server -> with(server, "state", ServerState.STANDBY);
+    site2ServerChange = server -> server.withState(ServerState.STANDBY);
     site2OtherServers = List.of(healthyServer(successor, ServerState.ACTIVE));
     advanceMillis(1_000);
     NodeSnapshot s = snapshot();
@@ -353,7 +340,7 @@ class OutageHistoryTest {
   void interruptionDoesNotHideFailover() {
     var failover = changeWriterWithinSite(ServerState.FAILED_OFFLINE);
     List<ServerView> healthy = site2OtherServers;
-    site2OtherServers = List.of(with(healthy.getFirst(), "state", ServerState.FAILED_OFFLINE));
+    site2OtherServers = List.of(healthy.getFirst().withState(ServerState.FAILED_OFFLINE));
     advanceMillis(5_000);
     site2OtherServers = healthy;
     advanceMillis(1_000);
@@ -416,7 +403,7 @@ class OutageHistoryTest {
     advanceMillis(2_000);
     journalWriteLoss(new WriteLoss.Unknown("another server was being opened"));
     var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
-    settings = with(settings, "lastSwitchover", Optional.of(done));
+    settings = settings.withLastSwitchover(Optional.of(done));
     active = SITE1;
     advanceMillis(1_000);
     assertEquals(JournalKind.SWITCHOVER_COMPLETED, journal.getFirst().type());
@@ -432,7 +419,7 @@ class OutageHistoryTest {
     site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ADDRESS_FAILING, "refused", ""));
     advanceMillis(2_000);
     var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
-    settings = with(settings, "lastSwitchover", Optional.of(done));
+    settings = settings.withLastSwitchover(Optional.of(done));
     active = SITE1;
     advanceMillis(1_000);
     String impact =
@@ -448,7 +435,7 @@ class OutageHistoryTest {
     site2Alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "failed", ""));
     advanceMillis(2_000);
     var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
-    settings = with(settings, "lastSwitchover", Optional.of(done));
+    settings = settings.withLastSwitchover(Optional.of(done));
     assertStartsWith(promoteSite1(400), "at least 7.1 s without writes for outside clients");
   }
 
@@ -604,12 +591,7 @@ class OutageHistoryTest {
     advanceMillis(2_000);
     site2ServerChange =
         server ->
-            with(
-                server,
-                "consecutiveFailures",
-                1,
-                "pollFailure",
-                Optional.of(PollFailure.NO_ANSWER));
+            server.withConsecutiveFailures(1).withPollFailure(Optional.of(PollFailure.NO_ANSWER));
     advanceMillis(1_500);
     site2ServerChange = UnaryOperator.identity();
     advanceMillis(1_000);

@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -29,33 +28,27 @@ final class RegionEvaluatorTest {
       ServerAddress address, ServerState state, String executed, String received) {
     ServerView view = SnapshotFixtures.healthyServer(address, state);
     ServerFacts facts = view.facts().orElseThrow().withLag(OptionalLong.of(35));
-    var replication = facts.replication().map(r -> with(r, "received", GtidSet.parse(received)));
-    return with(
-        view,
-        "facts",
-        Optional.of(with(facts, "executed", GtidSet.parse(executed), "replication", replication)));
+    var replication = facts.replication().map(r -> r.withReceived(GtidSet.parse(received)));
+    return view.withFacts(
+        Optional.of(facts.withExecuted(GtidSet.parse(executed)).withReplication(replication)));
   }
 
   private static NodeSnapshot snapshot(HealthCause causeAtEast, int priorityOfEast) {
     ServerView active = server(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE, "0-1-500", "");
     ServerView replica =
-        with(
-            server(SnapshotFixtures.SITE2_PRIMARY, ServerState.STANDBY, "0-1-100", "0-1-460"),
-            "cause",
-            causeAtEast);
+        server(SnapshotFixtures.SITE2_PRIMARY, ServerState.STANDBY, "0-1-100", "0-1-460")
+            .withCause(causeAtEast);
     NodeSnapshot base = SnapshotFixtures.snapshot(List.of(active), true);
     NodeSnapshot.Peer east = base.peers().getFirst();
     var view =
         SnapshotFixtures.withPoolChanges(
-            east.view().orElseThrow(), "servers", List.of(replica), "eligible", false);
-    return with(
-        base,
-        "peers",
-        List.of(with(east, "view", Optional.of(view))),
-        "members",
-        Map.of(
-            new SiteId("site1"), new Member(false, 100, Optional.of("west")),
-            new SiteId("site2"), new Member(false, priorityOfEast, Optional.of("east"))));
+            east.view().orElseThrow(),
+            pool -> pool.withServers(List.of(replica)).withEligible(false));
+    return base.withPeers(List.of(east.withView(Optional.of(view))))
+        .withMembers(
+            Map.of(
+                new SiteId("site1"), new Member(false, 100, Optional.of("west")),
+                new SiteId("site2"), new Member(false, priorityOfEast, Optional.of("east"))));
   }
 
   private static List<RegionStatus> regions(NodeSnapshot snapshot) {
@@ -97,7 +90,7 @@ final class RegionEvaluatorTest {
   @Test
   void nodeWithoutQuorumKnowsNoRole() {
     NodeSnapshot snapshot =
-        with(snapshot(HealthCause.NONE, 50), "leaseStoreFreshAtNanos", NOW_NANOS / 2);
+        snapshot(HealthCause.NONE, 50).withLeaseStoreFreshAtNanos(NOW_NANOS / 2);
     assertEquals(
         List.of(Role.UNKNOWN, Role.UNKNOWN),
         regions(snapshot).stream().map(RegionStatus::role).toList());

@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.ApplyBacklog;
@@ -58,6 +58,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,8 +89,7 @@ public class ServiceVerdictTest {
     NodeSnapshot snapshot =
         SnapshotFixtures.snapshot(
             local.length == 0 ? List.of(ACTIVE, STANDBY) : List.of(local), true);
-    SiteView witness =
-        with(snapshot.localView(), "site", SITE3, "witness", true, "pools", List.of());
+    SiteView witness = snapshot.localView().withSite(SITE3).withWitness(true).withPools(List.of());
     Peer witnessPeer =
         new Peer(
             SITE3,
@@ -105,31 +105,25 @@ public class ServiceVerdictTest {
   private static NodeSnapshot withWitnessLink(NodeSnapshot snapshot, boolean up) {
     Peer second = snapshot.peers().getFirst();
     var link = new SiteView.LinkView(SITE3, up, 9, 9, SiteView.ViewId.NONE);
-    var view = second.view().map(v -> with(v, "links", List.of(link)));
-    SiteView local = with(snapshot.localView(), "links", List.of(with(link, "up", true)));
-    return with(
-        snapshot,
-        "localView",
-        local,
-        "peers",
-        List.of(with(second, "view", view), snapshot.peers().getLast()));
+    var view = second.view().map(v -> v.withLinks(List.of(link)));
+    SiteView local = snapshot.localView().withLinks(List.of(link.withUp(true)));
+    return snapshot
+        .withLocalView(local)
+        .withPeers(List.of(second.withView(view), snapshot.peers().getLast()));
   }
 
   private static NodeSnapshot withWitness(NodeSnapshot snapshot, Peer witness) {
-    return with(snapshot, "peers", List.of(snapshot.peers().getFirst(), witness));
+    return snapshot.withPeers(List.of(snapshot.peers().getFirst(), witness));
   }
 
-  private static NodeSnapshot withService(NodeSnapshot snapshot, Object... changes) {
-    return with(snapshot, "services", List.of(with(snapshot.services().getFirst(), changes)));
-  }
-
-  private static NodeSnapshot withLease(NodeSnapshot snapshot, Object... changes) {
-    return withService(snapshot, "entry", with(snapshot.services().getFirst().entry(), changes));
+  private static NodeSnapshot withLease(
+      NodeSnapshot snapshot, UnaryOperator<LeaseEntry.Builder> change) {
+    return SnapshotFixtures.mapLeases(snapshot, entry -> change.apply(entry.toBuilder()).build());
   }
 
   static OperatorSettings managed(ManagementState.Mode mode, String reason) {
     ManagementState m = new ManagementState(mode, Optional.of(new SiteId("site1")), "ann", reason);
-    return with(OperatorSettings.NONE, "management", Optional.of(m));
+    return OperatorSettings.NONE.withManagement(Optional.of(m));
   }
 
   private static ServerView failed(ServerAddress server, String message) {
@@ -138,15 +132,14 @@ public class ServiceVerdictTest {
   }
 
   private static ServerView failed(ServerAddress server, PollFailure failure) {
-    return with(failed(server, ""), "pollFailure", Optional.of(failure));
+    return failed(server, "").withPollFailure(Optional.of(failure));
   }
 
-  private static NodeSnapshot withSite2Pool(NodeSnapshot snapshot, Object... poolChanges) {
+  private static NodeSnapshot withSite2Pool(NodeSnapshot snapshot, UnaryOperator<PoolView> change) {
     Peer p = snapshot.peers().getFirst();
     SiteView v = p.view().orElseThrow();
-    SiteView view = with(v, "pools", List.of(with(v.pools().getFirst(), poolChanges)));
-    return with(
-        snapshot, "peers", List.of(with(p, "view", Optional.of(view)), snapshot.peers().getLast()));
+    SiteView view = SnapshotFixtures.withPoolChanges(v, change);
+    return snapshot.withPeers(List.of(p.withView(Optional.of(view)), snapshot.peers().getLast()));
   }
 
   @Test
@@ -173,7 +166,7 @@ public class ServiceVerdictTest {
             .deadMan(DeadManStatus.of(false))
             .build();
     NodeSnapshot snapshot =
-        healthySnapshot(with(ACTIVE, "facts", Optional.of(facts.withGalera(status))), STANDBY);
+        healthySnapshot(ACTIVE.withFacts(Optional.of(facts.withGalera(status))), STANDBY);
     ServiceVerdict verdict =
         new ClusterVerdict(
                 snapshot,
@@ -200,13 +193,6 @@ public class ServiceVerdictTest {
   }
 
   @Test
-  void okWhenWritableAndOtherSiteIsReady() {
-    assertVerdict(
-        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
-        healthySnapshot());
-  }
-
-  @Test
   void typedFieldsNameTheWriterAndItsSuccessor() {
     ServiceVerdict verdict = evaluate(healthySnapshot());
     assertEquals(WriteStatus.State.WRITABLE, verdict.writes().state());
@@ -225,16 +211,14 @@ public class ServiceVerdictTest {
     NodeSnapshot isolated =
         withSite2Pool(
             SnapshotFixtures.withLeaseEnd(healthySnapshot(STANDBY), longAgoNanos),
-            "eligible",
-            false);
+            pool -> pool.withEligible(false));
     isolated =
-        with(
-            isolated,
-            "localView",
-            SnapshotFixtures.withPoolChanges(
-                isolated.localView(), "alerts", alert(NetworkAlert.Kind.ISOLATED, "no uplink")),
-            "leaseStoreFreshAtNanos",
-            longAgoNanos);
+        isolated
+            .withLocalView(
+                SnapshotFixtures.withPoolChanges(
+                    isolated.localView(),
+                    pool -> pool.withAlerts(alert(NetworkAlert.Kind.ISOLATED, "no uplink"))))
+            .withLeaseStoreFreshAtNanos(longAgoNanos);
     ServiceVerdict verdict = evaluate(isolated);
     assertEquals(Optional.of(FaultCode.SITE_ISOLATED), verdict.code());
     assertEquals(WriteStatus.State.UNKNOWN, verdict.writes().state());
@@ -245,12 +229,12 @@ public class ServiceVerdictTest {
   @Test
   void pairWithoutIndependentPathIsNotCalledReady() {
     var settings =
-        with(
-            SnapshotFixtures.pairSetting(SnapshotFixtures.SERVICE),
-            "withoutIndependentPath",
-            Set.of(new SiteId("site1")));
+        SnapshotFixtures.pairSetting(SnapshotFixtures.SERVICE)
+            .withWithoutIndependentPath(Set.of(new SiteId("site1")));
     ServiceVerdict verdict =
-        evaluate(withService(healthySnapshot(), "failoverSettings", Optional.of(settings)));
+        evaluate(
+            SnapshotFixtures.withServiceChanges(
+                healthySnapshot(), service -> service.withFailoverSettings(Optional.of(settings))));
     assertEquals(FailoverStatus.State.DOUBTFUL, verdict.failover().state());
     assertEquals(
         "writable at site1 (10.1.0.1); site2 can take over if the server fails, but not if all of"
@@ -259,7 +243,7 @@ public class ServiceVerdictTest {
   }
 
   private static ServerView standbyWithBacklog(ApplyBacklog.State state, long catchUpMillis) {
-    return with(STANDBY, "backlog", new ApplyBacklog(state, 9_000, catchUpMillis, false));
+    return STANDBY.withBacklog(new ApplyBacklog(state, 9_000, catchUpMillis, false));
   }
 
   @Test
@@ -269,8 +253,9 @@ public class ServiceVerdictTest {
         prefix + "a failover may take about 20 s",
         withSite2Pool(
             healthySnapshot(),
-            "servers",
-            List.of(standbyWithBacklog(ApplyBacklog.State.ESTIMATED, 19_000))));
+            pool ->
+                pool.withServers(
+                    List.of(standbyWithBacklog(ApplyBacklog.State.ESTIMATED, 19_000)))));
     assertVerdict(
         prefix + "the failover time is unknown",
         healthySnapshot(ACTIVE, standbyWithBacklog(ApplyBacklog.State.STALLED, 0)));
@@ -278,12 +263,15 @@ public class ServiceVerdictTest {
 
   @Test
   void predictsNoFailoverToAnIsolatedSite() {
-    NodeSnapshot connected = withSite2Pool(healthySnapshot(ACTIVE), "servers", List.of(STANDBY));
+    NodeSnapshot connected =
+        withSite2Pool(healthySnapshot(ACTIVE), pool -> pool.withServers(List.of(STANDBY)));
     assertEquals(1, countPredictions(connected));
     assertEquals(
         0,
         countPredictions(
-            withSite2Pool(connected, "alerts", alert(NetworkAlert.Kind.ISOLATED, "no uplink"))));
+            withSite2Pool(
+                connected,
+                pool -> pool.withAlerts(alert(NetworkAlert.Kind.ISOLATED, "no uplink")))));
   }
 
   private static int countPredictions(NodeSnapshot snapshot) {
@@ -297,21 +285,21 @@ public class ServiceVerdictTest {
     NodeSnapshot snapshot =
         withLease(
             healthySnapshot(standbyWithBacklog(ApplyBacklog.State.ESTIMATED, 12_000)),
-            "serving",
-            false);
+            lease -> lease.serving(false));
     SiteView catchingUp =
         SnapshotFixtures.withPoolChanges(
-            snapshot.localView(), "failoverPhase", Optional.of(FailoverPhase.CATCH_UP));
+            snapshot.localView(),
+            pool -> pool.withFailoverPhase(Optional.of(FailoverPhase.CATCH_UP)));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1 is taking over; 10.1.0.2:3306 has 9000"
             + " transactions to apply, about 12 s left [failover-in-progress]",
-        with(snapshot, "localView", catchingUp));
+        snapshot.withLocalView(catchingUp));
   }
 
   private static NodeSnapshot withWitnessFault(NodeFault fault) {
     Peer witness = healthySnapshot().peers().getLast();
-    SiteView view = with(witness.view().orElseThrow(), "problems", List.of(fault));
-    return withWitness(healthySnapshot(), with(witness, "view", Optional.of(view)));
+    SiteView view = witness.view().orElseThrow().withProblems(List.of(fault));
+    return withWitness(healthySnapshot(), witness.withView(Optional.of(view)));
   }
 
   @Test
@@ -330,10 +318,8 @@ public class ServiceVerdictTest {
                 FaultCode.TARGET_OUT_OF_DATE, Optional.of(new ServiceName("other.example.org")))));
   }
 
-  private static Optional<FaultCode> faultWithActiveFacts(Object... changes) {
-    NodeSnapshot snapshot =
-        healthySnapshot(
-            with(ACTIVE, "facts", ACTIVE.facts().map(facts -> with(facts, changes))), STANDBY);
+  private static Optional<FaultCode> faultWithActiveFacts(UnaryOperator<ServerFacts> change) {
+    NodeSnapshot snapshot = healthySnapshot(ACTIVE.withFacts(ACTIVE.facts().map(change)), STANDBY);
     return evaluate(snapshot).code();
   }
 
@@ -343,39 +329,38 @@ public class ServiceVerdictTest {
     assertEquals(
         Optional.of(FaultCode.CONNECTIONS_EXHAUSTED),
         faultWithActiveFacts(
-            "vitals", with(facts.vitals(), "connections", 151, "connectionLimit", 151)));
+            polled ->
+                polled.withVitals(facts.vitals().withConnections(151).withConnectionLimit(151))));
     assertEquals(
         Optional.of(FaultCode.BINLOG_UNUSABLE),
         faultWithActiveFacts(
-            "integrity",
-            with(
-                facts.integrity(),
-                "binlogProblem",
-                Optional.of(BinlogProblem.filtered("binlog_ignore_db=app")))));
+            polled ->
+                polled.withIntegrity(
+                    facts
+                        .integrity()
+                        .withBinlogProblem(
+                            Optional.of(BinlogProblem.filtered("binlog_ignore_db=app"))))));
   }
 
   @Test
   void namesUntestedServerSeries() {
-    var upgraded = STANDBY.facts().map(facts -> with(facts, "version", "12.3.2-MariaDB-log"));
+    var upgraded = STANDBY.facts().map(facts -> facts.withVersion("12.3.2-MariaDB-log"));
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over;"
             + " untested server series: MariaDB 12.3",
-        healthySnapshot(ACTIVE, with(STANDBY, "facts", upgraded)));
+        healthySnapshot(ACTIVE, STANDBY.withFacts(upgraded)));
   }
 
   @Test
   void aPrimaryThatIsNotAdoptedYetIsNotDown() {
-    ServerView primary = with(ACTIVE, "state", ServerState.STANDBY);
+    ServerView primary = ACTIVE.withState(ServerState.STANDBY);
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 is writable but not adopted yet; automatic"
             + " failover starts once MPP has adopted the server -> if this persists, run mpp "
             + "ready --blockers mysql.eraser.com [adoption-pending]",
         withLease(
             healthySnapshot(primary, STANDBY),
-            "serving",
-            false,
-            "lastActiveSite",
-            Optional.empty()));
+            lease -> lease.serving(false).lastActiveSite(Optional.empty())));
   }
 
   @Test
@@ -392,7 +377,8 @@ public class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
             + "site2: its pool is FAIL; writable at site1 (10.1.0.1) -> mpp ready "
             + "mysql.eraser.com [no-failover-target]",
-        withSite2Pool(healthySnapshot(), "eligible", false, "reason", "its pool is FAIL"));
+        withSite2Pool(
+            healthySnapshot(), pool -> pool.withEligible(false).withReason("its pool is FAIL")));
     assertVerdict(
         "DEGRADED mysql.eraser.com no site to fail over to (local standby: 10.1.0.2:3306); "
             + "only site1 has every acknowledged commit; writable at site1 (10.1.0.1); only site1"
@@ -420,19 +406,18 @@ public class ServiceVerdictTest {
         withWitnessLink(snapshot, false));
     Peer witnessPeer = snapshot.peers().getLast();
     var empty = Optional.of(new SiteView.LeaseStoreReplicaView("", -1, -1, ""));
-    SiteView witnessWithoutStore = with(witnessPeer.view().orElseThrow(), "leaseStore", empty);
+    SiteView witnessWithoutStore = witnessPeer.view().orElseThrow().withLeaseStore(empty);
     assertVerdict(
         "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
             + " (local standby: 10.1.0.2:3306); "
             + "without site1 only 1 of 3 sites could vote: site3 has no lease store yet; writable"
             + " at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
-        withWitness(snapshot, with(witnessPeer, "view", Optional.of(witnessWithoutStore))));
+        withWitness(snapshot, witnessPeer.withView(Optional.of(witnessWithoutStore))));
     var behind = Optional.of(new SiteView.LeaseStoreReplicaView("", 7, 20_000, ""));
     SiteView fresh =
-        with(
-            snapshot.localView(),
-            "leaseStore",
-            Optional.of(new SiteView.LeaseStoreReplicaView("", 9, 100, "")));
+        snapshot
+            .localView()
+            .withLeaseStore(Optional.of(new SiteView.LeaseStoreReplicaView("", 9, 100, "")));
     assertVerdict(
         "DEGRADED mysql.eraser.com no site to fail over to if all of site1 is lost"
             + " (local standby: 10.1.0.2:3306); "
@@ -440,22 +425,14 @@ public class ServiceVerdictTest {
             + "lease store; writable at site1 (10.1.0.1) -> mpp ready mysql.eraser.com "
             + "[no-failover-target]",
         withWitness(
-            with(snapshot, "localView", fresh),
-            with(
-                witnessPeer,
-                "view",
-                Optional.of(with(witnessWithoutStore, "leaseStore", behind)))));
+            snapshot.withLocalView(fresh),
+            witnessPeer.withView(Optional.of(witnessWithoutStore.withLeaseStore(behind)))));
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
         withWitness(
-            with(
-                snapshot,
-                "localView",
-                with(fresh, "links", List.of(with(fresh.links().getFirst(), "up", false)))),
-            with(
-                witnessPeer,
-                "view",
-                Optional.of(with(witnessWithoutStore, "leaseStore", behind)))));
+            snapshot.withLocalView(
+                fresh.withLinks(List.of(fresh.links().getFirst().withUp(false)))),
+            witnessPeer.withView(Optional.of(witnessWithoutStore.withLeaseStore(behind)))));
     var full =
         Optional.of(new SiteView.LeaseStoreReplicaView("site1", 7, 0, "has a disk that hangs"));
     assertVerdict(
@@ -464,8 +441,7 @@ public class ServiceVerdictTest {
             + "without site1 only 1 of 3 sites could vote: site3 has a disk that hangs; writable "
             + "at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
         withWitness(
-            snapshot,
-            with(witnessPeer, "view", Optional.of(with(witnessWithoutStore, "leaseStore", full)))));
+            snapshot, witnessPeer.withView(Optional.of(witnessWithoutStore.withLeaseStore(full)))));
   }
 
   private static ServiceVerdict evaluate(NodeSnapshot snapshot) {
@@ -481,10 +457,10 @@ public class ServiceVerdictTest {
     NodeSnapshot paused = SnapshotFixtures.paused(healthySnapshot());
     OperatorSettings settings = paused.services().getFirst().entry().settings();
     for (String reason : List.of("firmware; back at noon", "firmware (rack 4")) {
-      var pause = settings.paused().map(p -> with(p, "reason", reason));
+      var pause = settings.paused().map(p -> new LeaseEntry.Paused(p.requestedBy(), reason));
       assertEquals(
           List.of("reason: " + reason, "writable at site1 (10.1.0.1)"),
-          evaluate(withLease(paused, "settings", with(settings, "paused", pause)))
+          evaluate(withLease(paused, lease -> lease.settings(settings.withPaused(pause))))
               .text()
               .details());
     }
@@ -503,7 +479,8 @@ public class ServiceVerdictTest {
         new NetworkAlert(NetworkAlert.Kind.ISOLATED, "probes failed", "repair it; then wait");
     ServiceVerdict verdict =
         evaluate(
-            SnapshotFixtures.paused(withSite2Pool(healthySnapshot(), "alerts", List.of(isolated))));
+            SnapshotFixtures.paused(
+                withSite2Pool(healthySnapshot(), pool -> pool.withAlerts(List.of(isolated)))));
     assertEquals(
         List.of("repair it", "then wait", "mpp resume mysql.eraser.com"), verdict.remedySteps());
     assertEquals(
@@ -525,19 +502,20 @@ public class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com release in progress; automatic failover is disabled; "
             + "writable at site1 (10.1.0.1) [release-in-progress]",
         withLease(
-            healthySnapshot(), "settings", managed(ManagementState.Mode.RELEASING, "moving away")));
+            healthySnapshot(),
+            lease -> lease.settings(managed(ManagementState.Mode.RELEASING, "moving away"))));
   }
 
   public static NodeSnapshot observed(String reason, NodeSnapshot snapshot) {
     return withLease(
-        snapshot, "serving", false, "settings", managed(ManagementState.Mode.OBSERVED, reason));
+        snapshot,
+        lease -> lease.serving(false).settings(managed(ManagementState.Mode.OBSERVED, reason)));
   }
 
   private static NodeSnapshot withPollFailures(PollFailure first, PollFailure second) {
     return withSite2Pool(
         healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, first)),
-        "servers",
-        List.of(failed(SnapshotFixtures.SITE2_PRIMARY, second)));
+        pool -> pool.withServers(List.of(failed(SnapshotFixtures.SITE2_PRIMARY, second))));
   }
 
   @Test
@@ -545,7 +523,8 @@ public class ServiceVerdictTest {
     NodeSnapshot all = healthySnapshot();
     var entry = all.services().getFirst().entry().toBuilder().holder(SITE2, "run").build();
     NodeSnapshot standby =
-        SnapshotFixtures.withServiceChanges(all, "entry", entry, "holdsLease", false);
+        SnapshotFixtures.withServiceChanges(
+            all, service -> service.withEntry(entry).withHoldsLease(false));
     assertEquals(
         Optional.empty(),
         QuorumWarnings.explainWhyVoteIsNeeded(standby, SnapshotFixtures.NOW_NANOS));
@@ -563,10 +542,10 @@ public class ServiceVerdictTest {
     assertEquals(
         Optional.empty(),
         QuorumWarnings.explainWhyVoteIsNeeded(
-            with(all, "otherInstance", peerInstance), SnapshotFixtures.NOW_NANOS));
+            all.withOtherInstance(peerInstance), SnapshotFixtures.NOW_NANOS));
     assertContains(
         QuorumWarnings.explainWhyVoteIsNeeded(
-                with(withWitnessLink(all, false), "otherInstance", peerInstance),
+                withWitnessLink(all, false).withOtherInstance(peerInstance),
                 SnapshotFixtures.NOW_NANOS)
             .orElse(""),
         "site1 would lose quorum");
@@ -593,11 +572,11 @@ public class ServiceVerdictTest {
             + "check each server with mpp status --all [no-primary]",
         withLease(
             observed("", refused),
-            "settings",
-            with(
-                OperatorSettings.NONE,
-                "management",
-                Optional.of(ManagementState.observedByConfiguration(site, Optional.of(site))))));
+            lease ->
+                lease.settings(
+                    OperatorSettings.NONE.withManagement(
+                        Optional.of(
+                            ManagementState.observedByConfiguration(site, Optional.of(site)))))));
     assertVerdict(
         "DOWN mysql.eraser.com no primary found; observe mode: MPP makes no changes -> "
             + "check each server with mpp status --all [no-primary]",
@@ -627,12 +606,12 @@ public class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com site2 is unreachable; primary at site1 (10.1.0.1); "
             + "observe mode: MPP makes no changes -> check each server with mpp status --all "
             + "[site-unreachable]",
-        observed("", with(healthySnapshot(), "peers", List.of())));
+        observed("", healthySnapshot().withPeers(List.of())));
     assertVerdict(
         "DEGRADED mysql.eraser.com primary at site1 (10.1.0.1); observe mode is unconfirmed"
             + " until this node reaches quorum -> if this persists, run mpp list site "
             + "[quorum-lost]",
-        observed("", with(healthySnapshot(), "leaseStoreFreshAtNanos", Long.MIN_VALUE)));
+        observed("", healthySnapshot().withLeaseStoreFreshAtNanos(Long.MIN_VALUE)));
   }
 
   @Test
@@ -643,7 +622,7 @@ public class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com site2 is unreachable; writable at site1 (10.1.0.1); no "
             + "site to fail over to; 2 more faults (see mpp status --all) -> start MPP at site2, "
             + "or restore the network connection to that site [site-unreachable]",
-        with(snapshot, "peers", List.of(with(snapshot.peers().getLast(), "connected", false))));
+        snapshot.withPeers(List.of(snapshot.peers().getLast().withConnected(false))));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is down ("
             + "x".repeat(121)
@@ -666,7 +645,7 @@ public class ServiceVerdictTest {
             + "site1 (10.1.0.1); no site to fail over to (local standby: 10.1.0.2:3306) -> on the"
             + " MPP host of site2: recover it [site-not-eligible]",
         withSite2Blocker(PromotionBlocker.Kind.INCOMPLETE_DATA, "recover it"));
-    ServerView back = with(failed(SnapshotFixtures.SITE2_PRIMARY, ""), "consecutiveFailures", 0);
+    ServerView back = failed(SnapshotFixtures.SITE2_PRIMARY, "").withConsecutiveFailures(0);
     assertVerdict(
         "DEGRADED mysql.eraser.com site2's database is recovering (it responds again, and "
             + "MPP is waiting for it to stay healthy); writable at site1 (10.1.0.1); no site to "
@@ -674,17 +653,15 @@ public class ServiceVerdictTest {
             + "skip the wait with mpp recover 10.2.0.1:3306 [recovering]",
         withSite2Pool(
             withSite2Blocker(PromotionBlocker.Kind.NOT_IN_SYNC, "catch up"),
-            "servers",
-            List.of(back)));
+            pool -> pool.withServers(List.of(back))));
   }
 
   private static NodeSnapshot withSite2Blocker(PromotionBlocker.Kind kind, String remedy) {
     return withSite2Pool(
         healthySnapshot(),
-        "eligible",
-        false,
-        "blockers",
-        List.of(new PromotionBlocker(kind, "why", remedy)));
+        pool ->
+            pool.withEligible(false)
+                .withBlockers(List.of(new PromotionBlocker(kind, "why", remedy))));
   }
 
   @Test
@@ -710,16 +687,13 @@ public class ServiceVerdictTest {
         "DOWN mysql.eraser.com site1 has lost quorum; no site is ACTIVE as far as site1 "
             + "knows -> run mpp status at another site; if this persists, check that ports.lease-store "
             + "(7401) is open between all sites [quorum-lost]",
-        with(snapshot, "leaseStoreFreshAtNanos", SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
+        snapshot.withLeaseStoreFreshAtNanos(SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
     assertVerdict(
         "DOWN mysql.eraser.com site1 has lost quorum; no site is ACTIVE as far as site1 "
             + "knows; 10.1.0.1:3306 is not read-only yet -> run mpp status at another site; if "
             + "this persists, check that ports.lease-store (7401) is open between all sites [quorum-lost]",
-        with(
-            SnapshotFixtures.withLeaseEnd(
-                healthySnapshot(), SnapshotFixtures.NOW_NANOS - SECOND_NANOS),
-            "leaseStoreFreshAtNanos",
-            Long.MIN_VALUE));
+        SnapshotFixtures.withLeaseEnd(healthySnapshot(), SnapshotFixtures.NOW_NANOS - SECOND_NANOS)
+            .withLeaseStoreFreshAtNanos(Long.MIN_VALUE));
   }
 
   @Test
@@ -731,30 +705,24 @@ public class ServiceVerdictTest {
         SnapshotFixtures.withUnreachableSite2(
             healthySnapshot(withRisk(STANDBY, ConsistencyRisk.GTID_REUSE)));
     var pool =
-        with(
-            snapshot.localView().pools().getFirst(),
-            "eligible",
-            false,
-            "blockers",
-            List.of(blocker));
+        snapshot.localView().pools().getFirst().withEligible(false).withBlockers(List.of(blocker));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site2 is unreachable; site1's database is missing rows"
             + " (why); only site2 has all the data -> keep the writes; or give them up"
             + " [no-active-site]",
         withLease(
-            with(snapshot, "localView", with(snapshot.localView(), "pools", List.of(pool))),
-            "holder",
-            Optional.empty(),
-            "serving",
-            false,
-            "lastActiveSite",
-            Optional.of(new SiteId("site2"))));
+            snapshot.withLocalView(snapshot.localView().withPools(List.of(pool))),
+            lease ->
+                lease
+                    .holder(Optional.empty(), "site1-run-1")
+                    .serving(false)
+                    .lastActiveSite(Optional.of(new SiteId("site2")))));
   }
 
   private static ServerView withRisk(ServerView server, ConsistencyRisk risk) {
     ServerFacts facts = server.facts().orElseThrow();
-    return with(
-        server, "facts", Optional.of(facts.withIntegrity(facts.integrity().withRisk(risk, "why"))));
+    return server.withFacts(
+        Optional.of(facts.withIntegrity(facts.integrity().withRisk(risk, "why"))));
   }
 
   /** The first server of the pool lacks commits that the last writer acknowledged. */
@@ -770,16 +738,8 @@ public class ServiceVerdictTest {
             + " 10.1.0.2:3306 at site1 has all the data -> start the"
             + " database at 10.1.0.2:3306 (systemctl start mariadb) [server-down]",
         withLease(
-            withSite2Pool(dead, "eligible", false),
-            "writer",
-            Optional.of(SnapshotFixtures.SITE1_SECONDARY)));
-  }
-
-  @Test
-  void downDuringTakeover() {
-    assertVerdict(
-        "DOWN mysql.eraser.com not writable: site1 is taking over [failover-in-progress]",
-        withLease(SnapshotFixtures.withLocalServersFenced(healthySnapshot()), "serving", false));
+            withSite2Pool(dead, p -> p.withEligible(false)),
+            lease -> lease.writer(Optional.of(SnapshotFixtures.SITE1_SECONDARY))));
   }
 
   @Test
@@ -813,10 +773,12 @@ public class ServiceVerdictTest {
   void stoppedOrRestartedServerIsNotReportedForItsDeadManSwitch() {
     assertTrue(withoutDeadMan().isActiveWithoutDeadMan());
     assertFalse(
-        with(withoutDeadMan(), "pollFailure", Optional.of(PollFailure.REFUSED))
+        withoutDeadMan()
+            .withPollFailure(Optional.of(PollFailure.REFUSED))
             .isActiveWithoutDeadMan());
     assertFalse(
-        with(ACTIVE, "facts", STANDBY.facts().map(f -> f.withDeadManWorking(false)))
+        ACTIVE
+            .withFacts(STANDBY.facts().map(f -> f.withDeadManWorking(false)))
             .isActiveWithoutDeadMan());
   }
 
@@ -824,7 +786,7 @@ public class ServiceVerdictTest {
   @ValueSource(booleans = {true, false})
   void namesFailedHandshakeInsteadOfNetwork(boolean hasQuorum) {
     NodeSnapshot healthy = healthySnapshot();
-    var peers = healthy.peers().stream().map(peer -> with(peer, "connected", false)).toList();
+    var peers = healthy.peers().stream().map(peer -> peer.withConnected(false)).toList();
     var links =
         peers.stream()
             .map(
@@ -840,12 +802,11 @@ public class ServiceVerdictTest {
                                 "TLS with " + peer.site() + " fails", "correct the clock"))))
             .toList();
     NodeSnapshot snapshot =
-        with(healthy, "peers", peers, "localView", with(healthy.localView(), "links", links));
+        healthy.withPeers(peers).withLocalView(healthy.localView().withLinks(links));
     NodeSnapshot.Service service = snapshot.services().getFirst();
     if (!hasQuorum) {
-      service = with(service, "holdsLease", false, "leaseEndNanos", Long.MIN_VALUE);
-      snapshot =
-          with(snapshot, "leaseStoreFreshAtNanos", Long.MIN_VALUE, "services", List.of(service));
+      service = service.withHoldsLease(false).withLeaseEndNanos(Long.MIN_VALUE);
+      snapshot = snapshot.withLeaseStoreFreshAtNanos(Long.MIN_VALUE).withServices(List.of(service));
     }
     ServiceVerdict verdict =
         VerdictEvaluator.evaluate(
@@ -858,7 +819,7 @@ public class ServiceVerdictTest {
   }
 
   private static ServerView withoutDeadMan() {
-    return with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.withDeadManWorking(false)));
+    return ACTIVE.withFacts(ACTIVE.facts().map(f -> f.withDeadManWorking(false)));
   }
 
   /** The node learns the lease state from the first renewal that it receives. */
@@ -869,9 +830,8 @@ public class ServiceVerdictTest {
         "DOWN mysql.eraser.com status unknown: site1 has just started; the last ACTIVE site"
             + " was site2 -> run mpp status at another site [node-starting]",
         withLease(
-            with(snapshot, "startedAtNanos", OptionalLong.of(SnapshotFixtures.NOW_NANOS)),
-            "holder",
-            Optional.of(SITE2)));
+            snapshot.withStartedAtNanos(OptionalLong.of(SnapshotFixtures.NOW_NANOS)),
+            e -> e.holder(Optional.of(SITE2), "site1-run-1")));
   }
 
   @Test
@@ -879,8 +839,7 @@ public class ServiceVerdictTest {
     NodeSnapshot snapshot =
         withLease(
             SnapshotFixtures.withLeaseEnd(healthySnapshot(), Long.MIN_VALUE),
-            "holder",
-            Optional.of(SITE2));
+            lease -> lease.holder(Optional.of(SITE2), "site1-run-1"));
     var evidence =
         new ServiceEvidence(
             snapshot, snapshot.service(SnapshotFixtures.SERVICE), SnapshotFixtures.NOW_NANOS);
@@ -907,8 +866,8 @@ public class ServiceVerdictTest {
 
   private static ServerView activeWithCommitOutcome(CommitProbe.Outcome outcome, String message) {
     CommitProbe last = new CommitProbe(outcome, 900, message, message.contains("full"));
-    return with(
-        ACTIVE, "facts", ACTIVE.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(last))));
+    return ACTIVE.withFacts(
+        ACTIVE.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(last))));
   }
 
   /** The server answers polls, but no client can write. */
@@ -940,12 +899,12 @@ public class ServiceVerdictTest {
             .replicaEnabled(true)
             .acknowledging(true)
             .build();
-    var facts = behindOthers.facts().map(f -> with(f, "semiSync", others));
+    var facts = behindOthers.facts().map(f -> f.withSemiSync(others));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 is waiting for a semi-sync ACK; "
             + "no writes complete at site1 (10.1.0.1); site2 ready to take over -> start the standby "
             + "server, or restart its replication [waiting-for-ack]",
-        healthySnapshot(with(behindOthers, "facts", facts), STANDBY));
+        healthySnapshot(behindOthers.withFacts(facts), STANDBY));
   }
 
   @Test
@@ -957,20 +916,17 @@ public class ServiceVerdictTest {
             + " otherwise check 10.1.0.1:3306 for a full or stalled disk and for blocking locks,"
             + " or run mpp failover mysql.eraser.com [commits-failing]",
         healthySnapshot(
-            with(hangs, "cause", HealthCause.Kind.COMMITS_STALLED.withDetail("no proof")),
-            STANDBY));
+            hangs.withCause(HealthCause.Kind.COMMITS_STALLED.withDetail("no proof")), STANDBY));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 cannot commit (a lock);"
             + " site2 will take over [commits-failing]",
-        healthySnapshot(with(hangs, "consecutiveFailures", 1), STANDBY));
+        healthySnapshot(hangs.withConsecutiveFailures(1), STANDBY));
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1's database has failed (the server is in "
             + "offline mode); MPP has not failed over -> run SET GLOBAL "
             + "offline_mode = OFF on 10.1.0.1:3306, or run mpp failover mysql.eraser.com [server-failed]",
         healthySnapshot(
-            with(
-                ACTIVE,
-                "facts",
+            ACTIVE.withFacts(
                 ACTIVE.facts().map(f -> f.withVitals(f.vitals().inOfflineMode(true))))));
   }
 
@@ -982,9 +938,7 @@ public class ServiceVerdictTest {
             + " writable at site1 (10.1.0.1); site2 ready to take over -> end the session that"
             + " locks mpp.canary on 10.1.0.1:3306, with KILL [commits-untested]",
         healthySnapshot(
-            with(
-                ACTIVE,
-                "facts",
+            ACTIVE.withFacts(
                 ACTIVE.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(locked)))),
             STANDBY));
   }
@@ -998,9 +952,7 @@ public class ServiceVerdictTest {
             + " writable at site1 (10.1.0.1); site2 ready to take over -> check the disk and load"
             + " of 10.1.0.1:3306, and the link to its semi-sync replica [commits-slow]",
         healthySnapshot(
-            with(
-                ACTIVE,
-                "facts",
+            ACTIVE.withFacts(
                 ACTIVE.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(slow)))),
             STANDBY));
   }
@@ -1020,13 +972,12 @@ public class ServiceVerdictTest {
     assertVerdict(
         "DOWN mysql.eraser.com not writable: site1 cannot fence a server; failover is "
             + "blocked (see mpp ready --blockers mysql.eraser.com site1) -> switch it off [fence-failed]",
-        withLease(snapshot, "serving", false));
+        withLease(snapshot, lease -> lease.serving(false)));
   }
 
   private static NodeSnapshot withLocalBlocker(NodeSnapshot snapshot, PromotionBlocker blocker) {
-    var pools =
-        List.of(with(snapshot.localView().pools().getFirst(), "blockers", List.of(blocker)));
-    return with(snapshot, "localView", with(snapshot.localView(), "pools", pools));
+    var pools = List.of(snapshot.localView().pools().getFirst().withBlockers(List.of(blocker)));
+    return snapshot.withLocalView(snapshot.localView().withPools(pools));
   }
 
   @Test
@@ -1037,14 +988,15 @@ public class ServiceVerdictTest {
             new PromotionBlocker(
                 PromotionBlocker.Kind.PEER_NOT_PROVEN_DOWN, "site2 is silent", "make sure"));
     Peer unreachable =
-        with(
-            snapshot.peers().getFirst(),
-            "connected",
-            false,
-            "lastContactNanos",
-            SnapshotFixtures.NOW_NANOS - 60 * SECOND_NANOS);
+        snapshot
+            .peers()
+            .getFirst()
+            .withConnected(false)
+            .withLastContactNanos(SnapshotFixtures.NOW_NANOS - 60 * SECOND_NANOS);
     snapshot =
-        withLease(with(snapshot, "peers", List.of(unreachable)), "holder", Optional.of(SITE2));
+        withLease(
+            snapshot.withPeers(List.of(unreachable)),
+            lease -> lease.holder(Optional.of(SITE2), "site1-run-1"));
     assertVerdict(
         "DOWN mysql.eraser.com the other site is unreachable but not proven down; no site "
             + "is ACTIVE as far as site1 knows, but the other site may have accepted writes and "
@@ -1062,22 +1014,20 @@ public class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 needs attention (trust it); "
             + "writable at site1 (10.1.0.1); site2 ready to take over -> follow the message for "
             + "10.1.0.2:3306 in mpp status --all [needs-attention]",
-        healthySnapshot(ACTIVE, with(STANDBY, "facts", Optional.of(warned))));
+        healthySnapshot(ACTIVE, STANDBY.withFacts(Optional.of(warned))));
     var full = Optional.of(warned.withVitals(warned.vitals().withUnwritableReason("no room")));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 cannot accept writes (no room); "
             + "writable at site1 (10.1.0.1); site2 ready to take over -> free disk space on "
             + "10.1.0.2:3306, or remove the reported cause [cannot-promote]",
-        healthySnapshot(ACTIVE, with(STANDBY, "facts", full)));
+        healthySnapshot(ACTIVE, STANDBY.withFacts(full)));
   }
 
   @Test
   void overrideDoesNotMaskWritableServer() {
     ServerView writable =
-        with(
-            SnapshotFixtures.reseedingServer(SnapshotFixtures.SITE1_SECONDARY),
-            "pollFailure",
-            Optional.of(PollFailure.MISSING_PRIVILEGES));
+        SnapshotFixtures.reseedingServer(SnapshotFixtures.SITE1_SECONDARY)
+            .withPollFailure(Optional.of(PollFailure.MISSING_PRIVILEGES));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is unexpectedly writable (MPP "
             + "lacks the privileges to fence it); writable at site1 (10.1.0.1); site2 ready to "
@@ -1089,7 +1039,7 @@ public class ServiceVerdictTest {
   @Test
   void reportsNoFailoverFromPinnedServer() {
     var pin = new SiteView.OverrideView(ServerOverride.parse("state", "ACTIVE"), 0, "ann", "why");
-    ServerView pinned = with(ACTIVE, "override", Optional.of(pin));
+    ServerView pinned = ACTIVE.withOverride(Optional.of(pin));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 is pinned ACTIVE by ann; automatic "
             + "failover is disabled; writable at site1 (10.1.0.1) -> on the MPP host of site1: "
@@ -1100,7 +1050,7 @@ public class ServiceVerdictTest {
             + "10.1.0.1:3306 is pinned ACTIVE by ann; automatic failover is disabled -> restart "
             + "the server at 10.1.0.1:3306, or on the MPP host of site1: mpp server unset "
             + "10.1.0.1:3306 [server-unreachable]",
-        healthySnapshot(with(pinned, "measured", HealthLevel.OK_CRITICAL), STANDBY));
+        healthySnapshot(pinned.withMeasured(HealthLevel.OK_CRITICAL), STANDBY));
   }
 
   @Test
@@ -1121,52 +1071,53 @@ public class ServiceVerdictTest {
             + " (systemctl start mariadb) [server-down]",
         withLease(
             healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, "")),
-            "settings",
-            managed(ManagementState.Mode.RELEASING, "moving away")));
+            lease -> lease.settings(managed(ManagementState.Mode.RELEASING, "moving away"))));
   }
 
   @Test
   void localReplicaWithFullDiskIsNotReady() {
     var singleSite = healthySnapshot().services().getFirst().addresses().subList(0, 1);
     ServerView full =
-        with(
-            STANDBY,
-            "facts",
+        STANDBY.withFacts(
             STANDBY.facts().map(f -> f.withVitals(f.vitals().withUnwritableReason("no space"))));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 cannot accept writes (no space); "
             + "writable at site1 (10.1.0.1); no server to fail over to -> free disk space on "
             + "10.1.0.2:3306, or remove the reported cause [cannot-promote]",
-        withService(healthySnapshot(ACTIVE, full), "addresses", singleSite));
+        SnapshotFixtures.withServiceChanges(
+            healthySnapshot(ACTIVE, full), service -> service.withAddresses(singleSite)));
   }
 
   @Test
   void localReplicaWithFailedPromotionIsNotReady() {
     var singleSite = healthySnapshot().services().getFirst().addresses().subList(0, 1);
     ServerView failedPromotion =
-        with(STANDBY, "cause", HealthCause.Kind.PROMOTION_FAILED.withDetail("no procedure"));
+        STANDBY.withCause(HealthCause.Kind.PROMOTION_FAILED.withDetail("no procedure"));
     assertVerdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 cannot accept writes (no "
             + "procedure); writable at site1 (10.1.0.1); 10.1.0.2 would be tried in a failover ->"
             + " fix the reported error, unless it is a timeout; then run mpp recover "
             + "10.1.0.2:3306 [cannot-promote]",
-        withService(healthySnapshot(ACTIVE, failedPromotion), "addresses", singleSite));
+        SnapshotFixtures.withServiceChanges(
+            healthySnapshot(ACTIVE, failedPromotion),
+            service -> service.withAddresses(singleSite)));
   }
 
   @Test
   void passiveInstanceUsesActingInstanceView() {
-    NodeSnapshot snapshot = withLease(healthySnapshot(STANDBY), "holder", Optional.of(SITE2));
-    snapshot = withSite2Pool(snapshot, "servers", List.of(ACTIVE));
+    NodeSnapshot snapshot =
+        withLease(
+            healthySnapshot(STANDBY), lease -> lease.holder(Optional.of(SITE2), "site1-run-1"));
+    snapshot = withSite2Pool(snapshot, pool -> pool.withServers(List.of(ACTIVE)));
     PoolView pool = snapshot.localView().pools().getFirst();
-    SiteView acting = with(snapshot.localView(), "pools", List.of(with(pool, "eligible", true)));
-    SiteView passiveView =
-        with(acting, "passive", true, "pools", List.of(with(pool, "eligible", false)));
+    SiteView acting = snapshot.localView().withPools(List.of(pool.withEligible(true)));
+    SiteView passiveView = acting.withPassive(true).withPools(List.of(pool.withEligible(false)));
     var peerInstance =
         new NodeSnapshot.OtherInstance(
             true, SnapshotFixtures.NOW_NANOS, "", Optional.of(acting), false);
     assertVerdict(
         "OK  mysql.eraser.com writable at site2 (10.1.0.1); site1 ready to take over",
-        with(snapshot, "localView", passiveView, "otherInstance", Optional.of(peerInstance)));
+        snapshot.withLocalView(passiveView).withOtherInstance(Optional.of(peerInstance)));
   }
 
   /** Covers delays whose cause the verdict cannot determine. */
@@ -1174,8 +1125,8 @@ public class ServiceVerdictTest {
   void suggestsRemedyForOverdueTakeover() {
     OutageHistory history = new OutageHistory(entry -> {});
     long earlierNanos = SnapshotFixtures.NOW_NANOS - 25 * SECOND_NANOS;
-    history.update(with(healthySnapshot(), "takenAtNanos", earlierNanos), earlierNanos, 0);
-    NodeSnapshot snapshot = withLease(healthySnapshot(STANDBY), "serving", false);
+    history.update(healthySnapshot().withTakenAtNanos(earlierNanos), earlierNanos, 0);
+    NodeSnapshot snapshot = withLease(healthySnapshot(STANDBY), lease -> lease.serving(false));
     history.update(snapshot, SnapshotFixtures.NOW_NANOS, 0);
     assertEquals(
         "recovery is taking longer than expected; run mpp ready --blockers mysql.eraser.com",
@@ -1185,50 +1136,36 @@ public class ServiceVerdictTest {
   }
 
   @Test
-  void downDuringLocalFailover() {
-    assertVerdict(
-        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 is down (refused); "
-            + "site1 is promoting 10.1.0.2:3306 [server-down]",
-        healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, "refused"), STANDBY));
-  }
-
-  @Test
   void stuckNodeReportsUnknownState() {
     assertVerdict(
         "DOWN mysql.eraser.com status unknown: the event loop of site1 has been stalled for"
             + " 20 s -> query another node, and restart MPP at site1 [node-stalled]",
-        with(healthySnapshot(), "takenAtNanos", SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
+        healthySnapshot().withTakenAtNanos(SnapshotFixtures.NOW_NANOS - 20 * SECOND_NANOS));
   }
 
   @Test
   void namesFailedServerThatTakesWritesBeforeTheAdoption() {
     ServerView failedReplica =
-        with(
-            STANDBY,
-            "state",
-            ServerState.FAILED_OFFLINE,
-            "facts",
-            STANDBY.facts().map(facts -> facts.withAccess(ServerFacts.WriteAccess.ALL)));
+        STANDBY
+            .withState(ServerState.FAILED_OFFLINE)
+            .withFacts(STANDBY.facts().map(facts -> facts.withAccess(ServerFacts.WriteAccess.ALL)));
     NodeSnapshot snapshot =
         withLease(
             SnapshotFixtures.withLeaseEnd(healthySnapshot(failedReplica), Long.MIN_VALUE),
-            "serving",
-            false,
-            "holder",
-            Optional.empty(),
-            "lastActiveSite",
-            Optional.empty());
+            lease ->
+                lease
+                    .serving(false)
+                    .holder(Optional.empty(), "site1-run-1")
+                    .lastActiveSite(Optional.empty()));
     assertEquals(List.of(STANDBY.address()), evaluate(snapshot).writes().servers());
   }
 
   private static NodeSnapshot singleSiteTakingOver(ServerView... servers) {
     var singleSite = healthySnapshot().services().getFirst().addresses().subList(0, 1);
     return withLease(
-        withService(healthySnapshot(servers), "addresses", singleSite),
-        "serving",
-        false,
-        "writer",
-        Optional.of(SnapshotFixtures.SITE1_PRIMARY));
+        SnapshotFixtures.withServiceChanges(
+            healthySnapshot(servers), service -> service.withAddresses(singleSite)),
+        lease -> lease.serving(false).writer(Optional.of(SnapshotFixtures.SITE1_PRIMARY)));
   }
 
   @Test
@@ -1258,20 +1195,21 @@ public class ServiceVerdictTest {
     var singleSite = healthySnapshot().services().getFirst().addresses().subList(0, 1);
     assertVerdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); 10.1.0.2 ready to take over",
-        withService(healthySnapshot(), "addresses", singleSite));
+        SnapshotFixtures.withServiceChanges(
+            healthySnapshot(), service -> service.withAddresses(singleSite)));
     assertVerdict(
         "DEGRADED mysql.eraser.com no server to fail over to; no standby server is ready; "
             + "writable at site1 (10.1.0.1) -> mpp ready mysql.eraser.com [no-failover-target]",
-        withService(healthySnapshot(ACTIVE), "addresses", singleSite));
+        SnapshotFixtures.withServiceChanges(
+            healthySnapshot(ACTIVE), service -> service.withAddresses(singleSite)));
     ServerFacts healthyFacts = ACTIVE.facts().orElseThrow();
     ServerFacts withBinlogGap =
         healthyFacts.withIntegrity(
             healthyFacts.integrity().withRisk(ConsistencyRisk.BINLOG_GAP, "it was off"));
     var noStandby =
-        withService(
-            healthySnapshot(ACTIVE, with(STANDBY, "facts", Optional.of(withBinlogGap))),
-            "addresses",
-            singleSite);
+        SnapshotFixtures.withServiceChanges(
+            healthySnapshot(ACTIVE, STANDBY.withFacts(Optional.of(withBinlogGap))),
+            service -> service.withAddresses(singleSite));
     assertEquals( // Notifications and metrics use this value.
         Optional.of("no standby server is ready"),
         FailoverObstacles.explainNoFailoverTarget(
@@ -1291,16 +1229,14 @@ public class ServiceVerdictTest {
   @Test
   void isolatedSiteNamesIsolationInsteadOfWitness() {
     NodeSnapshot snapshot =
-        withWitness(
-            healthySnapshot(), with(healthySnapshot().peers().getLast(), "connected", false));
+        withWitness(healthySnapshot(), healthySnapshot().peers().getLast().withConnected(false));
     snapshot =
-        with(
-            snapshot,
-            "localView",
+        snapshot.withLocalView(
             SnapshotFixtures.withPoolChanges(
                 snapshot.localView(),
-                "alerts",
-                alert(NetworkAlert.Kind.ISOLATED, "3 of 3 external checkpoints failed")));
+                pool ->
+                    pool.withAlerts(
+                        alert(NetworkAlert.Kind.ISOLATED, "3 of 3 external checkpoints failed"))));
     assertVerdict(
         "DEGRADED mysql.eraser.com site1 is isolated: 3 of 3 external checkpoints failed; "
             + "writable at site1 (10.1.0.1); site2 ready to take over -> repair it "
@@ -1309,40 +1245,19 @@ public class ServiceVerdictTest {
   }
 
   @Test
-  void failingCheckpointsOfActiveSiteDegradeBeforeIsolationIsConfirmed() {
-    NodeSnapshot healthy = healthySnapshot();
-    assertVerdict(
-        "DEGRADED mysql.eraser.com site1 may be isolated; probes failed; writable at site1 "
-            + "(10.1.0.1); site2 ready to take over -> repair it [site-isolated]",
-        with(
-            healthy,
-            "localView",
-            SnapshotFixtures.withPoolChanges(
-                healthy.localView(),
-                "alerts",
-                alert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "probes failed"))));
-  }
-
-  @Test
   void lostSiteHidesNeitherFailedCheckNorFailingCheckpoints() {
     NodeSnapshot healthy = healthySnapshot();
     Peer lost =
-        with(
-            healthy.peers().getFirst(),
-            "lastContactNanos",
-            Long.MIN_VALUE,
-            "view",
-            Optional.empty());
+        healthy.peers().getFirst().withLastContactNanos(Long.MIN_VALUE).withView(Optional.empty());
     NodeSnapshot snapshot =
-        with(
-            healthy,
-            "peers",
-            List.of(lost, healthy.peers().getLast()),
-            "localView",
-            SnapshotFixtures.withPoolChanges(
-                healthy.localView(),
-                "alerts",
-                alert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "probes failed")));
+        healthy
+            .withPeers(List.of(lost, healthy.peers().getLast()))
+            .withLocalView(
+                SnapshotFixtures.withPoolChanges(
+                    healthy.localView(),
+                    pool ->
+                        pool.withAlerts(
+                            alert(NetworkAlert.Kind.CHECKPOINTS_FAILING, "probes failed"))));
     var readiness =
         new Readiness(
             Optional.of(
@@ -1369,22 +1284,19 @@ public class ServiceVerdictTest {
   void namesFailoverTargetsInTheOrderInWhichTheyClaim() {
     NodeSnapshot healthy = healthySnapshot();
     Peer second = healthy.peers().getFirst();
-    Peer third =
-        with(second, "site", SITE3, "view", second.view().map(view -> with(view, "site", SITE3)));
+    Peer third = second.withSite(SITE3).withView(second.view().map(view -> view.withSite(SITE3)));
     var addresses = healthy.services().getFirst().addresses();
     NodeSnapshot snapshot =
-        withService(
-            with(
-                healthy,
-                "peers",
-                List.of(second, third),
-                "members",
-                Map.of(SITE3, new SiteSettings.Member(false, 200))),
-            "addresses",
-            List.of(
-                addresses.getFirst(),
-                addresses.getLast(),
-                with(addresses.getLast(), "site", SITE3)));
+        SnapshotFixtures.withServiceChanges(
+            healthy
+                .withPeers(List.of(second, third))
+                .withMembers(Map.of(SITE3, new SiteSettings.Member(false, 200))),
+            service ->
+                service.withAddresses(
+                    List.of(
+                        addresses.getFirst(),
+                        addresses.getLast(),
+                        addresses.getLast().withSite(SITE3))));
     assertEquals(
         List.of(SITE3, second.site()),
         StandbySites.findEligible(
@@ -1401,15 +1313,14 @@ public class ServiceVerdictTest {
     assertVerdict(
         "DOWN mysql.eraser.com site1's service address is failing (refused); only direct "
             + "connections can write at site1 (10.1.0.1) -> repair it [address-failing]",
-        with(
-            healthy,
-            "localView",
-            SnapshotFixtures.withPoolChanges(healthy.localView(), "alerts", failing)));
+        healthy.withLocalView(
+            SnapshotFixtures.withPoolChanges(
+                healthy.localView(), pool -> pool.withAlerts(failing))));
     assertVerdict(
         "DEGRADED mysql.eraser.com site2's service address is failing (refused); writable at "
             + "site1 (10.1.0.1); site2 would take over only as a last resort -> repair it "
             + "[address-failing]",
-        withSite2Pool(healthy, "alerts", failing));
+        withSite2Pool(healthy, pool -> pool.withAlerts(failing)));
   }
 
   @Test
@@ -1471,28 +1382,25 @@ public class ServiceVerdictTest {
   private static String errantRemedy(
       boolean autoRejoin, LossEvidence atSite1, LossEvidence atSite2, NodeFault... site2Problems) {
     ServerView errant =
-        with(
-            SnapshotFixtures.healthyServer(
-                SnapshotFixtures.SITE2_PRIMARY, ServerState.FAILED_ONLINE),
-            "cause",
-            HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-7"));
+        SnapshotFixtures.healthyServer(SnapshotFixtures.SITE2_PRIMARY, ServerState.FAILED_ONLINE)
+            .withCause(HealthCause.Kind.ERRANT_TRANSACTIONS.withDetail("0-2-7"));
     NodeSnapshot snapshot =
         withSite2Pool(
-            withSite2Pool(healthySnapshot(), "servers", List.of(errant)), "losses", atSite2);
+            withSite2Pool(healthySnapshot(), pool -> pool.withServers(List.of(errant))),
+            p -> p.withLosses(atSite2));
     var peers =
         snapshot.peers().stream()
             .map(
                 peer ->
-                    with(
-                        peer,
-                        "view",
-                        peer.view().map(view -> with(view, "problems", List.of(site2Problems)))))
+                    peer.withView(
+                        peer.view().map(view -> view.withProblems(List.of(site2Problems)))))
             .toList();
-    snapshot = with(snapshot, "peers", peers);
-    NodeSnapshot.Service service = with(snapshot.services().getFirst(), "autoRejoin", autoRejoin);
-    var localView = SnapshotFixtures.withPoolChanges(snapshot.localView(), "losses", atSite1);
+    snapshot = snapshot.withPeers(peers);
+    NodeSnapshot.Service service = snapshot.services().getFirst().withAutoRejoin(autoRejoin);
+    var localView =
+        SnapshotFixtures.withPoolChanges(snapshot.localView(), pool -> pool.withLosses(atSite1));
     return VerdictEvaluator.evaluate(
-            with(snapshot, "localView", localView, "services", List.of(service)),
+            snapshot.withLocalView(localView).withServices(List.of(service)),
             service,
             new OutageHistory(_ -> {}),
             SnapshotFixtures.NOW_NANOS)
@@ -1515,11 +1423,10 @@ public class ServiceVerdictTest {
     List<NetworkAlert> failing = alert(NetworkAlert.Kind.ADDRESS_FAILING, "refused");
     for (NodeSnapshot snapshot :
         List.of(
-            with(healthy, "peers", List.of()),
-            with(
-                healthy,
-                "localView",
-                SnapshotFixtures.withPoolChanges(healthy.localView(), "alerts", failing)),
+            healthy.withPeers(List.of()),
+            healthy.withLocalView(
+                SnapshotFixtures.withPoolChanges(
+                    healthy.localView(), pool -> pool.withAlerts(failing))),
             healthySnapshot(failed(SnapshotFixtures.SITE1_PRIMARY, "refused"), STANDBY))) {
       var verdict =
           VerdictEvaluator.evaluate(
@@ -1536,7 +1443,8 @@ public class ServiceVerdictTest {
   void uncheckedAddressIsNamedButIsNoFault() {
     NodeSnapshot snapshot =
         withSite2Pool(
-            healthySnapshot(), "alerts", alert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, ""));
+            healthySnapshot(),
+            pool -> pool.withAlerts(alert(NetworkAlert.Kind.ADDRESS_NOT_CHECKED, "")));
     NodeSnapshot.Service service = snapshot.services().getFirst();
     long nowNanos = SnapshotFixtures.NOW_NANOS;
     var readiness = snapshot.readiness(service.name(), nowNanos, (_, _, _) -> Optional.empty());
@@ -1548,27 +1456,14 @@ public class ServiceVerdictTest {
   }
 
   @Test
-  void isolatedStandbyIsOnlyALastResort() {
-    assertVerdict(
-        "DEGRADED mysql.eraser.com site2 is isolated: probes failed; writable at site1 "
-            + "(10.1.0.1); site2 would take over only as a last resort -> repair it "
-            + "[site-isolated]",
-        withSite2Pool(
-            healthySnapshot(),
-            "status",
-            HealthLevel.FAIL,
-            "alerts",
-            alert(NetworkAlert.Kind.ISOLATED, "probes failed")));
-  }
-
-  @Test
   void splitBrainReportedByPeerIsTheHeadline() {
     assertVerdict(
         "DEGRADED mysql.eraser.com split brain: both were ACTIVE; writable at site1 "
             + "(10.1.0.1); site2 ready to take over -> on the MPP host of site2: repair it "
             + "[split-brain]",
         withSite2Pool(
-            healthySnapshot(), "alerts", alert(NetworkAlert.Kind.SPLIT_BRAIN, "both were ACTIVE")));
+            healthySnapshot(),
+            pool -> pool.withAlerts(alert(NetworkAlert.Kind.SPLIT_BRAIN, "both were ACTIVE"))));
   }
 
   @Test

@@ -1,6 +1,5 @@
 package dev.mpp.view.status;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -33,12 +32,12 @@ final class StartingNodeTest {
             .map(p -> new Peer(p.site(), p.witness(), false, Long.MIN_VALUE, -1, Optional.empty()))
             .toList();
     var startedAtNanos = OptionalLong.of(NOW_NANOS - uptimeSeconds * SECOND);
-    NodeSnapshot snapshot = with(healthy, "peers", peers, "startedAtNanos", startedAtNanos);
+    NodeSnapshot snapshot = healthy.withPeers(peers).withStartedAtNanos(startedAtNanos);
     var service =
-        with(healthy.services().getFirst(), "leaseEndNanos", Long.MIN_VALUE, "holdsLease", false);
+        healthy.services().getFirst().withLeaseEndNanos(Long.MIN_VALUE).withHoldsLease(false);
     return storeLoaded
         ? snapshot
-        : with(snapshot, "leaseStoreFreshAtNanos", Long.MIN_VALUE, "services", List.of(service));
+        : snapshot.withLeaseStoreFreshAtNanos(Long.MIN_VALUE).withServices(List.of(service));
   }
 
   private ServiceVerdict evaluate(NodeSnapshot snapshot) {

@@ -1,6 +1,5 @@
 package dev.mpp.cli.client;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertStartsWith;
 import static dev.mpp.cli.CliRunner.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -183,7 +182,7 @@ final class OperatorCommandsTest extends CliTestBase {
             .summary("")
             .addresses(List.of())
             .build();
-    return with(snapshot, "services", List.of(service, shop));
+    return snapshot.withServices(List.of(service, shop));
   }
 
   @Test

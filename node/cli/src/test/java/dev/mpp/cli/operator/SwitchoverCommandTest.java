@@ -1,6 +1,5 @@
 package dev.mpp.cli.operator;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.cli.CliRunner.mpp;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -53,40 +52,34 @@ final class SwitchoverCommandTest extends CliTestBase {
   private static NodeSnapshot snapshot(
       LeaseEntry entry, SwitchoverPhase phase, long acknowledgedEpoch) {
     NodeSnapshot base =
-        SnapshotFixtures.withServiceChanges(SnapshotFixtures.standard(), "entry", entry);
+        SnapshotFixtures.withServiceChanges(
+            SnapshotFixtures.standard(), service -> service.withEntry(entry));
     ServerState state = entry.isHeldBySite(SITE2) ? ServerState.ACTIVE : ServerState.STANDBY;
     var servers = List.of(SnapshotFixtures.healthyServer(SnapshotFixtures.SITE2_PRIMARY, state));
     var peers =
         base.peers().stream()
             .map(
                 p ->
-                    with(
-                        p,
-                        "view",
-                        p.view().map(w -> SnapshotFixtures.withPoolChanges(w, "servers", servers))))
+                    p.withView(
+                        p.view()
+                            .map(
+                                w ->
+                                    SnapshotFixtures.withPoolChanges(
+                                        w, pool -> pool.withServers(servers)))))
             .map(
                 p ->
-                    with(
-                        p,
-                        "view",
+                    p.withView(
                         p.view().map(w -> withPhase(w, SwitchoverPhase.NONE, acknowledgedEpoch))))
             .toList();
-    return with(
-        base,
-        "takenAtNanos",
-        SnapshotFixtures.NOW_NANOS,
-        "localView",
-        withPhase(base.localView(), phase, acknowledgedEpoch),
-        "peers",
-        peers);
+    return base.withTakenAtNanos(SnapshotFixtures.NOW_NANOS)
+        .withLocalView(withPhase(base.localView(), phase, acknowledgedEpoch))
+        .withPeers(peers);
   }
 
   private static SiteView withPhase(SiteView view, SwitchoverPhase phase, long acknowledgedEpoch) {
     var roles = List.of(new SiteView.RoleView(SnapshotFixtures.SERVICE, acknowledgedEpoch));
-    return with(
-        SnapshotFixtures.withPoolChanges(view, "phase", phase),
-        "roles",
-        acknowledgedEpoch == 0 ? List.of() : roles);
+    return SnapshotFixtures.withPoolChanges(view, pool -> pool.withPhase(phase))
+        .withRoles(acknowledgedEpoch == 0 ? List.of() : roles);
   }
 
   private static LeaseEntry entry(
@@ -102,8 +95,7 @@ final class SwitchoverCommandTest extends CliTestBase {
         .lastActiveSite(Optional.of(holder))
         .inSyncSequence(1)
         .promotingSite(Optional.empty())
-        .settings(
-            with(OperatorSettings.NONE, "switchover", switchover, "lastSwitchover", lastOutcome))
+        .settings(OperatorSettings.NONE.withSwitchover(switchover).withLastSwitchover(lastOutcome))
         .build();
   }
 
@@ -237,10 +229,11 @@ final class SwitchoverCommandTest extends CliTestBase {
               snapshot(entry(SITE1, 7, Optional.empty(), failed), SwitchoverPhase.NONE, 0);
           SiteView fencing =
               SnapshotFixtures.withPoolChanges(
-                  cancelled.localView(), "failoverPhase", Optional.of(FailoverPhase.FENCE));
+                  cancelled.localView(),
+                  pool -> pool.withFailoverPhase(Optional.of(FailoverPhase.FENCE)));
           for (NodeSnapshot next :
               List.of(
-                  with(cancelled, "localView", fencing),
+                  cancelled.withLocalView(fencing),
                   snapshot(entry(SITE2, 8, Optional.empty(), failed), SwitchoverPhase.NONE, 0))) {
             control.watchers.forEach(w -> w.onSnapshot(next));
           }
@@ -257,9 +250,7 @@ final class SwitchoverCommandTest extends CliTestBase {
     control.snapshot =
         SnapshotFixtures.snapshot(
             List.of(
-                with(
-                    active,
-                    "facts",
+                active.withFacts(
                     active.facts().map(f -> f.withVitals(f.vitals().withCommitProbe(stalled))))),
             true);
     mpp("switchover --to site2 --ignore-unreachable --force --reason x")
@@ -300,10 +291,8 @@ final class SwitchoverCommandTest extends CliTestBase {
         List.of(
             SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, first),
             SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_SECONDARY, second));
-    return with(
-        SnapshotFixtures.snapshot(servers, true),
-        "takenAtNanos",
-        SnapshotFixtures.NOW_NANOS + offsetNanos);
+    return SnapshotFixtures.snapshot(servers, true)
+        .withTakenAtNanos(SnapshotFixtures.NOW_NANOS + offsetNanos);
   }
 
   @Test
@@ -397,7 +386,7 @@ final class SwitchoverCommandTest extends CliTestBase {
     var drained = Map.of(SITE1, new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", ""));
     NodeSnapshot activeAtSite1 =
         snapshot(entry(SITE1, 7, Optional.empty(), Optional.empty()), SwitchoverPhase.NONE, 0);
-    control.snapshot = with(activeAtSite1, "siteRestrictions", drained);
+    control.snapshot = activeAtSite1.withSiteRestrictions(drained);
     assertContains(
         mpp("--timeout 2 site drain site1 --reason x").combinedOutput(), "has not moved yet");
     control.nextResults = FakeNodeControl.done("site1 is drained already");
@@ -406,7 +395,7 @@ final class SwitchoverCommandTest extends CliTestBase {
         () -> {
           Awaitility.await("the command watches its request")
               .until(() -> !control.submittedEvents.isEmpty() && !control.watchers.isEmpty());
-          control.snapshot = with(completedSnapshot("m1", 8), "siteRestrictions", drained);
+          control.snapshot = completedSnapshot("m1", 8).withSiteRestrictions(drained);
           control.watchers.forEach(w -> w.onSnapshot(control.snapshot));
         });
     mpp("site drain site1 --reason x").assertExit(0).assertOutContains("has moved to site2");
@@ -436,7 +425,7 @@ final class SwitchoverCommandTest extends CliTestBase {
     control.nextResults = FakeNodeControl.started("site2 can be promoted again");
     var drain = new SiteMaintenance(SiteMaintenance.Mode.DRAIN, "ann", "");
     NodeSnapshot activeAtSite1 = control.snapshot;
-    control.snapshot = with(activeAtSite1, "siteRestrictions", Map.of(SITE2, drain));
+    control.snapshot = activeAtSite1.withSiteRestrictions(Map.of(SITE2, drain));
     mpp("site return site2 --dry-run").assertExit(0).assertNeverPrints("switch over");
 
     control.siteFailbackDelay = Optional.of(Duration.ofSeconds(60));
@@ -444,13 +433,13 @@ final class SwitchoverCommandTest extends CliTestBase {
     var members =
         Map.of(
             SITE1, new SiteSettings.Member(false, 90), SITE2, new SiteSettings.Member(false, 100));
-    control.snapshot = with(control.snapshot, "members", members);
+    control.snapshot = control.snapshot.withMembers(members);
     mpp("site return site2 --dry-run")
         .assertOutContains(
             "will switch over to site2, with a brief write pause, once site2 has been ready for 60 s");
 
     control.siteFailbackDelay = Optional.empty();
-    control.snapshot = with(activeAtSite1, "siteRestrictions", Map.of(SITE1, drain, SITE2, drain));
+    control.snapshot = activeAtSite1.withSiteRestrictions(Map.of(SITE1, drain, SITE2, drain));
     mpp("site return site2 --dry-run").assertOutContains("will switch over to site2");
   }
 
@@ -480,10 +469,7 @@ final class SwitchoverCommandTest extends CliTestBase {
     control.nextResults = FakeNodeControl.done("it is so already");
     mpp(command + " --reason x").assertExit(0);
     control.snapshot =
-        with(
-            control.snapshot,
-            "leaseStoreFreshAtNanos",
-            SnapshotFixtures.NOW_NANOS - 60_000_000_000L);
+        control.snapshot.withLeaseStoreFreshAtNanos(SnapshotFixtures.NOW_NANOS - 60_000_000_000L);
     mpp(command + " --reason x").assertExit(1).assertErrContains("try another node");
   }
 
@@ -492,10 +478,8 @@ final class SwitchoverCommandTest extends CliTestBase {
     control.nextResults = FakeNodeControl.started("ordering site1");
     mpp("site drain site1 --dry-run").assertOutContains("will switch over to site2");
     control.snapshot =
-        with(
-            control.snapshot,
-            "peers",
-            control.snapshot.peers().stream().map(p -> with(p, "connected", false)).toList());
+        control.snapshot.withPeers(
+            control.snapshot.peers().stream().map(p -> p.withConnected(false)).toList());
     mpp("site drain site1 --dry-run")
         .assertOutContains("stays at site1 until another site is eligible");
   }
@@ -529,7 +513,7 @@ final class SwitchoverCommandTest extends CliTestBase {
   void expiredHolderIsNotReportedAsActive() {
     mpp("switchover --to site1 --reason x").assertExit(0).assertOutContains("ACTIVE already");
     control.snapshot =
-        with(control.snapshot, "takenAtNanos", SnapshotFixtures.NOW_NANOS + 60_000_000_000L);
+        control.snapshot.withTakenAtNanos(SnapshotFixtures.NOW_NANOS + 60_000_000_000L);
     mpp("switchover --to site1 --reason x").assertExit(1);
   }
 

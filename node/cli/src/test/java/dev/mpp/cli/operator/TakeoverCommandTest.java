@@ -1,6 +1,5 @@
 package dev.mpp.cli.operator;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.collapseWhitespace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -118,7 +117,7 @@ final class TakeoverCommandTest extends CliTestBase {
   @Test
   void refusesWithRemedyWithoutQuorum() {
 
-    control.snapshot = with(control.snapshot, "leaseStoreFreshAtNanos", Long.MIN_VALUE);
+    control.snapshot = control.snapshot.withLeaseStoreFreshAtNanos(Long.MIN_VALUE);
     CliResult result = takeover(SERVICE + "\n").assertExit(1);
     String output = collapseWhitespace(result.combinedOutput());
     assertContains(output, "has no quorum", "permanent-quorum-loss.md");

@@ -1,6 +1,5 @@
 package dev.mpp.cli.show;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertNotContains;
 import static dev.mpp.TextAssertions.collapseWhitespace;
@@ -15,6 +14,7 @@ import dev.mpp.core.check.CheckId;
 import dev.mpp.core.check.Finding;
 import dev.mpp.core.lease.LeaseStoreHealth;
 import dev.mpp.core.lease.ManagementState;
+import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.ApplyBacklog;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.NodeFault;
@@ -64,7 +64,7 @@ final class ReadyCommandTest extends CliTestBase {
           @Override
           public void flush() {
             if (toString().contains("Type the name")) {
-              control.snapshot = with(control.snapshot, "peers", List.of());
+              control.snapshot = control.snapshot.withPeers(List.of());
             }
           }
         };
@@ -179,7 +179,7 @@ final class ReadyCommandTest extends CliTestBase {
         SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_SECONDARY, ServerState.STANDBY);
     control.snapshot =
         OperatorQueriesTest.fullyConnected(
-            SnapshotFixtures.snapshot(List.of(active, with(standby, "backlog", backlog)), true));
+            SnapshotFixtures.snapshot(List.of(active, standby.withBacklog(backlog)), true));
   }
 
   @Test
@@ -205,7 +205,7 @@ final class ReadyCommandTest extends CliTestBase {
     var pair =
         new LeaseStoreHealth("", "pair: site2 up", 0, 1, "", LeaseStoreHealth.Participation.PAIR);
     control.snapshot =
-        with(snapshot, "peers", snapshot.peers().subList(0, 1), "leaseStoreHealth", pair);
+        snapshot.withPeers(snapshot.peers().subList(0, 1)).withLeaseStoreHealth(pair);
     CliResult result = mpp("ready");
     result.unwrapped().assertOutContains("if site1 is unreachable, it must first be proven down");
     result.assertOutContains("site2     would take over");
@@ -227,7 +227,7 @@ final class ReadyCommandTest extends CliTestBase {
             new SiteId("site1"), new SiteSettings.Member(false, 100, Optional.of("west")),
             new SiteId("site2"), new SiteSettings.Member(false, 90, Optional.of("east")),
             new SiteId("site3"), new SiteSettings.Member(true, 0, Optional.of("west")));
-    control.snapshot = with(control.snapshot, "members", members);
+    control.snapshot = control.snapshot.withMembers(members);
 
     mpp("ready").unwrapped().assertOutContains("if region west were lost, only 1 of 3 nodes");
     mpp("ready --region-lost west").assertExit(1).assertOutContains("If region west were lost now");
@@ -298,21 +298,23 @@ final class ReadyCommandTest extends CliTestBase {
     mpp("switchover --to site2 --dry-run").assertExit(1);
   }
 
-  private void setOperatorSetting(String name, Object value) {
-    var entry = control.snapshot.services().getFirst().entry();
+  private void changeOperatorSettings(UnaryOperator<OperatorSettings> change) {
     control.snapshot =
-        SnapshotFixtures.withServiceChanges(
-            control.snapshot,
-            "entry",
-            with(entry, "settings", with(entry.settings(), name, Optional.of(value))));
+        SnapshotFixtures.mapLeases(
+            control.snapshot, entry -> entry.withSettings(change.apply(entry.settings())));
   }
 
   @Test
   void observedServiceIsNeitherOkNorReady() {
-    setOperatorSetting(
-        "management",
-        new ManagementState(
-            ManagementState.Mode.OBSERVED, Optional.of(new SiteId("site1")), "ann", "trial"));
+    changeOperatorSettings(
+        before ->
+            before.withManagement(
+                Optional.of(
+                    new ManagementState(
+                        ManagementState.Mode.OBSERVED,
+                        Optional.of(new SiteId("site1")),
+                        "ann",
+                        "trial"))));
     mpp("status --short").assertExit(1).assertOutContains("OBSERVING " + SERVICE);
     mpp("ready")
         .assertExit(1)
@@ -325,10 +327,8 @@ final class ReadyCommandTest extends CliTestBase {
   void notReadyWhileActiveServerIsPinned() {
     var pin = new SiteView.OverrideView(ServerOverride.parse("state", "ACTIVE"), 0, "ann", "");
     var pinned =
-        with(
-            SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE),
-            "override",
-            Optional.of(pin));
+        SnapshotFixtures.healthyServer(SnapshotFixtures.SITE1_PRIMARY, ServerState.ACTIVE)
+            .withOverride(Optional.of(pin));
     control.snapshot =
         OperatorQueriesTest.fullyConnected(SnapshotFixtures.snapshot(List.of(pinned), true));
     mpp("ready").assertExit(1).unwrapped().assertOutContains("NOT READY", "is pinned ACTIVE");
@@ -340,10 +340,7 @@ final class ReadyCommandTest extends CliTestBase {
         new NodeFault(
             FaultCode.CERTIFICATE_EXPIRING, "has an expired certificate", Optional.empty());
     control.snapshot =
-        with(
-            control.snapshot,
-            "localView",
-            with(control.snapshot.localView(), "problems", List.of(problem)));
+        control.snapshot.withLocalView(control.snapshot.localView().withProblems(List.of(problem)));
     mpp("ready").assertExit(4).unwrapped().assertOutContains("has an expired certificate");
   }
 }

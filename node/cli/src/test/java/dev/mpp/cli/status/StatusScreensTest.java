@@ -1,6 +1,5 @@
 package dev.mpp.cli.status;
 
-import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -51,29 +50,20 @@ final class StatusScreensTest extends CliTestBase {
             true,
             "ready to take over with 10.2.0.1:3306");
     SiteView witness =
-        with(
-            second,
-            "site",
-            new SiteId("site3"),
-            "witness",
-            true,
-            "checkpoints",
-            List.of(),
-            "pools",
-            List.of());
-    var link = with(second.links().getFirst(), "up", true); // to the witness
+        second
+            .withSite(new SiteId("site3"))
+            .withWitness(true)
+            .withCheckpoints(List.of())
+            .withPools(List.of());
+    var link = second.links().getFirst().withUp(true); // to the witness
     List<Peer> peers =
         List.of(
-            connectedPeer(with(withoutFailingCheckpoint(second), "links", List.of(link))),
+            connectedPeer(withoutFailingCheckpoint(second).withLinks(List.of(link))),
             connectedPeer(witness));
-    return with(
-        snapshot,
-        "localView",
-        withoutFailingCheckpoint(snapshot.localView()),
-        "peers",
-        peers,
-        "insecure",
-        false);
+    return snapshot
+        .withLocalView(withoutFailingCheckpoint(snapshot.localView()))
+        .withPeers(peers)
+        .withInsecure(false);
   }
 
   private static Peer connectedPeer(SiteView view) {
@@ -87,7 +77,7 @@ final class StatusScreensTest extends CliTestBase {
   }
 
   private static SiteView withoutFailingCheckpoint(SiteView view) {
-    return with(view, "checkpoints", view.checkpoints().subList(0, 1), "links", List.of());
+    return view.withCheckpoints(view.checkpoints().subList(0, 1)).withLinks(List.of());
   }
 
   private CliResult status(NodeSnapshot snapshot, Object... options) {
@@ -160,9 +150,9 @@ final class StatusScreensTest extends CliTestBase {
                   .services()
                   .getFirst()
               : first;
-      ten.add(with(template, "name", new ServiceName("s" + i + ".eraser.com"), "summary", ""));
+      ten.add(template.withName(new ServiceName("s" + i + ".eraser.com")).withSummary(""));
     }
-    CliResult result = status(with(snapshot, "services", ten));
+    CliResult result = status(snapshot.withServices(ten));
     assertTrue(result.out().lines().allMatch(line -> line.length() <= 80), result.out());
     assertEquals(2, result.exitCode(), result.out());
     assertTrue(result.out().startsWith("DOWN s7.eraser.com "), result.out());

@@ -1,6 +1,5 @@
 package dev.mpp.node.admin;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -27,7 +26,7 @@ class DonorRankingTest {
     ServerView acking = standby("acking", true);
     ServerView remote = standby("remote", false);
     ServerView local = standby("local", false);
-    ServerView failed = with(standby("failed", false), "state", ServerState.FAILED_ONLINE);
+    ServerView failed = standby("failed", false).withState(ServerState.FAILED_ONLINE);
     assertEquals(
         List.of(local.address(), remote.address(), acking.address()),
         DonorRanking.rankStandbys(
@@ -76,15 +75,10 @@ class DonorRankingTest {
             .lagSeconds(OptionalLong.of(0))
             .received(facts.executed())
             .build();
-    return with(
-        view,
-        "facts",
+    return view.withFacts(
         Optional.of(
-            with(
-                facts,
-                "replication",
-                Optional.of(replication),
-                "semiSync",
-                with(facts.semiSync(), "acknowledging", acknowledging))));
+            facts
+                .withReplication(Optional.of(replication))
+                .withSemiSync(facts.semiSync().withAcknowledging(acknowledging))));
   }
 }

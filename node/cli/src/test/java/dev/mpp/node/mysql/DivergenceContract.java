@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql;
 
-import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -258,13 +257,13 @@ abstract class DivergenceContract extends RealServerPairTestBase {
                 f ->
                     f.withIntegrity(
                         f.integrity().withRisk(ConsistencyRisk.SKIPPED_CHANGES, "a filter")));
-    var atRisk = with(held, "override", Optional.empty(), "facts", filtered);
+    var atRisk = held.withOverride(Optional.empty()).withFacts(filtered);
     control.snapshot = SnapshotFixtures.snapshot(List.of(atRisk), false);
     mpp.run(reseedArgs)
         .assertExit(1)
         .assertErrContains("did not apply every replicated transaction unchanged (a filter)");
     var unpolled =
-        with(held, "override", Optional.empty(), "pollFailure", Optional.of(PollFailure.TLS));
+        held.withOverride(Optional.empty()).withPollFailure(Optional.of(PollFailure.TLS));
     control.snapshot = SnapshotFixtures.snapshot(List.of(unpolled), false);
     mpp.run(reseedArgs).assertExit(1).assertErrContains("cannot currently be polled by MPP");
     control.snapshot =
@@ -360,7 +359,8 @@ abstract class DivergenceContract extends RealServerPairTestBase {
         MppCliFixture.appendArgs(startFakeNode(control), "rejoin", first.name(), "--wait", seconds);
     var name = new ServiceName("mysql.eraser.test");
     control.snapshot =
-        SnapshotFixtures.withServiceChanges(snapshotChange.apply(control.snapshot), "name", name);
+        SnapshotFixtures.withServiceChanges(
+            snapshotChange.apply(control.snapshot), service -> service.withName(name));
     return mpp.run(rejoin);
   }
 
@@ -813,18 +813,16 @@ abstract class DivergenceContract extends RealServerPairTestBase {
     ServerOverride zeroWeight = ServerOverride.parse("weight", "0");
     var held = SnapshotFixtures.reseedingServer(first.address());
     var spare =
-        with(
-            held,
-            "override",
+        held.withOverride(
             held.override()
                 .map(
                     o ->
-                        with(
-                            o,
-                            "settings",
+                        new dev.mpp.core.model.SiteView.OverrideView(
                             o.settings().mergedWith(zeroWeight),
-                            "untilWallMillis",
-                            held.lastWallMillis() + 60_000)));
+                            held.lastWallMillis() + 60_000,
+                            o.requestedBy(),
+                            o.reason(),
+                            o.holdPurpose())));
     control.snapshot = SnapshotFixtures.snapshot(List.of(spare), false);
     // MariaDB's tools open their own sessions, whose packet limit may be lower than the server's.
     first.execute("SET GLOBAL max_allowed_packet = 67108864");

@@ -1,7 +1,5 @@
 package dev.mpp.node.instance;
 
-import static dev.mpp.Records.with;
-
 import dev.mpp.core.event.InstanceHeartbeat;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.HealthLevel;
@@ -56,7 +54,7 @@ final class InstancePairFixture {
 
   static InstanceHeartbeat heartbeat(String instance, long sequence) {
     SiteView bare = SiteViews.bare(SITE, instance + "1", sequence);
-    SiteView view = with(bare, "version", "test", "instance", instance, "passive", true);
+    SiteView view = bare.withVersion("test").withInstance(instance).withPassive(true);
     return new InstanceHeartbeat(
         view,
         7,

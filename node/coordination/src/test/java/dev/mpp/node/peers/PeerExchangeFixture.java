@@ -1,7 +1,5 @@
 package dev.mpp.node.peers;
 
-import static dev.mpp.Records.with;
-
 import dev.mpp.core.model.HandshakeFailure;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -102,7 +100,7 @@ final class PeerExchangeFixture implements AutoCloseable, PeerExchange.Listener 
    */
   long publishView(String text) {
     long number = sequence.incrementAndGet();
-    exchange.publish(with(SiteViews.bare(site, incarnation, number), "version", text));
+    exchange.publish(SiteViews.bare(site, incarnation, number).withVersion(text));
     return number;
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.node.api;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SITE1_PRIMARY;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SITE1_SECONDARY;
 
@@ -53,17 +52,15 @@ public final class BacklogFixtures {
 
   public static ServerView active(CommitPacing pacing) {
     ServerView server = SnapshotFixtures.healthyServer(SITE1_PRIMARY, ServerState.ACTIVE);
-    return with(
-        server,
-        "facts",
+    return server.withFacts(
         server
             .facts()
             .map(f -> f.withDeadManWorking(true).withVitals(f.vitals().withPacing(pacing))));
   }
 
   public static ServerView standby(ApplyBacklog backlog) {
-    return with(
-        SnapshotFixtures.healthyServer(SITE1_SECONDARY, ServerState.STANDBY), "backlog", backlog);
+    return SnapshotFixtures.healthyServer(SITE1_SECONDARY, ServerState.STANDBY)
+        .withBacklog(backlog);
   }
 
   /** Returns a snapshot in which site1 holds the lease, and site2 cannot take over. */

@@ -1,6 +1,5 @@
 package dev.mpp.node.api;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertStartsWith;
 import static dev.mpp.TextAssertions.assertThrowsWithMessage;
@@ -157,9 +156,8 @@ final class OperatorServiceTest {
       assertContains(reason, "would move to site2, but a readiness check fails", "server_id");
       assertContains(refused.getRemedy(), "--force");
     }
-    var disconnected =
-        control.snapshot.peers().stream().map(p -> with(p, "connected", false)).toList();
-    control.snapshot = with(control.snapshot, "peers", disconnected);
+    var disconnected = control.snapshot.peers().stream().map(p -> p.withConnected(false)).toList();
+    control.snapshot = control.snapshot.withPeers(disconnected);
     assertEquals(
         OperatorResult.Outcome.REFUSED, stub().execute(request.build()).getResults(0).getOutcome());
     assertTrue(control.submittedEvents.isEmpty());

@@ -1,6 +1,5 @@
 package dev.mpp.node.api;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SERVICE;
@@ -113,7 +112,7 @@ final class SwitchoverAdmissionTest {
             .build();
     node.profiles =
         (_, _, server) ->
-            Optional.<ServerProfile>of(with(profile, "findings", List.of(error)))
+            Optional.<ServerProfile>of(profile.withFindings(List.of(error)))
                 .filter(_ -> server.equals(SITE1_PRIMARY));
     assertRefused(form, "it is misconfigured");
   }
@@ -121,7 +120,9 @@ final class SwitchoverAdmissionTest {
   /** The controller decides later than the snapshot was taken, and may hold the lease by then. */
   @Test
   void runsHooksAlthoughSnapshotShowsNoLease() {
-    node.snapshot = SnapshotFixtures.withServiceChanges(node.snapshot, "holdsLease", false);
+    node.snapshot =
+        SnapshotFixtures.withServiceChanges(
+            node.snapshot, service -> service.withHoldsLease(false));
     node.veto = Optional.of("a batch runs");
     assertRefused(Form.TO_PRIMARY, "a hook vetoed the switchover: a batch runs");
   }
@@ -148,10 +149,9 @@ final class SwitchoverAdmissionTest {
     makePrimaryActive();
     var suspended = List.of(new PromotionBlocker(PromotionBlocker.Kind.WRITES_SUSPENDED, "", ""));
     node.snapshot =
-        with(
-            node.snapshot,
-            "localView",
-            SnapshotFixtures.withPoolChanges(node.snapshot.localView(), "blockers", suspended));
+        node.snapshot.withLocalView(
+            SnapshotFixtures.withPoolChanges(
+                node.snapshot.localView(), pool -> pool.withBlockers(suspended)));
     assertRefused(form, "semi-sync-strict keeps the server read-only");
   }
 
@@ -177,8 +177,9 @@ final class SwitchoverAdmissionTest {
     node.snapshot =
         SnapshotFixtures.withServiceChanges(
             node.snapshot,
-            "entry",
-            entry.withSettings(with(entry.settings(), "switchover", Optional.of(running))));
+            service ->
+                service.withEntry(
+                    entry.withSettings(entry.settings().withSwitchover(Optional.of(running)))));
     assertEquals(Outcome.REFUSED, preview(form).getResults(0).getOutcome());
     assertRefused(form, "a switchover to site4 is in progress");
   }

@@ -1,11 +1,11 @@
 package dev.mpp.node.api;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.lease.SwitchoverEntryBuilder;
 import dev.mpp.core.model.PromotionBlocker;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** Tests the outcome that is reported for a switchover to site1 in strict mode. */
@@ -92,7 +93,9 @@ final class SwitchoverMonitorTest {
             .requestedBy("ann")
             .reason("test")
             .build();
-    return snapshot("switchover", running, "phase", SwitchoverPhase.DRAIN_TRAFFIC);
+    return snapshot(
+        OperatorSettings.NONE.withSwitchover(Optional.of(running)),
+        pool -> pool.withPhase(SwitchoverPhase.DRAIN_TRAFFIC));
   }
 
   private static NodeSnapshot suspended() {
@@ -101,20 +104,20 @@ final class SwitchoverMonitorTest {
 
   private static NodeSnapshot completed(PromotionBlocker... blockers) {
     var outcome = new SwitchoverEntry.Outcome("move", TARGET, true, "");
-    return snapshot("lastSwitchover", outcome, "blockers", List.of(blockers));
+    return snapshot(
+        OperatorSettings.NONE.withLastSwitchover(Optional.of(outcome)),
+        pool -> pool.withBlockers(List.of(blockers)));
   }
 
-  private static NodeSnapshot snapshot(String setting, Object value, Object... poolChanges) {
+  private static NodeSnapshot snapshot(
+      OperatorSettings settings, UnaryOperator<SiteView.PoolView> poolChange) {
     NodeSnapshot base = SnapshotFixtures.standard();
     LeaseEntry entry = base.service(SnapshotFixtures.SERVICE).entry();
     SiteView view =
-        with(
-            SnapshotFixtures.withPoolChanges(base.localView(), poolChanges),
-            "roles",
-            List.of(new SiteView.RoleView(SnapshotFixtures.SERVICE, entry.epoch())));
+        SnapshotFixtures.withPoolChanges(base.localView(), poolChange)
+            .withRoles(List.of(new SiteView.RoleView(SnapshotFixtures.SERVICE, entry.epoch())));
     return SnapshotFixtures.withServiceChanges(
-        with(base, "localView", view, "peers", List.of()),
-        "entry",
-        entry.withSettings(with(entry.settings(), setting, Optional.of(value))));
+        base.withLocalView(view).withPeers(List.of()),
+        service -> service.withEntry(entry.withSettings(settings)));
   }
 }

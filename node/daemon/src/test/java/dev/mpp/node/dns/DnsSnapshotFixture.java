@@ -1,6 +1,5 @@
 package dev.mpp.node.dns;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.node.wire.SiteViews.bare;
 import static dev.mpp.view.snapshot.SnapshotFixtures.withPoolChanges;
 import static dev.mpp.view.snapshot.SnapshotFixtures.withServiceChanges;
@@ -20,9 +19,11 @@ import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.snapshot.NodeSnapshot.SiteAddress;
 import dev.mpp.view.snapshot.NodeSnapshotBuilder;
 import dev.mpp.view.snapshot.ServiceBuilder;
+import dev.mpp.view.snapshot.SnapshotFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -100,15 +101,13 @@ record DnsSnapshotFixture(NodeSnapshot snapshot) {
   }
 
   static SiteView view(SiteId site, HealthLevel status, SiteView.ServerView... servers) {
-    var pool = dev.mpp.view.snapshot.SnapshotFixtures.eligiblePool(SERVICE, List.of(servers));
-    return with(
-        bare(site, "of " + site, 1),
-        "pools",
-        List.of(with(pool, "status", status, "eligible", false)));
+    var pool = SnapshotFixtures.eligiblePool(SERVICE, List.of(servers));
+    return bare(site, "of " + site, 1)
+        .withPools(List.of(pool.withStatus(status).withEligible(false)));
   }
 
   DnsSnapshotFixture seenBy(SiteId site) {
-    return withChanges("localView", view(site, HealthLevel.OK)).holding(false);
+    return withChanges(before -> before.withLocalView(view(site, HealthLevel.OK))).holding(false);
   }
 
   /** Sets the local view and the views just received from the peers. */
@@ -116,61 +115,65 @@ record DnsSnapshotFixture(NodeSnapshot snapshot) {
     var peers =
         Stream.of(peerViews)
             .map(v -> new NodeSnapshot.Peer(v.site(), false, true, NOW_NANOS, 1, Optional.of(v)));
-    return withChanges("localView", local, "peers", peers.toList());
+    return withChanges(before -> before.withLocalView(local).withPeers(peers.toList()));
   }
 
   DnsSnapshotFixture promoting(SiteId lastActiveSite) {
-    return withLeaseChanges("serving", false, "lastActiveSite", Optional.of(lastActiveSite));
+    return withLeaseChanges(
+        lease -> lease.serving(false).lastActiveSite(Optional.of(lastActiveSite)));
   }
 
   DnsSnapshotFixture withoutHolder() {
-    return withLeaseChanges("holder", Optional.empty(), "incarnation", "", "serving", false)
+    return withLeaseChanges(lease -> lease.holder(Optional.empty(), "").serving(false))
         .leaseEnd(Long.MIN_VALUE)
         .holding(false);
   }
 
   DnsSnapshotFixture renewed(long times) {
-    return withLeaseChanges("renewalCount", times);
+    return withLeaseChanges(lease -> lease.renewalCount(times));
   }
 
   DnsSnapshotFixture observed() {
     var management =
         new ManagementState(ManagementState.Mode.OBSERVED, Optional.of(SITE1), "ann", "");
     return withLeaseChanges(
-        "settings", with(OperatorSettings.NONE, "management", Optional.of(management)));
+        lease -> lease.settings(OperatorSettings.NONE.withManagement(Optional.of(management))));
   }
 
   DnsSnapshotFixture holding(boolean holdsLease) {
-    return withServiceChanges("holdsLease", holdsLease);
+    return withServiceChanges(service -> service.withHoldsLease(holdsLease));
   }
 
   DnsSnapshotFixture leaseEnd(long leaseEndNanos) {
-    return withServiceChanges("leaseEndNanos", leaseEndNanos, "validUntilNanos", leaseEndNanos);
+    return withServiceChanges(
+        service -> service.withLeaseEndNanos(leaseEndNanos).withValidUntilNanos(leaseEndNanos));
   }
 
   DnsSnapshotFixture freshAt(long freshAtNanos) {
-    return withChanges("leaseStoreFreshAtNanos", freshAtNanos);
+    return withChanges(before -> before.withLeaseStoreFreshAtNanos(freshAtNanos));
   }
 
   DnsSnapshotFixture asPassive() {
-    return withChanges("localView", with(snapshot.localView(), "passive", true));
+    return withChanges(before -> before.withLocalView(snapshot.localView().withPassive(true)));
   }
 
   DnsSnapshotFixture withPoolHealth(HealthLevel status) {
-    return withChanges("localView", withPoolChanges(snapshot.localView(), "status", status));
+    return withChanges(
+        before ->
+            before.withLocalView(
+                withPoolChanges(snapshot.localView(), pool -> pool.withStatus(status))));
   }
 
-  /** Applies component changes to the snapshot; see {@link dev.mpp.Records#with}. */
-  DnsSnapshotFixture withChanges(Object... changes) {
-    return new DnsSnapshotFixture(with(snapshot, changes));
+  DnsSnapshotFixture withChanges(UnaryOperator<NodeSnapshot> change) {
+    return new DnsSnapshotFixture(change.apply(snapshot));
   }
 
-  DnsSnapshotFixture withServiceChanges(Object... changes) {
+  DnsSnapshotFixture withServiceChanges(UnaryOperator<NodeSnapshot.Service> change) {
+    return new DnsSnapshotFixture(SnapshotFixtures.withServiceChanges(snapshot, change));
+  }
+
+  private DnsSnapshotFixture withLeaseChanges(UnaryOperator<LeaseEntry.Builder> change) {
     return new DnsSnapshotFixture(
-        dev.mpp.view.snapshot.SnapshotFixtures.withServiceChanges(snapshot, changes));
-  }
-
-  private DnsSnapshotFixture withLeaseChanges(Object... changes) {
-    return withServiceChanges("entry", with(snapshot.service(SERVICE).entry(), changes));
+        SnapshotFixtures.mapLeases(snapshot, entry -> change.apply(entry.toBuilder()).build()));
   }
 }

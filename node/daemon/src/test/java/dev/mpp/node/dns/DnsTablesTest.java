@@ -158,8 +158,9 @@ final class DnsTablesTest {
     NodeSnapshot healthy = active(SITE2, 7).snapshot();
     var view =
         SnapshotFixtures.withPoolChanges(
-            healthy.localView(), "failoverPhase", Optional.of(FailoverPhase.DETECTION));
-    NodeSnapshot failing = with(healthy, "localView", view);
+            healthy.localView(),
+            pool -> pool.withFailoverPhase(Optional.of(FailoverPhase.DETECTION)));
+    NodeSnapshot failing = healthy.withLocalView(view);
     assertFalse(DnsAnswerSelector.hasSameAnswers(healthy, failing));
     assertEquals("NOERROR 2 203.0.113.2", query(healthy, NOW_NANOS, NAME, Type.A));
     assertEquals("NOERROR 0 203.0.113.2", query(failing, NOW_NANOS, NAME, Type.A));
@@ -171,7 +172,9 @@ final class DnsTablesTest {
         REMOTE_ACTIVE.leaseEnd(LeaseClock.NEVER).freshAt(LeaseClock.NEVER);
     assertEquals("SERVFAIL", queryWriteAddress(restarted, NOW_NANOS));
     DnsSnapshotFixture never =
-        REMOTE_ACTIVE.withoutHolder().withServiceChanges("entry", LeaseEntry.unclaimed(SERVICE));
+        REMOTE_ACTIVE
+            .withoutHolder()
+            .withServiceChanges(service -> service.withEntry(LeaseEntry.unclaimed(SERVICE)));
     assertEquals("SERVFAIL", queryWriteAddress(never, NOW_NANOS));
   }
 
@@ -209,7 +212,7 @@ final class DnsTablesTest {
             report.currentlyActive(),
             List.of());
     return REMOTE_ACTIVE
-        .withServiceChanges("addresses", List.of(site))
+        .withServiceChanges(service -> service.withAddresses(List.of(site)))
         .withViews(bare(SITE1, "i", 1));
   }
 
@@ -243,7 +246,8 @@ final class DnsTablesTest {
   void namesIpv6ServerWithAllGroups() throws IOException {
     var site =
         NodeSnapshot.SiteAddress.ofServers(SITE2, List.of(ServerAddress.parse("[::1]:3306")));
-    DnsSnapshotFixture fixture = REMOTE_ACTIVE.withServiceChanges("addresses", List.of(site));
+    DnsSnapshotFixture fixture =
+        REMOTE_ACTIVE.withServiceChanges(service -> service.withAddresses(List.of(site)));
     String target = "0-0-0-0-0-0-0-1.site2." + NAME;
     assertEquals("NOERROR 2 0 1 3306 " + target, query(fixture, "_mysql._tcp." + NAME, Type.SRV));
     assertEquals("NOERROR 300 0:0:0:0:0:0:0:1", query(fixture, target, Type.AAAA));
@@ -252,8 +256,9 @@ final class DnsTablesTest {
   @Test
   void srvTargetIsNeverAnotherService() throws IOException {
     Service service = REMOTE_ACTIVE.snapshot().services().getFirst();
-    Service other = with(service, "name", new ServiceName("site2." + SERVICE.name()));
-    DnsSnapshotFixture fixture = REMOTE_ACTIVE.withChanges("services", List.of(service, other));
+    Service other = service.withName(new ServiceName("site2." + SERVICE.name()));
+    DnsSnapshotFixture fixture =
+        REMOTE_ACTIVE.withChanges(before -> before.withServices(List.of(service, other)));
     String target = "203-0-113-2.site2." + NAME;
     assertEquals(
         "NOERROR 2 0 1 3306 " + target + "; 2 0 1 3306 2001-db8-0-0-0-0-0-2.site2." + NAME,
@@ -297,7 +302,7 @@ final class DnsTablesTest {
     LongUnaryOperator serialWithOlderService =
         n -> {
           NodeSnapshot s = fixture.renewed(n).snapshot();
-          return tables.serial(with(s, "services", List.of(idle, s.services().getFirst())));
+          return tables.serial(s.withServices(List.of(idle, s.services().getFirst())));
         };
     assertNotEquals(
         serialWithOlderService.applyAsLong(1600),
@@ -312,7 +317,8 @@ final class DnsTablesTest {
         "SERVFAIL",
         queryWriteAddress(
             REMOTE_ACTIVE.withServiceChanges(
-                "addresses", List.of(siteAddress(SITE1, 3306, "198.51.100.1"))),
+                service ->
+                    service.withAddresses(List.of(siteAddress(SITE1, 3306, "198.51.100.1")))),
             NOW_NANOS));
   }
 
@@ -326,7 +332,7 @@ final class DnsTablesTest {
             siteAddress(SITE2, 3307, "203.0.113.2"),
             siteAddress(SITE3, 3306, "192.0.2.3"));
     return active(SITE1, 7)
-        .withServiceChanges("addresses", addresses)
+        .withServiceChanges(service -> service.withAddresses(addresses))
         .withViews(activeView(SITE1), others);
   }
 
@@ -341,8 +347,8 @@ final class DnsTablesTest {
   private static SiteView.ServerView replica(OptionalLong lagSeconds) {
     SiteView.ServerView server = healthyServer(SITE1_PRIMARY, ServerState.STANDBY);
     ServerFacts facts = server.facts().orElseThrow();
-    var replication = facts.replication().map(r -> with(r, "lagSeconds", lagSeconds));
-    return with(server, "facts", Optional.of(with(facts, "replication", replication)));
+    var replication = facts.replication().map(r -> r.withLagSeconds(lagSeconds));
+    return server.withFacts(Optional.of(facts.withReplication(replication)));
   }
 
   private String queryReadAddresses(DnsSnapshotFixture fixture) throws IOException {
@@ -365,10 +371,11 @@ final class DnsTablesTest {
     assertEquals(
         "NOERROR 2 198.51.100.1",
         queryReadAddresses(
-            withPeers(standbyView(SITE2, 0)).withChanges("siteRestrictions", drained)));
+            withPeers(standbyView(SITE2, 0))
+                .withChanges(before -> before.withSiteRestrictions(drained))));
     SiteView failed = view(SITE2, HealthLevel.FAIL, replica(OptionalLong.of(0)));
     SiteView unpolled =
-        view(SITE3, HealthLevel.OK, with(replica(OptionalLong.of(0)), "consecutiveFailures", -1));
+        view(SITE3, HealthLevel.OK, replica(OptionalLong.of(0)).withConsecutiveFailures(-1));
     assertEquals("NOERROR 2 198.51.100.1", queryReadAddresses(withPeers(failed, unpolled)));
     SiteView lagUnknown = view(SITE2, HealthLevel.OK, replica(OptionalLong.empty()));
     assertEquals(

@@ -1,6 +1,5 @@
 package dev.mpp.node.history;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SERVICE;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SITE1_PRIMARY;
@@ -42,20 +41,17 @@ final class HistoryRecorderTest {
   private static ServerView writer(GtidSet executed, AckWaits waits) {
     ServerView server = SnapshotFixtures.healthyServer(SITE1_PRIMARY, ServerState.ACTIVE);
     SemiSyncStatus semiSync =
-        with(
-            SemiSyncStatusBuilder.builder()
-                .sourceEnabled(true)
-                .clients(1)
-                .waitingSessions(0)
-                .operational(true)
-                .replicaEnabled(false)
-                .acknowledging(false)
-                .build(),
-            "ackWaits",
-            waits);
-    ServerFacts facts =
-        with(server.facts().orElseThrow(), "executed", executed, "semiSync", semiSync);
-    return with(server, "facts", Optional.of(facts));
+        SemiSyncStatusBuilder.builder()
+            .sourceEnabled(true)
+            .clients(1)
+            .waitingSessions(0)
+            .operational(true)
+            .replicaEnabled(false)
+            .acknowledging(false)
+            .build()
+            .withAckWaits(waits);
+    ServerFacts facts = server.facts().orElseThrow().withExecuted(executed).withSemiSync(semiSync);
+    return server.withFacts(Optional.of(facts));
   }
 
   private static ServerView writer(String executed) {
@@ -67,18 +63,18 @@ final class HistoryRecorderTest {
   }
 
   private static ServerView failingWith(PollFailure failure) {
-    return with(writer("0-1-1"), "consecutiveFailures", 1, "pollFailure", Optional.of(failure));
+    return writer("0-1-1").withConsecutiveFailures(1).withPollFailure(Optional.of(failure));
   }
 
   private static NodeSnapshot snapshot(long millis, ServerView writer) {
-    ServerView polled = with(writer, "lastWallMillis", WALL_MILLIS + millis);
+    ServerView polled = writer.withLastWallMillis(WALL_MILLIS + millis);
     // The fixture's replica at site2 answers its polls, but fails its health checks.
     NodeSnapshot snapshot =
         SnapshotFixtures.snapshot(List.of(polled), true, HealthLevel.OK, nanosAt(millis));
-    var peers =
-        snapshot.peers().stream().map(peer -> with(peer, "lastContactNanos", nanosAt(millis)));
+    var peers = snapshot.peers().stream().map(peer -> peer.withLastContactNanos(nanosAt(millis)));
     return SnapshotFixtures.withServiceChanges(
-        with(snapshot, "peers", peers.toList()), "validUntilNanos", nanosAt(millis + 5_000));
+        snapshot.withPeers(peers.toList()),
+        service -> service.withValidUntilNanos(nanosAt(millis + 5_000)));
   }
 
   private void sample(long millis, ServerView writer) {
@@ -143,10 +139,7 @@ final class HistoryRecorderTest {
     ServerFacts facts = server.facts().orElseThrow();
     sample(
         0,
-        with(
-            server,
-            "facts",
-            Optional.of(facts.withVitals(facts.vitals().withCommitProbe(waiting)))));
+        server.withFacts(Optional.of(facts.withVitals(facts.vitals().withCommitProbe(waiting)))));
     assertEquals(List.of(1_800_000), readAt(1_000).getAckWaitMicrosList());
   }
 
@@ -173,10 +166,9 @@ final class HistoryRecorderTest {
     recorder.sample(single, NOW_NANOS);
     var services =
         IntStream.range(0, 1_000)
-            .mapToObj(
-                i -> with(single.service(SERVICE), "name", new ServiceName("s" + i + ".test")))
+            .mapToObj(i -> single.service(SERVICE).withName(new ServiceName("s" + i + ".test")))
             .toList();
-    recorder.sample(with(single, "services", services), NOW_NANOS);
+    recorder.sample(single.withServices(services), NOW_NANOS);
     History history = recorder.read(services.getFirst().name(), 0, nanosAt(3_600_000), 0);
     assertEquals(HistoryRecorder.MIN_STEPS, history.getLagSecondsCount());
     assertEquals(0, readAt(1_000).getLagSecondsCount());

@@ -9,6 +9,7 @@ import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.CommandOrigin;
 import dev.mpp.core.lease.LeaseCommand;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.ManagementState;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntryBuilder;
@@ -32,6 +33,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -104,29 +106,23 @@ class RoleHooksIT {
   @Test
   void passiveInstanceRunsDemotionHookOnlyAfterFence() throws Exception {
     snapshot =
-        with(
-            snapshot(ServerState.ACTIVE, true),
-            "otherInstance",
-            SnapshotFixtures.withTwoInstances(false, true).otherInstance());
+        snapshot(ServerState.ACTIVE, true)
+            .withOtherInstance(SnapshotFixtures.withTwoInstances(false, true).otherInstance());
     try (RoleHooks hooks = hooks(hook(When.AFTER_DEMOTION, "echo $MPP_EPOCH"))) {
       hooks.detectRoleChanges(snapshot);
       NodeSnapshot handedOver =
-          with(
-              SnapshotFixtures.withServiceChanges(snapshot, "holdsLease", false),
-              "localView",
-              with(snapshot.localView(), "passive", true));
+          SnapshotFixtures.withServiceChanges(snapshot, service -> service.withHoldsLease(false))
+              .withLocalView(snapshot.localView().withPassive(true));
       hooks.detectRoleChanges(handedOver);
       hooks.detectRoleChanges(
-          withLeaseChange(snapshot, "epoch", 8L)); // the instance is acting again
+          withLeaseChange(snapshot, lease -> lease.epoch(8L))); // the instance is acting again
       Awaitility.await("it is demoted")
           .atMost(Duration.ofSeconds(20))
           .until(
               () -> {
                 hooks.detectRoleChanges(
-                    with(
-                        handedOver,
-                        "localView",
-                        with(snapshot(ServerState.STANDBY, false).localView(), "passive", true)));
+                    handedOver.withLocalView(
+                        snapshot(ServerState.STANDBY, false).localView().withPassive(true)));
                 return !journal.isEmpty();
               });
       assertContains(nextJournalEntry(), "after-demotion DONE", "status 0: 8");
@@ -143,8 +139,7 @@ class RoleHooksIT {
       snapshot =
           withLeaseChange(
               snapshot(ServerState.ACTIVE, false),
-              "settings",
-              with(OperatorSettings.NONE, "management", observed));
+              lease -> lease.settings(OperatorSettings.NONE.withManagement(observed)));
     }
     assertEquals(List.of(), List.copyOf(journal));
   }
@@ -169,16 +164,16 @@ class RoleHooksIT {
       assertStartsWith(nextJournalEntry(), "after-demotion");
       // for epoch 11, the role was lost and regained between two snapshots
       for (long epoch : List.of(9L, 11L)) {
-        snapshot = withLeaseChange(snapshot(ServerState.ACTIVE, true), "epoch", epoch);
+        snapshot = withLeaseChange(snapshot(ServerState.ACTIVE, true), lease -> lease.epoch(epoch));
         assertStartsWith(nextJournalEntry(), "after-promotion");
         assertContains(nextJournalEntry(), "status 0: " + epoch);
       }
     }
   }
 
-  private static NodeSnapshot withLeaseChange(NodeSnapshot s, String key, Object value) {
-    return SnapshotFixtures.withServiceChanges(
-        s, "entry", with(s.services().getFirst().entry(), key, value));
+  private static NodeSnapshot withLeaseChange(
+      NodeSnapshot s, UnaryOperator<LeaseEntry.Builder> change) {
+    return SnapshotFixtures.mapLeases(s, entry -> change.apply(entry.toBuilder()).build());
   }
 
   @Test
@@ -268,9 +263,9 @@ class RoleHooksIT {
   }
 
   private static NodeSnapshot withServiceName(ServiceName service, NodeSnapshot s) {
-    NodeSnapshot renamed = SnapshotFixtures.withServiceChanges(s, "name", service);
-    return with(
-        renamed, "localView", SnapshotFixtures.withPoolChanges(s.localView(), "service", service));
+    NodeSnapshot renamed = SnapshotFixtures.withServiceChanges(s, each -> each.withName(service));
+    return renamed.withLocalView(
+        SnapshotFixtures.withPoolChanges(s.localView(), pool -> pool.withService(service)));
   }
 
   private static LeaseCommand.StartSwitchover startSwitchover(String id) {

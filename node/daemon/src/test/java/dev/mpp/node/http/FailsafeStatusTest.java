@@ -1,6 +1,5 @@
 package dev.mpp.node.http;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.core.model.FailsafeState.NONE;
 import static dev.mpp.core.model.FailsafeState.READY;
 import static dev.mpp.core.model.FailsafeState.RUNNING;
@@ -58,7 +57,8 @@ final class FailsafeStatusTest {
   @Test
   void namesWriterReplicaAndTakeover() {
     var waiting = new PromotionBlocker(PromotionBlocker.Kind.LEASE_HELD, "in 42 s", "");
-    var standby = withPoolChanges(standbySite(RUNNING), "blockers", List.of(waiting));
+    var standby =
+        withPoolChanges(standbySite(RUNNING), pool -> pool.withBlockers(List.of(waiting)));
     assertEquals(
         "running in failsafe mode: writable at site1 (10.1.0.1); cannot reach site1; writes stop if"
             + " the replica 10.2.0.1:3306 or its replication link fails; site2 reports: in 42 s ->"
@@ -87,16 +87,17 @@ final class FailsafeStatusTest {
   void slowFirstPollOfRestartedNodeDoesNotContradictHeartbeats() {
     var restarted = restartedWriterSite(NONE);
     var unanswered =
-        with(
-            restarted.pools().getFirst().servers().getFirst(),
-            "state",
-            ServerState.UNKNOWN,
-            "status",
-            HealthLevel.FAIL,
-            "facts",
-            Optional.empty());
+        restarted
+            .pools()
+            .getFirst()
+            .servers()
+            .getFirst()
+            .withState(ServerState.UNKNOWN)
+            .withStatus(HealthLevel.FAIL)
+            .withFacts(Optional.empty());
     var starting =
-        withPoolChanges(restarted, "status", HealthLevel.FAIL, "servers", List.of(unanswered));
+        withPoolChanges(
+            restarted, pool -> pool.withStatus(HealthLevel.FAIL).withServers(List.of(unanswered)));
     assertEquals(
         Optional.of(FaultCode.FAILSAFE_MODE),
         verdict(expired(standbySite(RUNNING), starting)).code());
@@ -157,10 +158,8 @@ final class FailsafeStatusTest {
   private static FailoverPlan plan(NodeSnapshot snapshot, String... lostSites) {
     NodeSnapshot.Service service = snapshot.service(SERVICE);
     return FailoverPlanner.plan(
-        with(
-            SnapshotFixtures.quorumSetting(SERVICE),
-            "failsafeTakeoverDelayNanos",
-            OptionalLong.of(60 * SECOND_NANOS)),
+        SnapshotFixtures.quorumSetting(SERVICE)
+            .withFailsafeTakeoverDelayNanos(OptionalLong.of(60 * SECOND_NANOS)),
         new FailoverPlan.KnownState(
             snapshot.localView().site(),
             snapshot.freshViews(NOW_NANOS).stream()
@@ -189,17 +188,17 @@ final class FailsafeStatusTest {
   private void observe(NodeSnapshot snapshot, long seconds) {
     long shiftNanos = seconds * SECOND_NANOS;
     NodeSnapshot later =
-        with(
-            withServiceChanges(
-                snapshot, "leaseEndNanos", snapshot.service(SERVICE).leaseEndNanos() + shiftNanos),
-            "takenAtNanos",
-            NOW_NANOS + shiftNanos,
-            "leaseStoreFreshAtNanos",
-            NOW_NANOS + shiftNanos,
-            "peers",
-            snapshot.peers().stream()
-                .map(peer -> with(peer, "lastContactNanos", peer.lastContactNanos() + shiftNanos))
-                .toList());
+        withServiceChanges(
+                snapshot,
+                service ->
+                    service.withLeaseEndNanos(
+                        snapshot.service(SERVICE).leaseEndNanos() + shiftNanos))
+            .withTakenAtNanos(NOW_NANOS + shiftNanos)
+            .withLeaseStoreFreshAtNanos(NOW_NANOS + shiftNanos)
+            .withPeers(
+                snapshot.peers().stream()
+                    .map(peer -> peer.withLastContactNanos(peer.lastContactNanos() + shiftNanos))
+                    .toList());
     history.update(later, NOW_NANOS + shiftNanos, seconds * 1_000);
   }
 

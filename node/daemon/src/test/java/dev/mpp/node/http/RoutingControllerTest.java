@@ -1,6 +1,5 @@
 package dev.mpp.node.http;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.TextAssertions.assertContains;
 import static dev.mpp.TextAssertions.assertNotContains;
 import static dev.mpp.view.snapshot.SnapshotFixtures.SERVICE;
@@ -72,20 +71,15 @@ final class RoutingControllerTest {
     NodeSnapshot base =
         SnapshotFixtures.snapshot(
             List.of(SnapshotFixtures.healthyServer(active, ServerState.ACTIVE)), true);
-    var address =
-        with(base.service(SERVICE).addresses().getFirst(), "activeServers", List.of(active));
+    var address = base.service(SERVICE).addresses().getFirst().withActiveServers(List.of(active));
     var view =
-        with(
-            base.localView(),
-            "sequence",
-            viewSequence,
-            "traffic",
-            new TrafficView(List.of(holds), List.of()));
+        base.localView()
+            .withSequence(viewSequence)
+            .withTraffic(new TrafficView(List.of(holds), List.of()));
     registry.onSnapshot(
-        with(
-            SnapshotFixtures.withServiceChanges(base, "addresses", List.of(address)),
-            "localView",
-            view));
+        SnapshotFixtures.withServiceChanges(
+                base, service -> service.withAddresses(List.of(address)))
+            .withLocalView(view));
   }
 
   private void publishHold() {

@@ -1,6 +1,5 @@
 package dev.mpp.node.loop;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.node.api.BacklogFixtures.active;
 import static dev.mpp.node.api.BacklogFixtures.backlog;
 import static dev.mpp.node.api.BacklogFixtures.standby;
@@ -58,7 +57,7 @@ class CommitPacerTest {
   private final CommitPacer pacer =
       new CommitPacer(
           () -> config,
-          () -> with(snapshot, "takenAtNanos", nowNanos()),
+          () -> snapshot.withTakenAtNanos(nowNanos()),
           this::nowNanos,
           (_, address) ->
               new InMemoryServer(address, List.of(), Assertions::fail) {
@@ -97,33 +96,32 @@ class CommitPacerTest {
       snapshot =
           SnapshotFixtures.withServiceChanges(
               snapshots.apply(standby(backlog(backlogMillis))),
-              "leaseEndNanos",
-              nowNanos() + 5_000_000_000L);
+              service -> service.withLeaseEndNanos(nowNanos() + 5_000_000_000L));
       elapsedNanos += pacer.runOnce().toNanos();
     }
   }
 
   /** Returns a site that is eligible for failover and has received that many transactions. */
   private NodeSnapshot.Peer eligibleSite(int number, ServerView standby, long progress) {
-    ServerView remote = with(standby, "address", new ServerAddress("10." + number + ".0.1", 3306));
+    ServerView remote = standby.withAddress(new ServerAddress("10." + number + ".0.1", 3306));
     SiteView view =
         SnapshotFixtures.withPoolChanges(
             SnapshotFixtures.site("site" + number, List.of(remote), HealthLevel.OK, true, ""),
-            "progress",
-            progress);
+            pool -> pool.withProgress(progress));
     return new NodeSnapshot.Peer(view.site(), false, true, nowNanos(), 200, Optional.of(view));
   }
 
   private static NodeSnapshot withPeers(NodeSnapshot.Peer... peers) {
     return SnapshotFixtures.withServiceChanges(
-        with(BacklogFixtures.snapshot(ACTIVE), "peers", List.of(peers)),
-        "addresses",
-        Stream.of("site1", "site2", "site3")
-            .map(
-                site ->
-                    new NodeSnapshot.SiteAddress(
-                        new SiteId(site), List.of("192.0.2.1"), List.of(ACTIVE.address())))
-            .toList());
+        BacklogFixtures.snapshot(ACTIVE).withPeers(List.of(peers)),
+        service ->
+            service.withAddresses(
+                Stream.of("site1", "site2", "site3")
+                    .map(
+                        site ->
+                            new NodeSnapshot.SiteAddress(
+                                new SiteId(site), List.of("192.0.2.1"), List.of(ACTIVE.address())))
+                    .toList()));
   }
 
   private static List<String> warnings(CommitPacing pacing) {
@@ -174,20 +172,20 @@ class CommitPacerTest {
   void removesDelayWhenServerLosesRole() {
     run(standby -> List.of(ACTIVE, standby));
     requests.clear();
-    run(standby -> List.of(with(ACTIVE, "state", ServerState.STANDBY), standby));
+    run(standby -> List.of(ACTIVE.withState(ServerState.STANDBY), standby));
     assertEquals(List.of(CommitPacing.NONE), requests);
   }
 
   @Test
   void ignoresServerThatCannotTakeOver() {
-    run(standby -> List.of(ACTIVE, with(standby, "type", ServerType.READ_ONLY)));
-    run(standby -> List.of(ACTIVE, with(standby, "state", ServerState.FAILED_ONLINE)));
+    run(standby -> List.of(ACTIVE, standby.withType(ServerType.READ_ONLY)));
+    run(standby -> List.of(ACTIVE, standby.withState(ServerState.FAILED_ONLINE)));
     assertEquals(List.of(), requests);
   }
 
   @Test
   void ignoresSlowStandbyWhileAnotherKeepsUp() {
-    ServerView fast = with(standby(backlog(20)), "address", new ServerAddress("10.1.0.3", 3306));
+    ServerView fast = standby(backlog(20)).withAddress(new ServerAddress("10.1.0.3", 3306));
     run(standby -> List.of(ACTIVE, standby, fast));
     assertEquals(List.of(), requests);
   }
@@ -198,7 +196,7 @@ class CommitPacerTest {
     runWithSnapshots(
         standby ->
             withPeers(
-                eligibleSite(2, with(standby, "backlog", backlog(2_000 + backlogMillis / 20)), 500),
+                eligibleSite(2, standby.withBacklog(backlog(2_000 + backlogMillis / 20)), 500),
                 eligibleSite(3, standby(ApplyBacklog.EMPTY), backlogMillis % 2_000)));
     assertFalse(requests.isEmpty());
     assertFalse(requests.contains(CommitPacing.NONE));
@@ -216,7 +214,7 @@ class CommitPacerTest {
   private static ServerView withReplicationDelay(ServerView standby) {
     ServerFacts facts = standby.facts().orElseThrow();
     var integrity = facts.integrity().withRisk(ConsistencyRisk.REPLICATION_DELAY, "5");
-    return with(standby, "facts", Optional.of(with(facts, "integrity", integrity)));
+    return standby.withFacts(Optional.of(facts.withIntegrity(integrity)));
   }
 
   @Test
@@ -229,8 +227,7 @@ class CommitPacerTest {
 
   @Test
   void doesNotDelayWithoutDeadManEvent() {
-    ServerView unguarded =
-        with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.withDeadManWorking(false)));
+    ServerView unguarded = ACTIVE.withFacts(ACTIVE.facts().map(f -> f.withDeadManWorking(false)));
     run(standby -> List.of(unguarded, standby));
     assertEquals(List.of(), requests);
   }

@@ -1,6 +1,5 @@
 package dev.mpp.node.loop;
 
-import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -204,7 +203,7 @@ class FailoverTimingRecorderTest {
 
   private void endSwitchover(String id, boolean succeeded) {
     var outcome = new SwitchoverEntry.Outcome(id, REMOTE, succeeded, "");
-    entry = entry.withSettings(with(entry.settings(), "lastSwitchover", Optional.of(outcome)));
+    entry = entry.withSettings(entry.settings().withLastSwitchover(Optional.of(outcome)));
   }
 
   private void report(long millis, SiteId site, FailoverPhase phase) {
@@ -240,18 +239,18 @@ class FailoverTimingRecorderTest {
 
   private SiteView viewOf(SiteId site) {
     return SnapshotFixtures.withPoolChanges(
-        with(SnapshotFixtures.standard().localView(), "site", site),
-        "failoverPhase",
-        Optional.ofNullable(reported.get(site)),
-        "servers",
-        List.of(
-            SnapshotFixtures.server(
-                SnapshotFixtures.SITE1_PRIMARY,
-                ServerType.PRIMARY,
-                0,
-                HealthLevel.OK,
-                serverState,
-                "")));
+        SnapshotFixtures.standard().localView().withSite(site),
+        pool ->
+            pool.withFailoverPhase(Optional.ofNullable(reported.get(site)))
+                .withServers(
+                    List.of(
+                        SnapshotFixtures.server(
+                            SnapshotFixtures.SITE1_PRIMARY,
+                            ServerType.PRIMARY,
+                            0,
+                            HealthLevel.OK,
+                            serverState,
+                            ""))));
   }
 
   private List<String> journal() {

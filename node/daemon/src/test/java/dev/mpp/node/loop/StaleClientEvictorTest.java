@@ -1,6 +1,5 @@
 package dev.mpp.node.loop;
 
-import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
@@ -120,12 +119,10 @@ class StaleClientEvictorTest {
   private SiteView view(String site, ServerAddress server, ServerState state, long dnsEpoch) {
     var pollFailure =
         Optional.of(PollFailure.CONNECT_TIMEOUT).filter(_ -> unreachableServers.contains(server));
-    var serverView =
-        with(SnapshotFixtures.healthyServer(server, state), "pollFailure", pollFailure);
+    var serverView = SnapshotFixtures.healthyServer(server, state).withPollFailure(pollFailure);
     var pools = List.of(SnapshotFixtures.eligiblePool(SERVICE, List.of(serverView)));
     var roles = List.of(new SiteView.RoleView(SERVICE, dnsEpoch));
-    return with(
-        SiteViews.bare(new SiteId(site), site + "-run-1", 7), "pools", pools, "roles", roles);
+    return SiteViews.bare(new SiteId(site), site + "-run-1", 7).withPools(pools).withRoles(roles);
   }
 
   /**
@@ -261,7 +258,7 @@ class StaleClientEvictorTest {
     evictions.clear();
     store.close();
     start();
-    snapshot = with(snapshot, "leaseStoreFreshAtNanos", Long.MIN_VALUE);
+    snapshot = snapshot.withLeaseStoreFreshAtNanos(Long.MIN_VALUE);
     roleChangedAtNanos = nowNanos;
     advanceMillis(20_000);
     assertEquals(List.of("14400 10.1.0.1 0"), evictions, "also when it is restarted meanwhile");
@@ -292,7 +289,7 @@ class StaleClientEvictorTest {
     setActiveSite("site1", 1, true, 1);
     advanceMillis(1_000);
     setActiveSite("site2", 2, true, 2);
-    snapshot = with(snapshot, "peers", List.of());
+    snapshot = snapshot.withPeers(List.of());
     advanceMillis(90_000);
     assertEquals(List.of("2300 10.1.0.1 0", "32000 10.1.0.1 0", "62300 10.1.0.1 0"), evictions);
   }
@@ -309,7 +306,7 @@ class StaleClientEvictorTest {
   /** Disconnects all peers and lets the lease expire. */
   private void isolateSite() {
     var expiring = SnapshotFixtures.withLeaseEnd(snapshot, nowNanos + 6_000 * NANOS_PER_MILLI);
-    snapshot = with(expiring, "peers", List.of(), "leaseStoreFreshAtNanos", nowNanos);
+    snapshot = expiring.withPeers(List.of()).withLeaseStoreFreshAtNanos(nowNanos);
     roleChangedAtNanos = nowNanos;
   }
 

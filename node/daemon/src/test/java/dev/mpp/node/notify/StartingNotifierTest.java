@@ -1,6 +1,5 @@
 package dev.mpp.node.notify;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.view.snapshot.SnapshotFixtures.NOW_NANOS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -43,9 +42,8 @@ final class StartingNotifierTest {
             .map(p -> new Peer(p.site(), p.witness(), false, Long.MIN_VALUE, -1, Optional.empty()))
             .toList();
     var alerts = List.of(new NetworkAlert(NetworkAlert.Kind.ISOLATED, "detail", "remedy"));
-    var view = SnapshotFixtures.withPoolChanges(base.localView(), "alerts", alerts);
-    return with(
-        base, "peers", peers, "localView", view, "startedAtNanos", OptionalLong.of(NOW_NANOS));
+    var view = SnapshotFixtures.withPoolChanges(base.localView(), pool -> pool.withAlerts(alerts));
+    return base.withPeers(peers).withLocalView(view).withStartedAtNanos(OptionalLong.of(NOW_NANOS));
   }
 
   private void runRoundsAt(long uptimeSeconds, int count) {
@@ -61,7 +59,7 @@ final class StartingNotifierTest {
         new Notifier.Dependencies(
             () -> {
               rounds.incrementAndGet();
-              return with(snapshot, "takenAtNanos", nowNanos);
+              return snapshot.withTakenAtNanos(nowNanos);
             },
             () -> nowNanos,
             () -> 0,

@@ -1,6 +1,5 @@
 package dev.mpp.node.probe;
 
-import static dev.mpp.Records.with;
 import static dev.mpp.core.model.FailsafeState.NONE;
 import static dev.mpp.core.model.FailsafeState.READY;
 import static dev.mpp.core.model.FailsafeState.RUNNING;
@@ -66,13 +65,12 @@ final class FailsafeRoutingTest {
             restarted(standbySite(READY)),
             SnapshotFixtures.withServiceChanges(
                 resuming,
-                "entry",
-                with(
-                    resuming.service(SERVICE).entry(),
-                    "epoch",
-                    8L,
-                    "incarnation",
-                    "site1-run-2")))) {
+                service ->
+                    service.withEntry(
+                        resuming.service(SERVICE).entry().toBuilder()
+                            .epoch(8L)
+                            .holder(resuming.service(SERVICE).entry().holder(), "site1-run-2")
+                            .build())))) {
       assertEquals(Answer.UP, check(Kind.RW, SITE1_PRIMARY, snapshot));
       Routing routing = routing(snapshot);
       assertTrue(routing.writable());
@@ -83,7 +81,7 @@ final class FailsafeRoutingTest {
 
   @Test
   void answersUnknownWithoutOwnEvidence() {
-    NodeSnapshot stalled = with(expired(writerSite(RUNNING)), "takenAtNanos", 0L);
+    NodeSnapshot stalled = expired(writerSite(RUNNING)).withTakenAtNanos(0L);
     for (NodeSnapshot snapshot :
         List.of(
             expired(witness(), standbySite(RUNNING)),

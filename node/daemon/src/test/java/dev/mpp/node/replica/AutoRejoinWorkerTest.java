@@ -98,18 +98,15 @@ final class AutoRejoinWorkerTest {
   void waitsWhileServiceIsPausedOrServerIsHeld() {
     assertEquals(List.of(), selected(SnapshotFixtures.paused(proven)));
     ServerView held =
-        with(
-            SnapshotFixtures.reseedingServer(SnapshotFixtures.SITE1_SECONDARY),
-            "cause",
-            ERRANT.cause());
+        SnapshotFixtures.reseedingServer(SnapshotFixtures.SITE1_SECONDARY)
+            .withCause(ERRANT.cause());
     assertEquals(List.of(), selected(snapshot(held, Verdict.UNACKNOWLEDGED)));
   }
 
   @Test
   void doesNothingOnStandbyInstanceOrWithoutQuorum() {
-    assertEquals(
-        List.of(), selected(with(proven, "localView", with(proven.localView(), "passive", true))));
-    assertEquals(List.of(), selected(with(proven, "leaseStoreFreshAtNanos", 0L)));
+    assertEquals(List.of(), selected(proven.withLocalView(proven.localView().withPassive(true))));
+    assertEquals(List.of(), selected(proven.withLeaseStoreFreshAtNanos(0L)));
   }
 
   @Test
@@ -190,10 +187,8 @@ final class AutoRejoinWorkerTest {
                         new Transactions("0-2-5..9", 5),
                         verdict))
             .toList();
-    return with(
-        snapshot,
-        "localView",
+    return snapshot.withLocalView(
         SnapshotFixtures.withPoolChanges(
-            snapshot.localView(), "losses", LossEvidence.NONE.withReports(reports)));
+            snapshot.localView(), pool -> pool.withLosses(LossEvidence.NONE.withReports(reports))));
   }
 }

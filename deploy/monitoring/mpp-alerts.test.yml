@@ -40,6 +40,24 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/pair-mode.md#split-brain
       - {alertname: MppSplitBrain, eval_time: 7m, exp_alerts: []}
 
+  - name: MppSingleCopy requires that no node sees a second copy
+    interval: 1m
+    input_series:
+      - series: 'mpp_service_single_copy{job="mpp", instance="a", service="db"}'
+        values: 1+0x12
+      - series: 'mpp_service_single_copy{job="mpp", instance="b", service="db"}'
+        values: 0+0x4 1+0x6 0
+    alert_rule_test:
+      - {alertname: MppSingleCopy, eval_time: 9m45s, exp_alerts: []}
+      - alertname: MppSingleCopy
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: mpp, service: db}
+            exp_annotations:
+              summary: db has only one copy and needs an operator. Run mpp status for the remedy.
+              runbook_url: file:///usr/lib/mpp/docs/runbooks/readiness.md#single-copy
+      - {alertname: MppSingleCopy, eval_time: 12m, exp_alerts: []}
+
   - name: MppFailsafeMode needs only one node that sees the heartbeats
     interval: 1m
     input_series:
@@ -184,9 +202,13 @@ tests:
               runbook_url: file:///usr/lib/mpp/docs/runbooks/site-isolated.md
       - {alertname: MppSiteIsolated, eval_time: 7m, exp_alerts: []}
 
-  - name: MppServerFailed ignores the other states and servers that are being seeded
+  - name: MppServerFailed ignores the other states and servers that are being seeded or recovering
     interval: 1m
     input_series:
+      - series: 'mpp_server_state{job="mpp", instance="a", service="db", server="db3:3306", state="FAILED_OFFLINE"}'
+        values: 1+0x9
+      - series: 'mpp_server_recovering{job="mpp", instance="a", service="db", server="db3:3306"}'
+        values: 0 1+0x8
       - series: 'mpp_server_state{job="mpp", instance="a", service="db", server="db2:3306", state="FAILED_ONLINE"}'
         values: 1+0x9
       - series: 'mpp_server_seeding{job="mpp", instance="a", service="db", server="db2:3306"}'

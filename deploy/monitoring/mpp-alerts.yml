@@ -23,6 +23,16 @@ groups:
           summary: 'Two servers of {{ $labels.service }} were writable, and their data must be reconciled.'
           runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/pair-mode.md#split-brain'
 
+      # A node that sees a second copy knows more than a node that cannot reach it.
+      - alert: MppSingleCopy
+        expr: min by (job, service) (mpp_service_single_copy) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.service }} has only one copy and needs an operator. Run mpp status for the remedy.'
+          runbook_url: '{{ or $externalLabels.mpp_docs "file:///usr/lib/mpp/docs" }}/runbooks/readiness.md#single-copy'
+
       - alert: MppFailsafeMode
         expr: count by (job, service) (mpp_service_failsafe == 2) > 0
         for: 30s
@@ -108,6 +118,7 @@ groups:
         expr: |
           max by (job, service, server) (mpp_server_state{state=~"FAILED_.*"}) == 1
           unless on (job, service, server) mpp_server_seeding == 1
+          unless on (job, service, server) mpp_server_recovering == 1
         for: 2m
         labels:
           severity: warning

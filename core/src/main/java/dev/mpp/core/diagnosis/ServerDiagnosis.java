@@ -39,18 +39,23 @@ public final class ServerDiagnosis {
     return new ServerDiagnosis(server, new ServerFaults(site, server, displayName)).diagnose();
   }
 
+  /** Returns the most important fault of a server, for a caller that shows no description. */
+  public static Optional<Fault> findFault(SiteId site, ServerView server) {
+    return findFault(site, server, "");
+  }
+
   /**
    * Returns the remedy for a server's fault, or an empty string if it has none or the fault clears
    * by itself.
    */
   public static String findRemedy(SiteId site, ServerView server) {
-    return findFault(site, server, "").map(Fault::remedy).orElse("");
+    return findFault(site, server).map(Fault::remedy).orElse("");
   }
 
   /** Returns whether a failed server responds again and shows no other fault. */
   public static boolean isOnlyRecovering(SiteId site, ServerView server) {
     return server.state().isFailed()
-        && findFault(site, server, "")
+        && findFault(site, server)
             .filter(fault -> fault.code() == FaultCode.RECOVERING)
             .isPresent();
   }

@@ -63,6 +63,8 @@ public enum FaultCode {
       SERVICE,
       "data-loss",
       "mpp server errant HOST:PORT --out errant.sql --admin root"),
+  SINGLE_COPY(
+      "single-copy", CRITICAL, SERVICE, "readiness", "follow the Action line of mpp status"),
   NODE_STALLED(
       "node-stalled", CRITICAL, SERVICE, "nodes", "query another node, and restart MPP at SITE"),
   NODE_STARTING("node-starting", ERROR, SERVICE, "nodes", "run mpp status at another site"),

@@ -27,6 +27,8 @@ public record NotifyConfig(
     DOWN,
     /** A service loses or regains its last failover target. */
     NO_FAILOVER_TARGET,
+    /** Only the ACTIVE server has the new commits and an operator is needed, or no longer. */
+    SINGLE_COPY,
     /** A readiness check has a blocking finding, or no longer has one. */
     NOT_READY,
     /** A server fails or diverges, or recovers. */
@@ -77,8 +79,9 @@ public record NotifyConfig(
       if (event == Event.NO_QUORUM && events.contains(Event.DOWN)) {
         return true;
       }
-      // A target that is paged for an outage must also learn of lost commits.
-      return (events.contains(event) || (event == Event.SPLIT_BRAIN && events.contains(Event.DOWN)))
+      // A target that is paged for an outage must also learn of lost or endangered commits.
+      boolean followsDown = event == Event.SPLIT_BRAIN || event == Event.SINGLE_COPY;
+      return (events.contains(event) || (followsDown && events.contains(Event.DOWN)))
           && (services.isEmpty() || service.filter(services::contains).isPresent());
     }
   }

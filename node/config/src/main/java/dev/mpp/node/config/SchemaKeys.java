@@ -1595,6 +1595,7 @@ final class SchemaKeys {
                     "switchover",
                     "down",
                     "no-failover-target",
+                    "single-copy",
                     "not-ready",
                     "server-failed",
                     "data-loss",

@@ -3,13 +3,16 @@ package dev.mpp.node.http;
 import dev.mpp.core.diagnosis.NodeWarning;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.readiness.Readiness;
 import dev.mpp.core.readiness.StandbyReadiness;
 import dev.mpp.node.metrics.MetricSamples;
 import dev.mpp.view.snapshot.NodeSnapshot;
 import dev.mpp.view.status.NodeHealth;
 import dev.mpp.view.status.OutageHistory;
+import dev.mpp.view.status.ServerRecovery;
 import dev.mpp.view.status.ServiceVerdict;
+import dev.mpp.view.status.SingleCopyCondition;
 import dev.mpp.view.status.VerdictEvaluator;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +58,7 @@ public record HealthSource(
       ServiceVerdict verdict =
           VerdictEvaluator.evaluate(current, v, outageHistory, readiness, nowNanos);
       collectVerdictMetrics(samples.withLabel("service", v.name().name()), verdict);
+      collectRepairMetrics(samples.withLabel("service", v.name().name()), current, v, nowNanos);
       int level =
           switch (verdict.level()) {
             case OK -> 0;
@@ -66,6 +70,31 @@ public record HealthSource(
           .withLabel("service", v.name().name())
           .gauge(
               "mpp_service_status", "Service status: 0 OK, 1 DEGRADED, 2 DOWN, 3 OBSERVING", level);
+    }
+  }
+
+  /** Tells the problems that need an operator from those that end by themselves. */
+  private void collectRepairMetrics(
+      MetricSamples samples, NodeSnapshot current, NodeSnapshot.Service service, long nowNanos) {
+    var singleCopy = SingleCopyCondition.of(current, service, outageHistory, nowNanos);
+    if (singleCopy != SingleCopyCondition.UNKNOWN) {
+      samples.booleanGauge(
+          "mpp_service_single_copy",
+          "1 while only the ACTIVE server has the new commits and an operator is needed; absent"
+              + " while this node sees no writable ACTIVE server",
+          singleCopy == SingleCopyCondition.NEEDS_OPERATOR);
+    }
+    SiteId site = current.localView().site();
+    for (SiteView.PoolView pool : current.localView().pool(service.name()).stream().toList()) {
+      for (SiteView.ServerView server : pool.servers()) {
+        samples
+            .withLabel("pool", pool.name())
+            .withLabel("server", server.address().toString())
+            .booleanGauge(
+                "mpp_server_recovering",
+                "1 while the server returns to service without an operator",
+                ServerRecovery.isUnderWay(current, service, site, server, outageHistory, nowNanos));
+      }
     }
   }
 

@@ -81,6 +81,7 @@ record Notification(
         case FAILOVER, SWITCHOVER, REJOIN, CERTIFICATE, DISK, WARNING -> Optional.empty();
         case DOWN -> Optional.of(FaultCode.NO_ACTIVE_SITE);
         case NO_FAILOVER_TARGET -> Optional.of(FaultCode.NO_FAILOVER_TARGET);
+        case SINGLE_COPY -> Optional.of(FaultCode.SINGLE_COPY);
         case NOT_READY -> Optional.of(FaultCode.READINESS_CHECK_FAILED);
         case SERVER_FAILED -> Optional.of(FaultCode.SERVER_FAILED);
         case DATA_LOSS -> Optional.of(FaultCode.DATA_LOSS);
@@ -318,6 +319,17 @@ record Notification(
             || faultCode()
                 .filter(code -> code.severity() == FaultCode.Severity.CRITICAL)
                 .isPresent());
+  }
+
+  /** Returns the PagerDuty severity for the event type. */
+  String pagerSeverity() {
+    return switch (topic.event()) {
+      case DOWN, DATA_LOSS, NO_QUORUM, SINGLE_COPY, SPLIT_BRAIN -> "critical";
+      case FAILOVER, SERVER_FAILED, NO_FAILOVER_TARGET, FAILSAFE, ISOLATED, ADDRESS_FAILING, DISK ->
+          "error";
+      case CERTIFICATE, NOT_READY, WARNING -> "warning";
+      case SWITCHOVER, REJOIN -> "info";
+    };
   }
 
   /** Returns the machine-readable event name. */

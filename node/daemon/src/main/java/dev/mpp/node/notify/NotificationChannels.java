@@ -7,7 +7,6 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.json.JsonText;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Encryption;
-import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Mail;
 import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.config.Secret;
@@ -158,7 +157,7 @@ final class NotificationChannels implements AutoCloseable {
       values.put("action", ends ? "resolve" : "trigger");
       values.put("incident", notification.incidentId(deployment));
       values.put("source", notification.service().orElse(deployment));
-      values.put("severity", severity(notification.topic().event()));
+      values.put("severity", notification.pagerSeverity());
       values.put("time", Instant.ofEpochMilli(notification.wallMillis()).toString());
       values.put("kind", notification.kind());
       values.put("deployment", deployment);
@@ -196,23 +195,6 @@ final class NotificationChannels implements AutoCloseable {
                 .replaceAll("$0 ");
         case TEAMS -> MARKDOWN.matcher(value).replaceAll("$0\\\\");
         case PAGERDUTY -> value;
-      };
-    }
-
-    /** Returns the PagerDuty severity for the event type. */
-    private static String severity(Event event) {
-      return switch (event) {
-        case DOWN, DATA_LOSS, NO_QUORUM, SPLIT_BRAIN -> "critical";
-        case FAILOVER,
-            SERVER_FAILED,
-            NO_FAILOVER_TARGET,
-            FAILSAFE,
-            ISOLATED,
-            ADDRESS_FAILING,
-            DISK ->
-            "error";
-        case CERTIFICATE, NOT_READY, WARNING -> "warning";
-        case SWITCHOVER, REJOIN -> "info";
       };
     }
   }

@@ -24,7 +24,9 @@ import dev.mpp.view.status.FailoverObstacles;
 import dev.mpp.view.status.Outage;
 import dev.mpp.view.status.OutageHistory;
 import dev.mpp.view.status.RecentRevert;
+import dev.mpp.view.status.ServerRecovery;
 import dev.mpp.view.status.ServiceVerdict;
+import dev.mpp.view.status.SingleCopyCondition;
 import dev.mpp.view.status.VerdictEvaluator;
 import dev.mpp.view.status.WorkInProgress;
 import dev.mpp.view.status.WriteStatus;
@@ -306,13 +308,22 @@ final class NotificationPlanner {
    *
    * @param problem the headline if there is a problem; otherwise empty
    * @param resolvedHeadline the headline once the problem is over
+   * @param recovering whether the problem is ending by itself. It then opens no incident, but keeps
+   *     an open one open and counts towards the debounce time, so that a crash loop is reported
    */
-  private record Condition(Topic topic, Optional<String> problem, String resolvedHeadline) {
+  private record Condition(
+      Topic topic, Optional<String> problem, String resolvedHeadline, boolean recovering) {
+    Condition(Topic topic, Optional<String> problem, String resolvedHeadline) {
+      this(topic, problem, resolvedHeadline, false);
+    }
+
     /** Returns how long the current state must last before it is reported. */
     Duration debounce() {
       return switch (topic.event()) {
         // Restarting the other node takes less time.
         case NO_FAILOVER_TARGET -> Duration.ofMinutes(2);
+        // Long enough for the standby's host to reboot.
+        case SINGLE_COPY -> problem.isPresent() ? Duration.ofMinutes(5) : Duration.ofSeconds(10);
         case DATA_LOSS -> Duration.ofSeconds(problem.isPresent() ? 0 : 30);
         case NOT_READY -> Duration.ofMinutes(1); // time to change a setting on every server
         case NO_QUORUM -> Duration.ofSeconds(20);
@@ -350,7 +361,7 @@ final class NotificationPlanner {
      */
     Optional<Notification> notificationAfter(long lastDelivered) {
       boolean reportedAsOpen = lastDelivered % 2 == 1;
-      if (reportedAsOpen == condition.problem().isPresent()) {
+      if (reportedAsOpen == condition.problem().isPresent() || condition.recovering()) {
         return Optional.empty();
       }
       Notification.Phase phase =
@@ -462,6 +473,7 @@ final class NotificationPlanner {
         result.add(
             resolvedAsUnmanaged(service.name(), "no-failover-target/", Event.NO_FAILOVER_TARGET));
         result.add(resolvedAsUnmanaged(service.name(), "not-ready/", Event.NOT_READY));
+        result.add(resolvedAsUnmanaged(service.name(), "single-copy/", Event.SINGLE_COPY));
       }
       failsafeCondition(snapshot, service, nowNanos).ifPresent(result::add);
       snapshot.findRelease(service).ifPresent(m -> released.add(service.name()));
@@ -715,29 +727,48 @@ final class NotificationPlanner {
     String blockers = Readiness.Blocker.describe(readiness.blockers());
     String subject = "no-failover-target/" + name;
     String noTargetText = name + " has no site to fail over to: " + verdict.toSingleLine();
-    return List.of(
-        writable,
-        new Condition(
-            new Topic(
-                subject,
-                Event.NO_FAILOVER_TARGET,
-                Optional.of(name),
-                senderSites,
-                "mpp ready " + name),
-            FailoverObstacles.explainNoFailoverTarget(snapshot, service, nowNanos)
-                .map(why -> noTargetText),
-            name + " has a site to fail over to again"),
-        new Condition(
-            new Topic(
-                "not-ready/" + name,
-                Event.NOT_READY,
-                Optional.of(name),
-                senderSites,
-                "mpp ready " + name),
-            blockers.isEmpty()
-                ? Optional.empty()
-                : Optional.of(name + " fails a readiness check: " + blockers),
-            name + " no longer fails a readiness check"));
+    List<Condition> conditions =
+        new ArrayList<>(
+            List.of(
+                writable,
+                new Condition(
+                    new Topic(
+                        subject,
+                        Event.NO_FAILOVER_TARGET,
+                        Optional.of(name),
+                        senderSites,
+                        "mpp ready " + name),
+                    FailoverObstacles.explainNoFailoverTarget(snapshot, service, nowNanos)
+                        .map(why -> noTargetText),
+                    name + " has a site to fail over to again"),
+                new Condition(
+                    new Topic(
+                        "not-ready/" + name,
+                        Event.NOT_READY,
+                        Optional.of(name),
+                        senderSites,
+                        "mpp ready " + name),
+                    blockers.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(name + " fails a readiness check: " + blockers),
+                    name + " no longer fails a readiness check")));
+    var singleCopy = SingleCopyCondition.of(snapshot, service, outageHistory, nowNanos);
+    if (singleCopy != SingleCopyCondition.UNKNOWN) {
+      conditions.add(
+          new Condition(
+              new Topic(
+                  "single-copy/" + name,
+                  Event.SINGLE_COPY,
+                  Optional.of(name),
+                  senderSites,
+                  "mpp status"),
+              singleCopy == SingleCopyCondition.NEEDS_OPERATOR
+                  ? Optional.of(
+                      name + " has only one copy and needs an operator: " + verdict.toSingleLine())
+                  : Optional.empty(),
+              name + " no longer waits for an operator with only one copy"));
+    }
+    return conditions;
   }
 
   /**
@@ -785,6 +816,13 @@ final class NotificationPlanner {
                     + " -> "
                     + ReseedAdvice.of(inspections.findProfile(site, name, serverView.address()))
                         .complete(fault.remoteRemedy())),
-        "%s at %s has recovered (%s)".formatted(serverView.address(), site, name));
+        "%s at %s has recovered (%s)".formatted(serverView.address(), site, name),
+        serverFault
+            .flatMap(_ -> snapshot.findService(name))
+            .filter(
+                service ->
+                    ServerRecovery.isUnderWay(
+                        snapshot, service, site, serverView, outageHistory, nowNanos))
+            .isPresent());
   }
 }

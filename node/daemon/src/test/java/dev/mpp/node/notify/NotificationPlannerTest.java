@@ -15,6 +15,7 @@ import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.FailsafeState;
 import dev.mpp.core.model.FaultCode;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HealthCause;
 import dev.mpp.core.model.HealthLevel;
 import dev.mpp.core.model.LossEvidence;
 import dev.mpp.core.model.LossReport;
@@ -201,7 +202,7 @@ class NotificationPlannerTest {
         new LeaseStoreHealth("a", "FOLLOWER", 3, 1, "", LeaseStoreHealth.Participation.RAFT_VOTER);
     long fresh = sitesWithoutQuorum.contains(self) ? Long.MIN_VALUE : nowNanos;
     SiteView localView =
-        passive && self.equals(A) ? with(view(A), "instance", "two", "passive", true) : view(self);
+        passive && self.equals(A) ? view(A).withInstance("two").withPassive(true) : view(self);
     return NodeSnapshotBuilder.builder()
         .takenAtNanos(nowNanos)
         .localView(localView)
@@ -233,49 +234,37 @@ class NotificationPlannerTest {
         SnapshotFixtures.healthyServer(
             address, site.equals(active) ? ServerState.ACTIVE : standbyState);
     var serverView =
-        with(
-            healthy,
-            "lastWallMillis",
-            nowNanos / 1_000_000,
-            "skippedPolls",
-            0,
-            "facts",
-            Optional.empty());
+        healthy
+            .withLastWallMillis(nowNanos / 1_000_000)
+            .withSkippedPolls(0)
+            .withFacts(Optional.empty());
     if (serverView.state() == ServerState.UNKNOWN) {
       serverView =
-          with(
-              serverView,
-              "measured",
-              HealthLevel.FAIL,
-              "pollFailure",
-              Optional.of(PollFailure.REFUSED));
+          serverView
+              .withMeasured(HealthLevel.FAIL)
+              .withPollFailure(Optional.of(PollFailure.REFUSED));
+    }
+    if (serverView.state() == ServerState.FAILED_ONLINE) {
+      serverView = serverView.withCause(HealthCause.Kind.REJOIN_REQUIRED.withDetail("error 1236"));
     }
     var replica =
         new SiteView.LeaseStoreReplicaView("a", 1, sitesWithoutQuorum.contains(site) ? -1 : 0, "");
     var pool =
-        with(
-            SnapshotFixtures.eligiblePool(SERVICE, List.of(serverView)),
-            "reason",
-            "ready",
-            "losses",
-            losses,
-            "alerts",
-            site.equals(A) ? alertsOfA : List.of());
+        SnapshotFixtures.eligiblePool(SERVICE, List.of(serverView))
+            .withReason("ready")
+            .withLosses(losses)
+            .withAlerts(site.equals(A) ? alertsOfA : List.of());
     var links =
         SITES.stream()
             .filter(s -> !s.equals(site))
             .map(s -> new SiteView.LinkView(s, areConnected(site, s), 200, 0, SiteView.ViewId.NONE))
             .toList();
     SiteView bare =
-        with(
-            SiteViews.bare(site, "1", 1),
-            "witness",
-            site.equals(W),
-            "links",
-            links,
-            "leaseStore",
-            Optional.of(replica));
-    return site.equals(W) ? bare : with(bare, "pools", List.of(pool));
+        SiteViews.bare(site, "1", 1)
+            .withWitness(site.equals(W))
+            .withLinks(links)
+            .withLeaseStore(Optional.of(replica));
+    return site.equals(W) ? bare : bare.withPools(List.of(pool));
   }
 
   private void failover(SiteId to) {
@@ -406,7 +395,7 @@ class NotificationPlannerTest {
     advanceSeconds(30);
     assertEquals(List.of("b down BEGINS"), events());
     var released = Optional.of(new ManagementState(ManagementState.Mode.OBSERVED, "ann", ""));
-    settings = with(settings, "management", released);
+    settings = settings.withManagement(released);
     advanceSeconds(30);
     assertEquals(List.of("b down BEGINS", "a down ENDS"), events());
   }
@@ -627,6 +616,14 @@ class NotificationPlannerTest {
   }
 
   @Test
+  void singleCopyReachesTargetsOfDown() {
+    var target =
+        new Target(
+            "pager", Set.of(Event.DOWN), Set.of(), PAGER.deadline(), PAGER.ca(), PAGER.way());
+    assertTrue(target.subscribesTo(Event.SINGLE_COPY, Optional.of(SERVICE)));
+  }
+
+  @Test
   void notifiesOnceAndCorrectsStatusWhenLaterEvidenceShowsLoss() {
     advanceSeconds(5);
     failover(B);
@@ -644,7 +641,12 @@ class NotificationPlannerTest {
 
     losses =
         LossEvidence.NONE.withReports(
-            List.of(with(report, "verdict", LossReport.Verdict.UNPROTECTED)));
+            List.of(
+                new LossReport(
+                    report.server(),
+                    report.position(),
+                    report.errant(),
+                    LossReport.Verdict.UNPROTECTED)));
     advanceSeconds(20);
     assertEquals(List.of("b data-loss BEGINS"), events());
     assertTrue(headlines().getFirst().contains("0-1-5..9"), deliveries::toString);

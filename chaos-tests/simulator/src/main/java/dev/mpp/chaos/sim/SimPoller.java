@@ -136,7 +136,9 @@ final class SimPoller {
           stale == null || facts == stale || !stale.isReadOnly()
               ? facts
               : withEarlierPosition(stale, facts);
-      answer = new SiteEvent.PollSucceeded(service, address, reported, site.now(), 0);
+      answer =
+          new SiteEvent.PollSucceeded(
+              service, address, reported, site.now(), world.daemon.wallMillis());
     }
     boolean changed = stateChanged;
     site.after(delayNanos, () -> completePoll(answer, changed));
@@ -172,7 +174,11 @@ final class SimPoller {
     return world.bugs.isEnabled(InjectedBug.DENIED_IS_FENCED)
         ? new SiteEvent.PollSucceeded(service, address, server.emptyFencedFacts(), site.now(), 0)
         : new SiteEvent.PollFailed(
-            service, address, PollFailure.AUTHENTICATION, "access denied", 0);
+            service,
+            address,
+            PollFailure.AUTHENTICATION,
+            "access denied",
+            world.daemon.wallMillis());
   }
 
   /**
@@ -197,7 +203,7 @@ final class SimPoller {
    */
   private SiteEvent unreachable(String error, boolean refused) {
     lastFacts = null;
-    return new SiteEvent.PollFailed(service, address, error, refused, 0);
+    return new SiteEvent.PollFailed(service, address, error, refused, world.daemon.wallMillis());
   }
 
   /**

@@ -73,6 +73,9 @@ final class SimRaftLeaseStore implements SimLeaseStore {
   /** The longest time that one durable write takes on any member. Zero for fast disks. */
   long slowestWriteMillis;
 
+  /** Whether a leader change loses all uncommitted entries, as when the leader was isolated. */
+  boolean losesUncommittedEntries;
+
   /** How many leadership transfers the nodes have started. */
   int transferCount;
 
@@ -367,7 +370,7 @@ final class SimRaftLeaseStore implements SimLeaseStore {
     List<Proposal> waiting = List.copyOf(uncommitted);
     uncommitted.clear();
     for (Proposal proposal : waiting) {
-      if (!mayLose || random.oneIn(2)) {
+      if (!mayLose || (!losesUncommittedEntries && random.oneIn(2))) {
         commit(proposal);
       }
     }

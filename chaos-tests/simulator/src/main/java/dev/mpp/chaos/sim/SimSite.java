@@ -390,18 +390,19 @@ final class SimSite {
   }
 
   private SiteSettings settings(List<SiteSettings.Service> serviceSettings) {
-    return new SiteSettings(
-        id,
-        incarnation(),
-        witness,
-        "sim",
-        "",
-        timing,
-        world.members,
-        serviceSettings,
-        observed,
-        Optional.ofNullable(instance).map(SimInstance::settings),
-        Set.of());
+    return world.daemon.configure(
+        new SiteSettings(
+            id,
+            incarnation(),
+            witness,
+            "sim",
+            "",
+            timing,
+            world.members,
+            serviceSettings,
+            observed,
+            Optional.ofNullable(instance).map(SimInstance::settings),
+            Set.of()));
   }
 
   /**
@@ -738,7 +739,7 @@ final class SimSite {
       if (peer.index != index && !peer.votingOnly && peer.running && world.canSend(this, peer)) {
         view = view == null ? nextView(current) : view;
         lastViewSequence = view.sequence();
-        send(peer, view);
+        send(peer, world.daemon.completeView(view));
       }
       long lastContactNanos = peerContactNanos[peer.index];
       if (lastContactNanos != LeaseClock.NEVER && now() - lastContactNanos > 4 * HEARTBEAT_NANOS) {

@@ -259,7 +259,11 @@ final class SimUplinks {
       ok = report.result().ok();
       site.dispatch(
           new SiteEvent.CheckpointResult(
-              SPEC.text(), ok, report.result().message(), report.startedAtNanos(), 0));
+              SPEC.text(),
+              ok,
+              report.result().message(),
+              report.startedAtNanos(),
+              world.daemon.wallMillis()));
     }
     if (schedule.isRoundInProgress()) {
       if (site.now() >= schedule.nextProbeAtNanos()) {

@@ -105,6 +105,7 @@ final class SimWorld {
   final boolean skipIdleTicks;
 
   final DecisionListener listener;
+  final SimDaemon daemon;
 
   /** Once set, statements succeed and proposals are committed promptly. */
   boolean faultsEnded;
@@ -144,6 +145,18 @@ final class SimWorld {
       @Nullable List<String> trace,
       boolean skipIdleTicks,
       DecisionListener listener) {
+    this(deployment, scenario, bugs, trace, skipIdleTicks, listener, SimDaemon.NONE);
+  }
+
+  SimWorld(
+      SimDeployment deployment,
+      Scenario scenario,
+      BugSelection bugs,
+      @Nullable List<String> trace,
+      boolean skipIdleTicks,
+      DecisionListener listener,
+      SimDaemon daemon) {
+    this.daemon = daemon;
     this.scenario = scenario;
     scenario.features().stream().filter(f -> !f.isConditional()).forEach(exercised::add);
     this.skipIdleTicks = skipIdleTicks;

@@ -194,23 +194,7 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
 
   /** Queues a journal entry, logs it and notifies watchers, without waiting for the disk. */
   private void appendToJournal(SiteCommand.AppendJournal journalCommand) {
-    long wallMillis = node.time().wallMillis() - journalCommand.detail().ageNanos() / 1_000_000;
-    JournalEvent event =
-        new JournalEvent(
-            wallMillis,
-            journalCommand.service(),
-            journalCommand.kind(),
-            journalCommand.subject(),
-            journalCommand.from(),
-            journalCommand.to(),
-            journalCommand.epoch(),
-            journalCommand.reason(),
-            journalCommand.requestedBy(),
-            journalCommand.durationNanos() == 0
-                ? 0
-                : wallMillis - journalCommand.durationNanos() / 1_000_000,
-            journalCommand.writeLoss().map(WriteLoss::describe).orElse(""),
-            journalCommand.detail().summarize(journalCommand.message()).orElse(""));
+    JournalEvent event = toEvent(journalCommand, node.time().wallMillis());
     NodeStore.PendingAppend appended = store.append(event);
     String change = formatTransition(journalCommand.from(), journalCommand.to());
     JOURNAL.info(
@@ -316,6 +300,26 @@ public final class LoopOutputDispatcher implements NodeLoop.Output {
             .flatMap(pool -> pool.servers().stream())
             .map(SiteView.ServerView::address)
             .toList());
+  }
+
+  /** Returns the stored form of an entry that is journaled at the given Unix time. */
+  public static JournalEvent toEvent(SiteCommand.AppendJournal journalCommand, long nowWallMillis) {
+    long wallMillis = nowWallMillis - journalCommand.detail().ageNanos() / 1_000_000;
+    return new JournalEvent(
+        wallMillis,
+        journalCommand.service(),
+        journalCommand.kind(),
+        journalCommand.subject(),
+        journalCommand.from(),
+        journalCommand.to(),
+        journalCommand.epoch(),
+        journalCommand.reason(),
+        journalCommand.requestedBy(),
+        journalCommand.durationNanos() == 0
+            ? 0
+            : wallMillis - journalCommand.durationNanos() / 1_000_000,
+        journalCommand.writeLoss().map(WriteLoss::describe).orElse(""),
+        journalCommand.detail().summarize(journalCommand.message()).orElse(""));
   }
 
   public static JournalEntry toProto(dev.mpp.node.store.JournalEntry stored) {

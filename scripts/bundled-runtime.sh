@@ -33,6 +33,8 @@ link_runtime() {
   "$JAVA_HOME/bin/jlink" --add-modules "$modules" --no-header-files --no-man-pages --output "$1"
   # The default class data sharing archive shortens the start of a JVM that has no AOT cache.
   "$1/bin/java" -Xshare:dump -Xmx256m >/dev/null
+  # The router uses compact object headers, which need an archive of their own.
+  "$1/bin/java" -Xshare:dump -Xmx256m -XX:+UseCompactObjectHeaders >/dev/null
   # jlink copies the build host's trust store, which may contain private CAs.
   rm -f "$1/lib/security/cacerts"
   "$JAVA_HOME/bin/java" "${parts:?}/TrustStore.java" "$1/lib/security/cacerts" "$public_cas"/*.crt

@@ -152,6 +152,8 @@ require_test_tools() {
   require_program curl curl curl
   require_program mkfs.ext4 e2fsprogs e2fsprogs
   require_program haproxy haproxy haproxy haproxy
+  require_program sysbench sysbench sysbench
+  /usr/bin/python3 -c 'import pymysql' 2>/dev/null || add_package python3-pymysql python3-PyMySQL
   require_program keepalived keepalived keepalived keepalived
   require_program named bind9 bind named
   require_program dig bind9-dnsutils bind-utils

@@ -139,7 +139,13 @@ final class ApplicationsTrial extends Trial {
 
   @Override
   protected void awaitReplicasInSync() {
-    boolean inSync = Waits.await(REJOIN_TIMEOUT, CHECK_INTERVAL, load::isSteady);
+    // MPP cannot know what a frozen server has acknowledged, and leaves its revert to an operator.
+    boolean needsOperator = fault == ApplicationFault.FROZEN_SERVER;
+    Waits.await(
+        REJOIN_TIMEOUT,
+        CHECK_INTERVAL,
+        () -> lab.hasDivergedServer() ? needsOperator : load.isSteady());
+    boolean inSync = Waits.await(Duration.ofSeconds(2), CHECK_INTERVAL, load::isSteady);
     if (!inSync && !lab.hasDivergedServer()) {
       addViolation("the sites did not get back in sync: " + load.describeState());
     }

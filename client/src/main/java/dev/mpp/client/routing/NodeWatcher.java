@@ -62,8 +62,8 @@ final class NodeWatcher implements Runnable {
     long retryMillis = 0;
     Optional<Future<?>> drain = Optional.empty();
     while (!executor.isShutdown()) {
+      long startNanos = System.nanoTime();
       try {
-        long startNanos = System.nanoTime();
         RoutingReport report = filter.apply(api.poll(version));
         if (retryMillis > 0) {
           LOG.log(Level.INFO, "watching MPP node {0} again", api.node());
@@ -87,7 +87,8 @@ final class NodeWatcher implements Runnable {
           routing.onUnreachable(api.node());
           retryMillis = Math.min(MAX_RETRY_MILLIS, Math.max(MIN_RETRY_MILLIS, 2 * retryMillis));
         }
-        Thread.sleep(retryMillis);
+        // An attempt that timed out has waited already, and a pause would miss a partition's end.
+        Thread.sleep(Math.max(0, retryMillis - (System.nanoTime() - startNanos) / 1_000_000));
       }
     }
   }

@@ -38,6 +38,7 @@ import picocli.CommandLine.Parameters;
       "failover  Switchovers and crash failovers under load, against --baseline",
       "status    mpp status, mpp journal and the HTTP API, against --baseline",
       "dns       DNS answers over UDP and TCP, against gdnsd",
+      "router    Latency, CPU time, bulk transfer and memory, against HAProxy and MySQL Router",
       "idle      CPU and memory of an idle node, against the idle server",
       "",
       "Exits with 1 if a measurement fails, but not if it misses its target."
@@ -53,6 +54,7 @@ public final class TableCommand implements Callable<Integer> {
     failover,
     status,
     dns,
+    router,
     idle
   }
 
@@ -128,6 +130,7 @@ public final class TableCommand implements Callable<Integer> {
       measure(
           () -> new NodeRows(this).run(current, older), Group.start, Group.failover, Group.status);
       measure(() -> new DnsRows(this).run(current), Group.dns);
+      measure(() -> new RouterRows(this).run(current), Group.router);
       measure(() -> new IdleRows(this).run(current, Duration.ofSeconds(idleSeconds)), Group.idle);
     }
     return failed ? 1 : 0;
@@ -173,7 +176,11 @@ public final class TableCommand implements Callable<Integer> {
   /** Creates hosts in a directory of this name, which keeps their logs until the next run. */
   BenchDeployment createHosts(String name, Build build) {
     log.log("deployment " + name);
-    return new BenchDeployment(new LabDirectory(folder.resolve(name)), build, mariaDb(), log);
+    return new BenchDeployment(folderOf(name), build, mariaDb(), log);
+  }
+
+  LabDirectory folderOf(String name) {
+    return new LabDirectory(folder.resolve(name));
   }
 
   static void requireProgram(String program) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A released commit that the folder {@code releases} names. */
-enum EarlierRelease {
+public enum EarlierRelease {
   /** The release from which a rolling upgrade is supported. */
   PREVIOUS("previous-commit"),
   /** The oldest release whose stored data must open. */
@@ -23,7 +23,7 @@ enum EarlierRelease {
   }
 
   /** Builds the release, unless its build is cached. */
-  LabNode.Program build() {
+  public LabNode.Program build() {
     String javaHome = System.getProperty("java.home");
     String commit = UncheckedIo.read(REPOSITORY.resolve("releases").resolve(commitFile)).strip();
     List<String> build =

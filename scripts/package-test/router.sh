@@ -35,7 +35,7 @@ test_router() {
   check "a second run changes nothing" prints "Nothing to change" inside mpp router install
   check "a second service gets the next ports" prints "writes  127.0.0.1:3308" \
     inside mpp router install --service crm.example.com --nodes "$router_nodes" --allow 127.0.9.1
-  cp "$root/etc/mpp-router/router.yml" "$work/router.yml"
+  cp "${root:?}/etc/mpp-router/router.yml" "${work:?}/router.yml"
   check "a port that only root can open is refused" prints "the previous files are restored" \
     inside mpp router install --metrics-port 81
   check "the file is as before" cmp "$root/etc/mpp-router/router.yml" "$work/router.yml"

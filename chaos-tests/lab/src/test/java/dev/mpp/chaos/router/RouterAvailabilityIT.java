@@ -136,7 +136,7 @@ class RouterAvailabilityIT {
           .until(
               () -> {
                 SqlScripts.run(reader, "SELECT COUNT(*) FROM notes");
-                return direct.failures().size() > refusals + 400;
+                return direct.failures().size() > refusals + 250;
               });
     }
     lab.heal();

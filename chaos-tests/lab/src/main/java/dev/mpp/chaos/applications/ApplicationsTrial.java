@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -140,16 +141,17 @@ final class ApplicationsTrial extends Trial {
   @Override
   protected void awaitReplicasInSync() {
     // MPP cannot know what a frozen server has acknowledged, and leaves its revert to an operator.
-    boolean needsOperator = fault == ApplicationFault.FROZEN_SERVER;
-    Waits.await(
-        REJOIN_TIMEOUT,
-        CHECK_INTERVAL,
-        () -> lab.hasDivergedServer() ? needsOperator : load.isSteady());
-    boolean inSync = Waits.await(Duration.ofSeconds(2), CHECK_INTERVAL, load::isSteady);
-    if (!inSync && !lab.hasDivergedServer()) {
+    long rejoinMillis = fault == ApplicationFault.FROZEN_SERVER ? 0 : REJOIN_TIMEOUT.toMillis();
+    long startNanos = System.nanoTime();
+    BooleanSupplier settled =
+        () ->
+            lab.hasDivergedServer()
+                ? Waits.millisSince(startNanos) >= rejoinMillis
+                : load.isSteady();
+    if (!Waits.await(SYNC_TIMEOUT, CHECK_INTERVAL, settled)) {
       addViolation("the sites did not get back in sync: " + load.describeState());
     }
-    note(inSync ? "back in sync" : "not back in sync");
+    note(lab.hasDivergedServer() ? "the former ACTIVE server has diverged" : "back in sync");
   }
 
   @Override

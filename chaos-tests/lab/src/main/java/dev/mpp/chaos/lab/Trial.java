@@ -37,7 +37,7 @@ public abstract class Trial implements AutoCloseable {
   static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /** MariaDB looks once a minute whether a full disk has space again. */
-  static final Duration SYNC_TIMEOUT = Duration.ofMinutes(3);
+  protected static final Duration SYNC_TIMEOUT = Duration.ofMinutes(3);
 
   protected final RunContext scene;
   protected final Deployment lab;

@@ -133,7 +133,8 @@ final class ServiceRouter {
     long nowNanos = System.nanoTime();
     scheduleTick();
     // After the nodes were replaced, a warning stays in force until the new ones can repeat it.
-    if (routing.countReachableNodes() > 0 || routing.haveAllNodesFailed()) {
+    boolean allNodesTried = routing.haveAllNodesBeenTried();
+    if (allNodesTried || routing.countReachableNodes() > 0) {
       route = routing.route();
     }
     // The first of a Galera cluster's writers is its main writer.
@@ -143,22 +144,27 @@ final class ServiceRouter {
       boolean fences = route.details().filter(details -> !details.observed()).isPresent();
       savedWriter.ifPresent(saved -> saved.set(reported.filter(_ -> fences), blockingTasks));
     }
-    writePolicy.apply(
-        route, reported.or(this::findSavedWriter), allowedServers::contains, nowNanos);
+    Optional<String> writer = reported.or(() -> findSavedWriter(allNodesTried));
+    writePolicy.apply(route, writer, allowedServers::contains, nowNanos);
     readPolicy.apply(findReaders(), allowedServers::contains, nowNanos);
     checkServers();
     scheduleDrainTick();
   }
 
-  private Optional<String> findSavedWriter() {
-    if (writer().isPresent() || !routing.haveAllNodesFailed()) {
+  /** A node that has restarted without a quorum answers, but names no writer. */
+  private Optional<String> findSavedWriter(boolean allNodesTried) {
+    boolean observed = route.details().filter(ServiceDetails::observed).isPresent();
+    if (writer().isPresent() || observed || !allNodesTried) {
       return Optional.empty();
     }
     Optional<String> saved = savedWriter.flatMap(SavedWriter::get);
     saved.ifPresent(
         server ->
             LOG.log(
-                Level.WARNING, "{0}: no node answers; using the saved writer {1}", name, server));
+                Level.WARNING,
+                "{0}: no node names a writer; using the saved writer {1}",
+                name,
+                server));
     return saved;
   }
 

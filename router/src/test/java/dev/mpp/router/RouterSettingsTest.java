@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
@@ -66,18 +67,22 @@ class RouterSettingsTest extends RouterFixture {
   }
 
   @Test
-  void usesSavedWriterOnlyOnceEveryNodeHasFailed() throws Exception {
+  void usesSavedWriterOnlyOnceEveryNodeHasFailedToNameOne() throws Exception {
     start();
     logIn(first);
     router.close();
     node.close();
     ScriptedNode uninformed = closeLater(new ScriptedNode());
-    start(config(service(SERVICE, 0, List.of(node.url(), uninformed.url()), "127.0.0.1")));
+    ServerSocket slowNode = listen();
+    URI slow = URI.create("http://" + addressOf(slowNode));
+    start(config(service(SERVICE, 0, List.of(node.url(), uninformed.url(), slow), "127.0.0.1")));
     Socket waiting = connect();
-    await(() -> metric("nodes_reachable", "") == 1);
+    Socket request = accept(slowNode);
     expectNoConnection(first);
-    uninformed.close();
+    slowNode.close();
+    request.close();
     logIn(waiting, first, 0);
+    await(() -> metric("nodes_reachable", "") == 1);
   }
 
   @ParameterizedTest

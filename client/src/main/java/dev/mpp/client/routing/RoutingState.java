@@ -169,11 +169,11 @@ public final class RoutingState {
     }
   }
 
-  /** Returns whether every node has been tried, and the last request to each has failed. */
-  public boolean haveAllNodesFailed() {
+  /** Returns whether every node has answered or failed at least once. */
+  public boolean haveAllNodesBeenTried() {
     lock.lock();
     try {
-      return contactedNodes.size() == nodeCount && reports.isEmpty();
+      return contactedNodes.size() == nodeCount;
     } finally {
       lock.unlock();
     }

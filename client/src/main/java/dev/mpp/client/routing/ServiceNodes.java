@@ -2,6 +2,7 @@ package dev.mpp.client.routing;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.ProtocolException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -97,6 +98,9 @@ public final class ServiceNodes {
    * Words the failure of a request. The JDK's HTTP client gives a refused connection no message.
    */
   public static String describeFailure(@Nullable Throwable failure) {
+    if (failure instanceof ProtocolException) {
+      return "the answer is not HTTP; check that the address names the HTTP port of an MPP node";
+    }
     return failure instanceof ConnectException && failure.getMessage() == null
         ? "cannot connect; check the address and the firewall, and that the node is running"
         : failure != null && failure.getMessage() != null
